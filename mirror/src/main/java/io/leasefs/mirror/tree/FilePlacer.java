@@ -33,7 +33,7 @@ final class FilePlacer {
   private final Staging staging;
   private final FileContents contents;
   private final ReplicationRule replication;
-  private final Gaps gaps;
+  private final SkippedFiles skippedFiles;
   private final Turns linkTurns = new Turns();
 
   /** For a file with the most names possible, the one that the extra name must make way for. */
@@ -44,7 +44,7 @@ final class FilePlacer {
     this.target = transfer.target();
     this.staging = transfer.staging();
     this.contents = contents;
-    this.gaps = new Gaps(transfer);
+    this.skippedFiles = new SkippedFiles(transfer);
     this.replication = replication;
   }
 
@@ -67,7 +67,7 @@ final class FilePlacer {
   private CompletableFuture<Void> orSkip(
       Side entry, FilePath path, Supplier<CompletableFuture<Void>> placing) {
     FileStatus wanted = entry.status();
-    if (gaps.isKnown(wanted) && gaps.add(wanted)) {
+    if (skippedFiles.isKnown(wanted) && skippedFiles.add(wanted)) {
       return keepOutdated(entry, path);
     }
     return placing
@@ -75,10 +75,11 @@ final class FilePlacer {
         .thenRun(() -> transfer.counters().files.incrementAndGet())
         .exceptionallyCompose(
             failure ->
-                gaps.isUnreadable(wanted)
+                skippedFiles
+                    .isUnreadable(wanted)
                     .thenCompose(
                         unreadable ->
-                            unreadable && gaps.add(wanted)
+                            unreadable && skippedFiles.add(wanted)
                                 ? keepOutdated(entry, path)
                                 : failedFuture(failure)));
   }
@@ -91,7 +92,8 @@ final class FilePlacer {
             copy ->
                 copy.isEmpty()
                     ? done()
-                    : gaps.keep(entry, copy.get())
+                    : skippedFiles
+                        .keep(entry, copy.get())
                         .thenCompose(_ -> bringTo(path, entry, copy.get())));
   }
 

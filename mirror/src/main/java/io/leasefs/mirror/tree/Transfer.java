@@ -26,7 +26,7 @@ record Transfer(
     return path.equals(root) ? "" : path.text().substring(root.text().length() + 1);
   }
 
-  /** Notes the failure of a read at the source, for {@link Gaps}. */
+  /** Notes the failure of a read at the source, for {@link SkippedFiles}. */
   <T> CompletableFuture<T> reading(ChunkMap file, DataRange range, CompletableFuture<T> read) {
     return read.whenComplete(
         (_, failure) -> {

@@ -14,14 +14,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Leaves out the files that the source cannot read, and keeps their previous versions safe. */
-final class Gaps {
+final class SkippedFiles {
   private final Transfer transfer;
   private final TreeTransfer.Job job;
   private final ClusterCalls source;
   private final ClusterCalls target;
   private final Set<FileId> known = new HashSet<>();
 
-  Gaps(Transfer transfer) {
+  SkippedFiles(Transfer transfer) {
     this.transfer = transfer;
     this.job = transfer.job();
     this.source = transfer.source();
