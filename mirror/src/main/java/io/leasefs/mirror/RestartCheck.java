@@ -108,7 +108,7 @@ final class RestartCheck {
   }
 
   /** What the last round has lost is sent again anyway. A lost copy of this round is not. */
-  private CompletableFuture<Boolean> standbyHasLostWork() {
+  CompletableFuture<Boolean> standbyHasLostWork() {
     return UnreadableSearch.inDirectory(standby.site)
         .thenCombine(
             standby.site.gaps(standby.state()),

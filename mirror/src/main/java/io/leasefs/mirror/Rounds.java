@@ -121,7 +121,8 @@ final class Rounds {
     return stalls
         .stall(progress.snapshot())
         .map(failure -> restartHelps(progress, failure, stalls.isOverdue(attempt.now())))
-        .orElse(completedFuture(false))
+        .orElseGet(
+            () -> new RestartCheck(source, standby, progress.snapshot()).standbyHasLostWork())
         .thenCompose(
             restart -> {
               if (restart) {

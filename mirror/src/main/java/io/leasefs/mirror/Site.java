@@ -164,7 +164,12 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   }
 
   CompletableFuture<Boolean> hasChunk(FilePath file, Predicate<ChunkLayout> wanted) {
-    return hasChunk(file, wanted, 0);
+    return named(files.find(file))
+        .thenCompose(
+            found ->
+                found.filter(entry -> !entry.isDirectory() && !entry.isSymlink()).isEmpty()
+                    ? completedFuture(false)
+                    : hasChunk(file, wanted, 0));
   }
 
   private CompletableFuture<Boolean> hasChunk(

@@ -32,10 +32,10 @@ final class UnsealableFiles {
     this.ofUsers = ofUsers;
   }
 
-  /** Takes a snapshot, if necessary after removing these files. */
+  /** Takes a snapshot after removing these files. The leader may find some only as it tries. */
   CompletableFuture<Void> removeFor(Supplier<CompletableFuture<Void>> snapshot) {
-    return snapshot
-        .get()
+    return removeAll()
+        .thenCompose(_ -> snapshot.get())
         .exceptionallyCompose(
             failure ->
                 Futures.failureOf(failure).code() == ErrorCode.TOO_FEW_SERVERS

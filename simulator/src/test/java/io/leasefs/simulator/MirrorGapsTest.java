@@ -90,7 +90,7 @@ class MirrorGapsTest extends MirrorFixture {
       promote();
       assertThat(names(drUser, DATA)).containsExactly("first");
     } else {
-      service(OPTIONS);
+      assertThat(service(OPTIONS).told(MirrorEvent.Retrying.class)).isEmpty();
       assertSidesAreEqual();
     }
   }

@@ -73,6 +73,17 @@ class MirrorRepairTest extends MirrorFixture {
   }
 
   @Test
+  void lostFileInTheTrashMayHaveASymbolicLinkAsItsSuccessor() {
+    script.await(new Program(OPTIONS).once());
+    put(mainUser, "other");
+    script.await(mainUser.change(DATA.child("other"), new PathChange.Delete(false, false, false)));
+    script.await(mainUser.change(DATA.child("other"), new PathChange.CreateSymlink("first")));
+    loseDisks(script.main);
+
+    assertThat(repair(false)).containsOnlyKeys("first");
+  }
+
+  @Test
   void standbyAndFormerSourceAreRefused() {
     script.await(new Program(OPTIONS).once());
     Program command = new Program(OPTIONS);
