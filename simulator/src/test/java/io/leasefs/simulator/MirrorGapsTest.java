@@ -162,7 +162,7 @@ class MirrorGapsTest extends MirrorFixture {
 
   @Test
   void unreadableFileLeavesOthersProtectedButExtendsNoLease() {
-    MirrorOptions leased = OPTIONS.withMaxLag(Duration.ofSeconds(300));
+    MirrorOptions leased = OPTIONS.withMaxLag(Duration.ofMinutes(5));
     script.await(new Program(leased).once());
     put(mainUser, "lost");
     loseDisks(script.main);
