@@ -353,7 +353,9 @@ public final class CopyOnWrite {
     if (copy == null) {
       return;
     }
-    if (copy.predatesOrigins && origins.areRecorded()) {
+    // The reservation ends with its writer's session, and the replicas are then deleted.
+    if (metadata.read(view -> view.activeReservation(handle)).isEmpty()
+        || (copy.predatesOrigins && origins.areRecorded())) {
       withdrawCommands(handle);
       abandon(copy, handle);
       return;

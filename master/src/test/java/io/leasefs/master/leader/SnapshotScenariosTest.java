@@ -448,6 +448,25 @@ class SnapshotScenariosTest {
         .containsOnly(handle(open));
   }
 
+  /** Its replicas are being deleted, and a server that restarts would create them again. */
+  @Test
+  void copyOnWriteIsNoLongerOrderedOnceItsReservationHasEnded() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    world.servers.values().forEach(server -> server.makesCopies = false);
+    overwrite(open);
+    ChunkHandle ended = world.state.reservedCopies().getFirst();
+
+    var _ = world.log.append(new Operation.AbandonCopy(ended));
+    world.pass(SECOND);
+    world.servers.values().forEach(server -> server.commands.clear());
+    world.pass(SECOND);
+
+    assertThat(world.servers.values())
+        .flatMap(server -> server.commands)
+        .noneMatch(command -> command instanceof CopyCommand && command.chunk().equals(ended));
+  }
+
   @Test
   void finalizingRestartsACopyOnWriteThatHasNoOrigin() {
     world = World.at(FeatureLevel.AUTOMATIC, "cs1", "cs2", "cs3");
