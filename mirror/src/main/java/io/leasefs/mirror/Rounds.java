@@ -12,6 +12,8 @@ import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.List;
 import java.util.Optional;
@@ -142,20 +144,35 @@ final class Rounds {
   /** Each try would send again the files that do not fit, so it fails until the quota changes. */
   private CompletableFuture<Void> awaitRoom(StandbyProgress progress) {
     Optional<LeaseFsException> full = stalls.fullQuota(progress.snapshot());
-    String directory = full.map(TransferFailures::pathOf).orElse(null);
-    if (directory == null) {
+    String path = full.map(TransferFailures::pathOf).orElse(null);
+    if (path == null) {
       return Async.done();
     }
     return Async.tolerate(
-        standby
-            .site
-            .ask(master -> master.quota(new FilePath(directory)))
+        nearestQuota(new FilePath(path))
             .thenCompose(
                 quota ->
                     stalls.isWorthATry(quota, attempt.now())
                         ? Async.done()
                         : failedFuture(full.orElseThrow())),
         ErrorCode.NOT_FOUND);
+  }
+
+  /** A refused write names its file, and not the directory whose quota is full. */
+  private CompletableFuture<QuotaUsage> nearestQuota(FilePath path) {
+    return standby
+        .site
+        .ask(master -> master.quota(path))
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).code() == ErrorCode.NOT_A_DIRECTORY
+                    ? nearestQuota(path.parent())
+                    : failedFuture(failure))
+        .thenCompose(
+            found ->
+                found.quota().equals(Quota.NONE) && !path.isRoot()
+                    ? nearestQuota(path.parent())
+                    : completedFuture(found));
   }
 
   /** Runs a new round, in place of any unfinished one. */

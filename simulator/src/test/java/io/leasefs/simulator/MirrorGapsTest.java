@@ -3,7 +3,9 @@ package io.leasefs.simulator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
@@ -93,6 +95,25 @@ class MirrorGapsTest extends MirrorFixture {
       assertThat(service(OPTIONS).told(MirrorEvent.Retrying.class)).isEmpty();
       assertSidesAreEqual();
     }
+  }
+
+  @Test
+  void roundContinuesOnceAQuotaThatRefusedAWriteIsRaised() {
+    script.await(new Program(OPTIONS).once());
+    script.await(drUser.change(DATA, new PathChange.SetQuota(new Quota(200_000, Quota.UNLIMITED))));
+    var large = script.await(mainUser.create(DATA.child("large")));
+    script.await(large.appendCut(ByteBuffer.allocate(600_000), false));
+    script.await(large.close(Optional.empty(), false));
+    Program service = new Program(OPTIONS);
+    var _ = service.run();
+    service.await(3, MirrorEvent.Retrying.class);
+    assertThat(service.told(MirrorEvent.Retrying.class))
+        .allMatch(retry -> retry.failure().code() == ErrorCode.QUOTA_EXCEEDED);
+
+    script.await(drUser.change(DATA, new PathChange.SetQuota(new Quota(900_000, Quota.UNLIMITED))));
+
+    service.awaitRounds();
+    assertSidesAreEqual();
   }
 
   @Test
