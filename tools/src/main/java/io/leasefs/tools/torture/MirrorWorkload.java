@@ -27,6 +27,7 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   private static final String KILL = "mirror-kill";
   private static final String STANDBY = "/standby";
   private static final int FILE_BYTES = 64 << 10;
+  private static final int PRIVATE_MODE = 0600;
   private static final int MAX_KILL_DELAY_MILLIS = 500;
   private static final Duration ROUND_LIMIT = Duration.ofSeconds(80);
 
@@ -47,7 +48,9 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   @Override
   public List<Step> steps() {
     return List.of(
-        new Step("mirror-round", this::changeCopiedFiles), new Step(KILL, this::killInRound));
+        new Step("mirror-round", this::changeCopiedFiles),
+        new Step("mirror-restore", this::restoreCopiedFiles),
+        new Step(KILL, this::killInRound));
   }
 
   @Override
@@ -109,6 +112,30 @@ final class MirrorWorkload implements Workload, AutoCloseable {
         "deleting " + copy, ErrorCode.PERMISSION, () -> admin.delete(copy, false, true));
   }
 
+  /** The standby has all chunks of the clone, and all but one of those that the restore returns. */
+  private void restoreCopiedFiles(CheckedDirectory directory)
+      throws IOException, InterruptedException {
+    ensureRunning();
+    LeaseFs client = directory.client();
+    String name = directory.newFile(2 * MIB);
+    String clone = directory.newSubdirectoryName();
+    awaitNewRound();
+    directory.clone(name, clone);
+    String snapshot = directory.snapshot();
+    var _ = client.setMode(directory.path(clone), PRIVATE_MODE);
+    directory.overwrite(clone, FILE_BYTES);
+    awaitNewRound();
+    compare(directory);
+    compareModes(directory, List.of(name, clone));
+    directory.change(
+        new Operation.RestoreSnapshot(snapshot),
+        () -> client.snapshots().restore(directory.root(), snapshot));
+    var _ = client.setMode(directory.path(name), PRIVATE_MODE);
+    awaitNewRound();
+    compare(directory);
+    compareModes(directory, List.of(name, clone));
+  }
+
   private void killInRound(CheckedDirectory directory) throws IOException, InterruptedException {
     ensureRunning();
     String name = directory.newFile(2 * MIB);
@@ -166,6 +193,16 @@ final class MirrorWorkload implements Workload, AutoCloseable {
     seen.checkLengths();
     Violation.unless(
         seen.contents().equals(expected), copy + " has " + seen.contents() + ", not " + expected);
+  }
+
+  private void compareModes(CheckedDirectory directory, List<String> names) {
+    for (String name : names) {
+      String copy = inStandby(directory.path(name));
+      int expected = admin.stat(directory.path(name)).mode();
+      int mode = admin.stat(copy).mode();
+      Violation.unless(
+          mode == expected, "%s has the mode %o, not %o".formatted(copy, mode, expected));
+    }
   }
 
   private String inStandby(String path) {
