@@ -2,6 +2,7 @@ package io.leasefs.simulator;
 
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.simulator.fault.Chaos;
+import io.leasefs.simulator.mirror.Hazards;
 import io.leasefs.simulator.mirror.MirrorScenario;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -35,11 +36,12 @@ public final class MirrorRun {
   private MirrorRun(long seed, EventLoop loop) {
     Random random = new SplitMixRandom(new SplitMixRandom(seed ^ PLAN).nextLong());
     long driftPpm = random.nextBoolean() ? LeaseTerms.ofTtl(SECOND).driftPpm() : 80_000;
-    Swarm swarm = MirrorScenario.drawSite(random, SECOND, driftPpm);
+    Hazards hazards = Hazards.draw(random);
+    Swarm swarm = MirrorScenario.drawSite(random, SECOND, driftPpm, hazards);
     this.seed = seed;
     this.loop = loop;
     this.world = new SimulatedWorld(loop, swarm, random.nextBoolean() ? 1 : 3);
-    this.mirror = new MirrorScenario(loop, world, random, MAX_STEPS);
+    this.mirror = new MirrorScenario(loop, world, random, MAX_STEPS, Optional.of(hazards));
     world.masters().letProposalsStray(random);
     world.masters().setCopySlice(random.nextBoolean() ? 0 : random.nextInt(4, 30));
     loop.note(swarm.toString());

@@ -243,7 +243,9 @@ final class Scenario {
     }
     this.mirror =
         runs(Workload.MIRROR)
-            ? Optional.of(new MirrorScenario(loop, world, streamOf(MIRROR), /* maxSteps= */ 1))
+            ? Optional.of(
+                new MirrorScenario(
+                    loop, world, streamOf(MIRROR), /* maxSteps= */ 1, Optional.empty()))
             : Optional.empty();
   }
 

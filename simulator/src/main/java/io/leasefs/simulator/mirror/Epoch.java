@@ -2,6 +2,7 @@ package io.leasefs.simulator.mirror;
 
 import io.leasefs.simulator.workload.TreeImage;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -10,7 +11,7 @@ final class Epoch {
   static final long NEVER = Long.MAX_VALUE;
 
   /** The source's tree at one instant. */
-  record Content(TreeImage tree, long takenNanos) {}
+  record Content(TreeImage tree, StoredTree stored, long takenNanos) {}
 
   final MirroredDirectory source;
   final MirroredDirectory standby;
@@ -19,8 +20,22 @@ final class Epoch {
   /** The content of each snapshot that the source has taken. */
   final Map<String, Content> snapshots = new HashMap<>();
 
-  /** What the standby has in full: its last round, or else the tree with which the epoch began. */
-  Optional<Content> mirrored;
+  /** What the standby has: its last round, or else the tree with which the epoch began. */
+  Optional<TreeImage> mirrored;
+
+  /** The same with the chunks of the source, and with those of the standby. */
+  StoredTree original = StoredTree.EMPTY;
+
+  StoredTree copy = StoredTree.EMPTY;
+
+  /** The files that the last round has left out, because the source has lost them. */
+  List<String> gaps = List.of();
+
+  /** The standby has all writes that were acknowledged before this time. */
+  long mirroredUntilNanos;
+
+  /** The time of the snapshot of the last round, which may have gaps. */
+  long lastRoundTakenNanos;
 
   int rounds;
   long lastRoundCompletedNanos;
@@ -42,11 +57,7 @@ final class Epoch {
     this.source = source;
     this.standby = standby;
     this.startNanos = startNanos;
-    this.mirrored = tree.map(image -> new Content(image, startNanos));
-  }
-
-  /** The standby has all writes that were acknowledged before this time. */
-  long mirroredUntilNanos() {
-    return mirrored.map(Content::takenNanos).orElse(0L);
+    this.mirrored = tree;
+    this.mirroredUntilNanos = tree.isPresent() ? startNanos : 0;
   }
 }

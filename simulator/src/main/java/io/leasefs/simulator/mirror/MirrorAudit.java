@@ -9,6 +9,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.workload.MarkWriter;
 import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.workload.TreeImage;
@@ -26,10 +27,16 @@ final class MirrorAudit {
 
   private final EventLoop loop;
   private final WriteRules rules;
+  private final Losses losses;
   private final Map<MirroredDirectory, PlainClient> clients;
   private final Map<FilePath, CompletableFuture<ByteBuffer>> reads = new HashMap<>();
 
-  MirrorAudit(EventLoop loop, WriteRules rules, Map<MirroredDirectory, PlainClient> clients) {
+  MirrorAudit(
+      EventLoop loop,
+      WriteRules rules,
+      Losses losses,
+      Map<MirroredDirectory, PlainClient> clients) {
+    this.losses = losses;
     this.loop = loop;
     this.rules = rules;
     this.clients = clients;
@@ -51,8 +58,20 @@ final class MirrorAudit {
                     read(standby, round, name).thenAccept(bytes -> compare(name, bytes, entry)));
               }
             });
-    rules.writes().forEach(write -> checks.add(find(write, standby, round)));
+    for (WriteRules.Write write : rules.writes()) {
+      if (!loop.exempts(Exemption.MIRROR_WIPED, mayBeWiped(write))) {
+        checks.add(find(write, standby, round));
+      }
+    }
     return CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new));
+  }
+
+  /**
+   * Whether only one site may have had the write, and has lost its disks since it opened the file.
+   */
+  private boolean mayBeWiped(WriteRules.Write write) {
+    return rules.mayBeLeftBehind(write)
+        && losses.wasWipedAfter(write.side(), rules.epochStartNanos(write));
   }
 
   private static FilePath lastRound(StateView view, MirroredDirectory side) {

@@ -5,6 +5,7 @@ import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.world.SimulatedWorld;
 import io.leasefs.simulator.world.Sites;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
@@ -14,6 +15,9 @@ import java.util.Set;
 final class MirrorFaults {
   /** The longest faults outlast this, so that a mirror gives up on requests that arrive later. */
   private static final long CLIENT_TIMEOUT_NANOS = 20 * MirrorPlan.SECOND;
+
+  private static final String CORRUPT = "CORRUPT_CHUNK";
+  private static final int MAX_CORRUPTED = 6;
 
   private enum Kind {
     KILL_MIRROR,
@@ -52,6 +56,22 @@ final class MirrorFaults {
     maxFaults = limit;
     processes.forEach(process -> process.onRoundStart(() -> roundStarts(process)));
     injectLater();
+  }
+
+  /** Now and then corrupts all replicas of a chunk, at either side. */
+  void beginCorruption(Losses losses, List<MirroredDirectory> sides) {
+    loop.post(
+        random.nextLong(8 * ttlNanos),
+        "mirror fault",
+        () -> {
+          if (injected.size() < maxFaults
+              && Collections.frequency(injected, CORRUPT) < MAX_CORRUPTED) {
+            if (losses.corrupt(pick(sides))) {
+              injected.add(CORRUPT);
+            }
+            beginCorruption(losses, sides);
+          }
+        });
   }
 
   void heal() {

@@ -3,6 +3,7 @@ package io.leasefs.simulator.mirror;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.mirror.Mirror;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -25,6 +26,7 @@ final class MirrorOperator {
   private final Sites sites;
   private final MirrorPlan plan;
   private final RoundRules rounds;
+  private final Losses losses;
   private final Random random;
   private final long ttlNanos;
   private final List<MirrorProcess> services = new ArrayList<>();
@@ -33,7 +35,14 @@ final class MirrorOperator {
   private MirrorOptions options;
   private boolean stopped;
 
-  MirrorOperator(EventLoop loop, Sites sites, MirrorPlan plan, RoundRules rounds, Random random) {
+  MirrorOperator(
+      EventLoop loop,
+      Sites sites,
+      MirrorPlan plan,
+      RoundRules rounds,
+      Losses losses,
+      Random random) {
+    this.losses = losses;
     this.loop = loop;
     this.sites = sites;
     this.plan = plan;
@@ -78,13 +87,52 @@ final class MirrorOperator {
     }
   }
 
-  /** Completes after the last step. */
-  CompletableFuture<?> takeSteps() {
-    CompletableFuture<?> done = completedFuture(true);
+  /** Takes no step before {@code startNanos}, and completes after the last one. */
+  CompletableFuture<?> takeSteps(long startNanos) {
+    CompletableFuture<?> done = until(() -> loop.now() >= startNanos);
     for (MirrorPlan.Step step : plan.steps()) {
       done = done.thenCompose(_ -> awaitRounds()).thenCompose(_ -> take(step));
     }
     return done;
+  }
+
+  /** Lets users write to a source whose rounds cannot renew its lease. */
+  void turnLeaseOff() {
+    if (!stopped && !options.maxLag().orElseThrow().isZero()) {
+      loop.note("MIRROR LEASE OFF");
+      options = options.withMaxLag(Duration.ZERO);
+      startServices();
+    }
+  }
+
+  /** Tries once to repair the source's lost files from the standby. */
+  CompletableFuture<?> repairSource(MirrorProcess host) {
+    Epoch epoch = rounds.epoch();
+    return host.run(
+        (events, process) ->
+            new Mirror(options, events)
+                .repair(
+                    epoch.source.connect(process),
+                    epoch.standby.connect(process),
+                    random.nextBoolean())
+                .handle(
+                    (result, failure) -> {
+                      loop.note("MIRROR REPAIR " + (failure == null ? result.files() : failure));
+                      if (failure != null
+                          && Futures.failureOf(failure).code() == ErrorCode.INTERNAL) {
+                        loop.violated("BUG", "a repair fails with " + failure);
+                      }
+                      return true;
+                    }));
+  }
+
+  /** The files that the standby's last round has lost. */
+  List<String> lostAtStandby() {
+    return losses.lost(rounds.epoch().standby, rounds.epoch().copy);
+  }
+
+  CompletableFuture<Boolean> awaitRepair() {
+    return until(() -> lostAtStandby().isEmpty());
   }
 
   void stop() {
@@ -122,7 +170,30 @@ final class MirrorOperator {
         startServices();
         yield awaitSnapshot();
       }
+      case WIPE_STANDBY -> wipe(epoch.standby).thenCompose(_ -> useEmptyStandby());
+      case WIPE_SOURCE ->
+          wipe(epoch.source).thenCompose(_ -> disaster(epoch)).thenCompose(_ -> useEmptyStandby());
     };
+  }
+
+  /** Only a master that has applied its whole log can tell which chunks are lost. */
+  private CompletableFuture<Boolean> wipe(MirroredDirectory side) {
+    return until(side.world().checks().cluster::isNewest)
+        .thenApply(
+            _ -> {
+              losses.wipe(side);
+              return true;
+            });
+  }
+
+  /** The switch is repeated until it succeeds, which it must not while files are missing. */
+  private CompletableFuture<Boolean> useEmptyStandby() {
+    Epoch epoch = rounds.epoch();
+    if (random.nextBoolean()) {
+      return until(() -> losses.hasNoticedWipe(epoch.standby)).thenCompose(_ -> switchOver(epoch));
+    }
+    int before = epoch.rounds;
+    return until(() -> epoch.rounds > before).thenCompose(_ -> awaitRepair());
   }
 
   private CompletableFuture<Boolean> switchOver(Epoch epoch) {

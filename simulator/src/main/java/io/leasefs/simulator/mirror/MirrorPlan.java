@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * What a seed draws for its mirror.
@@ -50,13 +51,24 @@ record MirrorPlan(Duration interval, Duration maxLag, int services, List<Step> s
     /** Promotes the standby while the mirror reaches both sites. */
     PROMOTE,
     /** Restarts the mirror with a longer or shorter site lease, or with none. */
-    CHANGE_LEASE
+    CHANGE_LEASE,
+    /** Empties the standby's disks, and waits for its files or else tries to switch to it. */
+    WIPE_STANDBY,
+    /** Empties the source's disks and promotes the standby. Then does as above with the former. */
+    WIPE_SOURCE
   }
 
-  static MirrorPlan draw(Random random, long ttlNanos, int maxSteps) {
+  private static final List<Step> WIPES = List.of(Step.WIPE_STANDBY, Step.WIPE_SOURCE);
+
+  /** With {@code wipes}, one of the steps empties the disks of a site. */
+  static MirrorPlan draw(Random random, long ttlNanos, int maxSteps, boolean wipes) {
+    List<Step> others = Stream.of(Step.values()).filter(step -> !WIPES.contains(step)).toList();
     List<Step> steps = new ArrayList<>();
     for (int i = random.nextInt(maxSteps); i >= 0; i--) {
-      steps.add(Step.values()[random.nextInt(Step.values().length)]);
+      steps.add(others.get(random.nextInt(others.size())));
+    }
+    if (wipes) {
+      steps.set(random.nextInt(steps.size()), WIPES.get(random.nextInt(WIPES.size())));
     }
     return new MirrorPlan(
         Duration.ofNanos(random.nextLong(ttlNanos / 3, 3 * ttlNanos / 2)),
@@ -71,7 +83,7 @@ record MirrorPlan(Duration interval, Duration maxLag, int services, List<Step> s
   }
 
   /** Draws a small cluster without clients of its own. Both sites assume the same clock drift. */
-  static Swarm drawSite(Random random, long ttlNanos, long driftPpm) {
+  static Swarm drawSite(Random random, long ttlNanos, long driftPpm, boolean scrubs) {
     Set<Fault> faults = EnumSet.of(Fault.RESET);
     SITE_FAULTS.stream().filter(_ -> random.nextInt(3) == 0).forEach(faults::add);
     return new Swarm(
@@ -92,7 +104,7 @@ record MirrorPlan(Duration interval, Duration maxLag, int services, List<Step> s
         /* writesOn= */ random.nextBoolean(),
         /* clocksInBound= */ true,
         /* powerCuts= */ 0,
-        /* scrubs= */ false,
+        scrubs,
         /* files= */ 0,
         /* readsOneIn= */ 1,
         /* lingers= */ random.nextBoolean(),

@@ -29,6 +29,7 @@ final class MirrorProcess {
   private Optional<Job> job = Optional.empty();
   private Runnable onRoundStart = () -> {};
   private String lastProblem = "none";
+  private int attempts;
 
   MirrorProcess(Sites sites, String name) {
     this.host = sites.addSharedHost(name);
@@ -62,6 +63,11 @@ final class MirrorProcess {
   /** Sets what runs whenever this host begins to send a round. */
   void onRoundStart(Runnable listener) {
     onRoundStart = listener;
+  }
+
+  /** How often this host has begun or resumed to send a round. */
+  int attempts() {
+    return attempts;
   }
 
   @Override
@@ -98,6 +104,7 @@ final class MirrorProcess {
     if (event instanceof MirrorEvent.Retrying retrying) {
       failed(retrying.failure());
     } else if (event instanceof MirrorEvent.RoundStarted) {
+      attempts++;
       onRoundStart.run();
     }
   }

@@ -33,6 +33,9 @@ public final class MirrorScenario {
   /** Allows for a client's timeout of 20 s, for a site lease, and for a few rounds. */
   private static final long STAGE_NANOS = 90 * SECOND;
 
+  /** A protected standby keeps its role for long enough to receive some restores. */
+  private static final long PROTECTED_NANOS = 6 * SECOND;
+
   /** Advances the run. */
   public interface Driver {
     /** Runs until the condition holds or the time has passed, and returns whether it holds. */
@@ -48,6 +51,10 @@ public final class MirrorScenario {
   private final Writers writers;
   private final MirrorOperator operator;
   private final MirrorFaults faults;
+  private final Optional<Hazards> hazards;
+  private final Losses losses;
+  private final Administrators administrators;
+  private final TrafficRules traffic;
   private final Host inspector;
   private Optional<Chaos> chaos = Optional.empty();
   private CompletableFuture<?> steps = new CompletableFuture<>();
@@ -55,24 +62,38 @@ public final class MirrorScenario {
   /**
    * @param first the run's own cluster, whose faults and checks remain the caller's
    * @param maxSteps the most switches, promotions and changes of the lease
+   * @param hazards present in a run of only the mirror, in which nothing else destroys data
    */
-  public MirrorScenario(EventLoop loop, SimulatedWorld first, Random random, int maxSteps) {
+  public MirrorScenario(
+      EventLoop loop,
+      SimulatedWorld first,
+      Random random,
+      int maxSteps,
+      Optional<Hazards> hazards) {
     Swarm own = first.swarm();
-    Swarm other = MirrorPlan.drawSite(random, own.ttlNanos(), own.driftPpm());
+    Swarm other =
+        MirrorPlan.drawSite(
+            random, own.ttlNanos(), own.driftPpm(), hazards.filter(Hazards::corrupts).isPresent());
     this.loop = loop;
+    this.hazards = hazards;
+    this.losses = new Losses(loop, random);
     this.second =
         new SimulatedWorld(loop, other, random.nextBoolean() ? 1 : 3, Sites.SECOND_PREFIX);
     this.sites = new Sites(first, second);
-    this.plan = MirrorPlan.draw(random, own.ttlNanos(), maxSteps);
+    this.plan =
+        MirrorPlan.draw(
+            random, own.ttlNanos(), maxSteps, hazards.filter(Hazards::wipes).isPresent());
     var here = new MirroredDirectory(first, new FilePath("/mirrored"));
     var there = new MirroredDirectory(second, new FilePath("/dr/data"));
     this.rounds =
         random.nextBoolean()
-            ? new RoundRules(loop, here, there)
-            : new RoundRules(loop, there, here);
+            ? new RoundRules(loop, losses, here, there)
+            : new RoundRules(loop, losses, there, here);
     this.writes = new WriteRules(loop, rounds, own);
     this.writers = new Writers(loop, writes, random);
-    this.operator = new MirrorOperator(loop, sites, plan, rounds, random);
+    this.operator = new MirrorOperator(loop, sites, plan, rounds, losses, random);
+    this.administrators = new Administrators(loop, rounds, losses, operator, random);
+    this.traffic = new TrafficRules(loop, rounds, losses);
     this.faults = new MirrorFaults(loop, sites, operator.processes(), writers, random);
     this.inspector = sites.addSharedHost("inspector");
     second.masters().letProposalsStray(random);
@@ -87,13 +108,15 @@ public final class MirrorScenario {
         driver.pass(STAGE_NANOS, () -> second.liveServers() == second.swarm().chunkServers())
             && succeeds(driver, process -> prepare(first, process));
     if (started) {
+      hazards.ifPresent(this::startHazards);
       writers.start(first.source);
       driver.pass(SECOND, () -> false);
       operator.startServices();
     }
     if (started && driver.pass(STAGE_NANOS, () -> !first.snapshots.isEmpty())) {
       writers.start(first.standby);
-      steps = operator.takeSteps();
+      boolean protects = hazards.filter(Hazards::protects).isPresent();
+      steps = operator.takeSteps(loop.now() + (protects ? PROTECTED_NANOS : 0));
       Futures.onDone(steps, _ -> {}, failure -> loop.violated("BUG", "the operator: " + failure));
     } else if (!loop.isOver()) {
       loop.violated(PROGRESS, describe("the mirror does not start"));
@@ -105,6 +128,9 @@ public final class MirrorScenario {
     chaos = Optional.of(new Chaos(loop, second, second.swarm(), maxFaults, null, () -> {}));
     chaos.get().begin();
     faults.begin(maxFaults);
+    if (hazards.filter(Hazards::corrupts).isPresent()) {
+      faults.beginCorruption(losses, List.of(rounds.epoch().source, rounds.epoch().standby));
+    }
   }
 
   public void heal() {
@@ -125,6 +151,9 @@ public final class MirrorScenario {
       unfinished = Optional.of("the standby cannot be read");
     }
     loop.evaluated(PROGRESS);
+    if (unfinished.isEmpty()) {
+      traffic.check();
+    }
     second.masters().catchUp();
     return unfinished.filter(_ -> !loop.isOver()).map(this::describe);
   }
@@ -132,6 +161,7 @@ public final class MirrorScenario {
   /** Kills the mirror and its writers. */
   public void stop() {
     writers.stop();
+    administrators.stop();
     operator.stop();
     rounds.stop();
   }
@@ -154,13 +184,23 @@ public final class MirrorScenario {
   }
 
   /** Draws the settings of a small cluster. */
-  public static Swarm drawSite(Random random, long ttlNanos, long driftPpm) {
-    return MirrorPlan.drawSite(random, ttlNanos, driftPpm);
+  public static Swarm drawSite(Random random, long ttlNanos, long driftPpm, Hazards hazards) {
+    return MirrorPlan.drawSite(random, ttlNanos, driftPpm, hazards.corrupts());
   }
 
   @Override
   public String toString() {
-    return plan + ", second site " + second.swarm();
+    return plan + hazards.map(drawn -> ", " + drawn).orElse("") + ", second site " + second.swarm();
+  }
+
+  private void startHazards(Hazards drawn) {
+    Epoch first = rounds.epoch();
+    rounds.observe(new OpennessRules(loop));
+    rounds.observe(traffic);
+    traffic.watch(first.source, operator.processes());
+    traffic.watch(first.standby, operator.processes());
+    writers.enableRestores();
+    administrators.start(drawn, sites);
   }
 
   private CompletableFuture<?> prepare(Epoch first, SimulatedProcess process) {
@@ -179,8 +219,12 @@ public final class MirrorScenario {
     writers.stop();
     long stopped = loop.now();
     Epoch last = rounds.epoch();
-    if (!driver.pass(STAGE_NANOS, () -> last.mirroredUntilNanos() > stopped)) {
+    if (!driver.pass(STAGE_NANOS, () -> last.mirroredUntilNanos > stopped)) {
       return Optional.of("the mirror does not catch up");
+    }
+    CompletableFuture<?> repaired = operator.awaitRepair();
+    if (!driver.pass(STAGE_NANOS, repaired::isDone)) {
+      return Optional.of("the standby's lost files do not come back");
     }
     FilePath probe = last.source.path().child("probe");
     return succeeds(driver, process -> new PlainClient(last.source.world(), process).mkdirs(probe))
@@ -193,7 +237,7 @@ public final class MirrorScenario {
     Map<MirroredDirectory, PlainClient> clients =
         Maps.toMap(
             List.of(last.source, last.standby), side -> new PlainClient(side.world(), process));
-    return new MirrorAudit(loop, writes, clients).run(last.standby);
+    return new MirrorAudit(loop, writes, losses, clients).run(last.standby);
   }
 
   /** Repeats a task in a new process until it succeeds, or the time for a stage has passed. */
@@ -213,6 +257,7 @@ public final class MirrorScenario {
   }
 
   private String describe(String problem) {
-    return problem + ": " + operator.processes() + ", " + rounds;
+    return "%s: %s, %s; the standby has lost %s"
+        .formatted(problem, operator.processes(), rounds, operator.lostAtStandby());
   }
 }

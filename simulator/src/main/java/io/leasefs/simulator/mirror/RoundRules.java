@@ -13,9 +13,13 @@ import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.workload.TreeImage;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Follows the logs of both clusters, and compares their trees whenever one says that they are
@@ -30,21 +34,49 @@ final class RoundRules {
   /** The last round's, the next one's, and a late request from each of two former mirrors. */
   private static final int MAX_SNAPSHOTS = 4;
 
+  /** Learns what the logs say, after the epochs have been brought up to date. */
+  interface Observer {
+    /** The source has taken a snapshot for a round. */
+    default void snapshotTaken(StoredTree tree) {}
+
+    /** A standby has applied any entry of its log. */
+    default void standbyApplied(MirroredDirectory side, StateView view) {}
+
+    /** A standby has logged a step of the mirror that completes no round. */
+    default void standbyStepped(MirroredDirectory side, StateView view) {}
+
+    default void completed(Epoch epoch) {}
+
+    default void demoted(StoredTree tree) {}
+
+    default void becameSource(Epoch ended, StoredTree tree) {}
+  }
+
   private final EventLoop loop;
+  private final Losses losses;
+  private final List<Observer> observers = new ArrayList<>();
   private final List<Epoch> epochs = new ArrayList<>();
   private final Map<MirroredDirectory, State> states = new HashMap<>();
 
   /** The tree of the side that was last demoted, at that moment. */
   private Optional<TreeImage> demoted = Optional.empty();
 
+  /** A locked schedule that waits for a round locks the last one, which then outlives its use. */
+  private final Set<String> locked = new HashSet<>();
+
   private boolean watching = true;
 
-  RoundRules(EventLoop loop, MirroredDirectory source, MirroredDirectory standby) {
+  RoundRules(EventLoop loop, Losses losses, MirroredDirectory source, MirroredDirectory standby) {
     this.loop = loop;
+    this.losses = losses;
     epochs.add(new Epoch(source, standby, loop.now(), Optional.empty()));
     for (MirroredDirectory side : List.of(source, standby)) {
       side.world().checks().observe((operation, _, view) -> applied(side, operation, view));
     }
+  }
+
+  void observe(Observer observer) {
+    observers.add(observer);
   }
 
   List<Epoch> epochs() {
@@ -72,20 +104,25 @@ final class RoundRules {
     }
     State before = states.put(side, state);
     followSnapshots(side, view);
+    if (before != null && before.role().receives() && state.role().receives()) {
+      observers.forEach(observer -> observer.standbyApplied(side, view));
+    }
     if (before == null || before.equals(state)) {
       return;
     }
     loop.remember(() -> "MIRROR STATE " + state);
     if (before.role().receives() && !state.role().receives()) {
-      becameSource(side, before.role() == Role.PROMOTING, TreeImage.of(view, side.path()));
+      becameSource(side, before.role() == Role.PROMOTING, view);
     } else if (!before.role().receives() && state.role().receives()) {
       demoted = Optional.of(TreeImage.of(view, side.path()));
+      observers.forEach(observer -> observer.demoted(StoredTree.of(view, side.path())));
     } else if (state.role().receives() && !state.lastRound().equals(before.lastRound())) {
       completed(side, state, view);
-    } else if (side.equals(epoch().standby)
-        && state.settings().maxLagNanos() == 0
-        && state.leaseNanos() == 0) {
-      epoch().leaseNanos = 0; // An operator can turn the lease off without a round.
+    } else if (side.equals(epoch().standby)) {
+      if (state.settings().maxLagNanos() == 0 && state.leaseNanos() == 0) {
+        epoch().leaseNanos = 0; // An operator can turn the lease off without a round.
+      }
+      observers.forEach(observer -> observer.standbyStepped(side, view));
     }
   }
 
@@ -93,17 +130,24 @@ final class RoundRules {
   private void followSnapshots(MirroredDirectory side, StateView view) {
     List<String> own =
         side.snapshots(view).stream().filter(name -> name.startsWith("mirror-")).toList();
-    if (loop.evaluates(SNAPSHOTS, !own.isEmpty()) && own.size() > MAX_SNAPSHOTS) {
+    if (!view.snapshots().locks().isEmpty()) {
+      locked.addAll(side.lockedSnapshots(view));
+    }
+    if (loop.evaluates(SNAPSHOTS, !own.isEmpty())
+        && own.stream().filter(name -> !locked.contains(name)).count() > MAX_SNAPSHOTS) {
       loop.violated(SNAPSHOTS, side + " has the snapshots " + own);
     }
     if (side.equals(epoch().source)) {
       for (String name : own) {
-        epoch()
-            .snapshots
-            .computeIfAbsent(
-                name, _ -> new Epoch.Content(TreeImage.of(view, side.path()), loop.now()));
+        epoch().snapshots.computeIfAbsent(name, _ -> taken(side, view));
       }
     }
+  }
+
+  private Epoch.Content taken(MirroredDirectory source, StateView view) {
+    StoredTree stored = StoredTree.of(view, source.path());
+    observers.forEach(observer -> observer.snapshotTaken(stored));
+    return new Epoch.Content(TreeImage.of(view, source.path()), stored, loop.now());
   }
 
   private void completed(MirroredDirectory side, State standby, StateView view) {
@@ -117,28 +161,65 @@ final class RoundRules {
       return;
     }
     FilePath snapshot = SnapshotApi.path(side.path(), standby.lastRound().orElseThrow().snapshot());
-    for (FilePath copy : List.of(snapshot, side.path())) {
-      compare(ROUND, copy, TreeImage.of(view, copy), sent.get().tree());
+    TreeImage received = TreeImage.of(view, snapshot);
+    StoredTree stored = StoredTree.of(view, side.path());
+    epoch.gaps = gaps(sent.get(), received, stored);
+    compare(ROUND, snapshot, received.without(epoch.gaps), sent.get().tree().without(epoch.gaps));
+    compare(ROUND, side.path(), TreeImage.of(view, side.path()), received);
+    epoch.mirrored = Optional.of(received);
+    epoch.original = sent.get().stored();
+    epoch.copy = stored;
+    epoch.lastRoundTakenNanos = sent.get().takenNanos();
+    if (epoch.gaps.isEmpty()) {
+      epoch.mirroredUntilNanos = sent.get().takenNanos();
     }
-    epoch.mirrored = sent;
     epoch.rounds++;
     epoch.lastRoundCompletedNanos = loop.now();
     epoch.leaseNanos = standby.leaseNanos();
+    observers.forEach(observer -> observer.completed(epoch));
   }
 
-  private void becameSource(MirroredDirectory side, boolean promoted, TreeImage tree) {
+  /** Of a file that the source has lost, the standby may have an earlier version, or none. */
+  private List<String> gaps(Epoch.Content sent, TreeImage received, StoredTree stored) {
+    Epoch epoch = epoch();
+    List<String> gaps =
+        losses.lost(epoch.source, sent.stored()).stream()
+            .filter(
+                path ->
+                    !Objects.equals(received.entries().get(path), sent.tree().entries().get(path)))
+            .toList();
+    for (String path : gaps) {
+      loop.reached("MIRROR_ROUND_HAS_GAPS");
+      Stream<StoredTree> versions =
+          Stream.concat(
+              Stream.of(epoch.copy), epoch.snapshots.values().stream().map(Epoch.Content::stored));
+      StoredTree.Entry left = stored.entries().get(path);
+      if (left != null
+          && versions
+              .flatMap(tree -> tree.entries().values().stream())
+              .noneMatch(file -> file.bytes().equals(left.bytes()))) {
+        loop.violated(ROUND, epoch.standby + path + " has bytes that the source never had");
+      }
+    }
+    return gaps;
+  }
+
+  private void becameSource(MirroredDirectory side, boolean promoted, StateView view) {
     Epoch ended = epoch();
     String rule = promoted ? PROMOTE : SWITCH;
-    Optional<TreeImage> expected = promoted ? ended.mirrored.map(Epoch.Content::tree) : demoted;
+    Optional<TreeImage> expected = promoted ? ended.mirrored : demoted;
     if (expected.isEmpty()
         || !(promoted || requireNonNull(states.get(ended.source)).role().receives())) {
       loop.violated(rule, side + " becomes the source too early: " + this);
       return;
     }
-    compare(rule, side.path(), tree, expected.get());
+    compare(rule, side.path(), TreeImage.of(view, side.path()), expected.get());
     ended.endNanos = loop.now();
     ended.promoted = promoted;
     epochs.add(new Epoch(side, ended.source, loop.now(), expected));
+    epoch().original = StoredTree.of(view, side.path());
+    epoch().copy = ended.original;
+    observers.forEach(observer -> observer.becameSource(ended, epoch().original));
   }
 
   private void compare(String rule, FilePath copy, TreeImage actual, TreeImage expected) {

@@ -71,7 +71,7 @@ final class WriteRules {
       return epoch.promoted;
     }
     // A round that shortens the lease does not take back what heartbeats have already allowed.
-    return loop.now() > epoch.mirroredUntilNanos() + onSlowClock(epoch.leaseNanos)
+    return loop.now() > epoch.mirroredUntilNanos + onSlowClock(epoch.leaseNanos)
         && loop.now() > epoch.lastRoundCompletedNanos + onSlowClock(swarm.ttlNanos());
   }
 
@@ -82,12 +82,21 @@ final class WriteRules {
       Epoch epoch = own.get(i);
       long nextStart = i + 1 < own.size() ? own.get(i + 1).startNanos : Epoch.NEVER;
       if (epoch.promoted
-          && write.endNanos >= epoch.mirroredUntilNanos()
+          && write.endNanos >= epoch.mirroredUntilNanos
           && write.startNanos < nextStart) {
         return true;
       }
     }
     return false;
+  }
+
+  /** When the write's side last became the source before the write ended. */
+  long epochStartNanos(Write write) {
+    return epochsOf(write.side).stream()
+        .mapToLong(epoch -> epoch.startNanos)
+        .filter(start -> start <= write.endNanos)
+        .max()
+        .orElseThrow();
   }
 
   private Optional<String> brokenRule(MirroredDirectory side, long startNanos) {
@@ -100,7 +109,7 @@ final class WriteRules {
     if (startNanos > epoch.endNanos && (leased || !epoch.promoted)) {
       return Optional.of(EXCLUSIVE);
     }
-    long leaseEnd = epoch.mirroredUntilNanos() + onSlowClock(epoch.leaseNanos);
+    long leaseEnd = epoch.mirroredUntilNanos + onSlowClock(epoch.leaseNanos);
     return leased && startNanos > Math.max(leaseEnd, epoch.lastRoundCompletedNanos)
         ? Optional.of(LAG)
         : Optional.empty();

@@ -1,9 +1,11 @@
 package io.leasefs.simulator.rules;
 
+import com.google.common.primitives.Bytes;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
@@ -73,17 +75,58 @@ public final class ReplicaProbe {
     return intact;
   }
 
+  /** Whether the server has a replica whose first block its disk returns intact. */
+  public static boolean hasFirstBlock(ChunkServer server, ChunkHandle chunk) {
+    ChunkServer.Copy copy = find(server, chunk).orElse(null);
+    try {
+      return copy != null
+          && copy.stored().committedLength() > 0
+          && ScopedValue.where(LOOKING, true).call(() -> copy.stored().badBlocks(0, 1)).isEmpty();
+    } catch (IOException | LeaseFsException e) {
+      return false;
+    }
+  }
+
+  /** A place on a server's first disk. */
+  public record Position(String file, long offset) {}
+
+  /** Where the content of a replica on the first disk begins; empty if it cannot be read. */
+  public static Optional<Position> firstByte(
+      ChunkServer server, SimulatedDisk disk, ChunkHandle chunk) {
+    byte[] content = find(server, chunk).flatMap(ReplicaProbe::content).orElse(new byte[0]);
+    String data = new ChunkNames(chunk).data();
+    if (content.length == 0) {
+      return Optional.empty();
+    }
+    if (disk.length(data) > 0) {
+      return Optional.of(new Position(data, 0));
+    }
+    return packedIn(disk.fork(0))
+        .filter(entry -> entry.handle().equals(chunk))
+        .findFirst()
+        .map(
+            entry -> {
+              String pack = "%s/%08x.pack".formatted(PackStore.DIRECTORY, entry.pack());
+              int from = entry.offset() + entry.stateBytes();
+              byte[] rest = disk.peek(pack, from, (int) disk.length(pack) - from).array();
+              return new Position(pack, from + Bytes.indexOf(rest, content));
+            });
+  }
+
   /** The chunks that a restart would find in the packs of this disk. */
   static List<ChunkHandle> inPacks(SimulatedDisk disk) {
     SimulatedDisk fork = disk.fork(0);
-    return Stream.of(fork, new SecondDisk(fork)).flatMap(ReplicaProbe::packedIn).toList();
+    return Stream.of(fork, new SecondDisk(fork))
+        .flatMap(ReplicaProbe::packedIn)
+        .map(PackEntry::handle)
+        .toList();
   }
 
-  private static Stream<ChunkHandle> packedIn(Disk fork) {
+  private static Stream<PackEntry> packedIn(Disk fork) {
     try {
       PackStore packs =
           new PackStore(fork, name -> open(fork, name), Runnable::run, Runnable::run, () -> 0);
-      return packs.after(0, Integer.MAX_VALUE).stream().map(PackEntry::handle);
+      return packs.after(0, Integer.MAX_VALUE).stream();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

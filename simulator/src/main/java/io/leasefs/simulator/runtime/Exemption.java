@@ -67,6 +67,14 @@ public enum Exemption {
   I9_LOST_OPENING("I9.lost-opening", 0.29),
   /** A refusal is not committed, and its chunk may have changed while the task was paused. */
   I9_PAUSED("I9.paused", 0.01),
+  /** A mirror reads again a part of a file that had not arrived whole when an attempt ended. */
+  MIRROR_IN_FLIGHT("MIRROR.in-flight", 0.8),
+  /** A mirror's status is ok, before the mirror could know that the standby lacks data. */
+  MIRROR_UNNOTICED("MIRROR.unnoticed", 0.75),
+  /** A switch succeeds, and the standby's loss was not noticed before the last round began. */
+  MIRROR_UNNOTICED_AT_SWITCH("MIRROR.unnoticed-at-switch", 0.05),
+  /** A write was not mirrored before a promotion, and its site has lost all its disks. */
+  MIRROR_WIPED("MIRROR.wiped", 0.25),
   /** A success was decided within the site lease, by a task that was then paused. */
   MIRROR_PAUSED("MIRROR.paused", 0.01),
   /** An orphan replica stays, because not all members of its chunk are healthy. */

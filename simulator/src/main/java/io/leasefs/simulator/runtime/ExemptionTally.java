@@ -30,6 +30,16 @@ public final class ExemptionTally {
           Exemption.I19_CONDEMNED, 0.03,
           Exemption.I29_UNEXAMINED, 0.2);
 
+  /** The same for runs of only the mirror, half of which wipe a site, and half corrupt chunks. */
+  private static final Map<Exemption, Double> MIRROR_SHARES =
+      Map.of(
+          Exemption.I2_SEALED, 0.95,
+          Exemption.I3_DAMAGED, 0.8,
+          Exemption.I3_LOST_DISK, 0.6,
+          Exemption.I6_FORGOTTEN, 0.75,
+          Exemption.I8_TRUNCATED, 0.5,
+          Exemption.I26_CORRUPTING_FAULTS, 0.5);
+
   private final Multiset<Exemption> using = EnumMultiset.create(Exemption.class);
   private final ToDoubleFunction<Exemption> maxShare;
   private long runs;
@@ -49,6 +59,10 @@ public final class ExemptionTally {
 
   public static ExemptionTally ofStormRuns() {
     return new ExemptionTally(one -> STORM_SHARES.getOrDefault(one, one.maxShare()));
+  }
+
+  public static ExemptionTally ofMirrorRuns() {
+    return new ExemptionTally(one -> MIRROR_SHARES.getOrDefault(one, one.maxShare()));
   }
 
   /** Adds one run. */

@@ -62,6 +62,13 @@ public record TreeImage(SortedMap<String, Entry> entries) {
     return new TreeImage(entries);
   }
 
+  /** The tree as if it lacked these files. */
+  public TreeImage without(List<String> files) {
+    var rest = new TreeMap<>(entries);
+    files.forEach(rest::remove);
+    return new TreeImage(rest);
+  }
+
   /** Describes the first entry that is not as expected. */
   public Optional<String> differenceFrom(TreeImage expected) {
     return Sets.union(expected.entries.keySet(), entries.keySet()).stream()

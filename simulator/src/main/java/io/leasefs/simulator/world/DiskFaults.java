@@ -5,10 +5,12 @@ import static java.util.Objects.requireNonNull;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.common.api.DiskChange;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.rules.DiskSnapshot;
+import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
@@ -169,6 +171,26 @@ public final class DiskFaults {
           loop.note("BAD SECTOR there");
           node.disk.breakSector(name, position);
         }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Corrupts the first byte of a running server's replica, if it has one that is intact. */
+  public void corrupt(ChunkNode node, ChunkHandle chunk, boolean badSector) {
+    ChunkServer server = requireNonNull(node.host.process()).service(ChunkServer.class);
+    ReplicaProbe.Position first =
+        ReplicaProbe.firstByte(requireNonNull(server), node.disk, chunk).orElse(null);
+    if (first == null) {
+      return;
+    }
+    loop.note("FLIP at " + node.host + " in " + first.file() + " at " + first.offset());
+    try {
+      node.disk.flipBit(first.file(), first.offset(), 0);
+      // In a pack, the sector also holds other chunks.
+      if (badSector && first.file().endsWith(ChunkNode.CONTENT)) {
+        node.disk.breakSector(first.file(), first.offset());
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -40,6 +40,11 @@ class MirrorRunTest {
             WriteRules.LAG,
             LateSuccessRules.LATE,
             MirrorAudit.WRITES,
+            ReadabilityRules.OK,
+            ReadabilityRules.READABLE_SWITCH,
+            OpennessRules.OPEN,
+            TrafficRules.TRAFFIC,
+            Protection.PROTECTION,
             MirrorScenario.PROGRESS);
 
     for (int seed = 1; seed <= MAX_SEED && !missing.isEmpty(); seed++) {

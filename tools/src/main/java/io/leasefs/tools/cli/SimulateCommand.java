@@ -192,6 +192,9 @@ public final class SimulateCommand extends BaseCommand {
     if (storm) {
       return ExemptionTally.ofStormRuns();
     }
+    if (mirror) {
+      return ExemptionTally.ofMirrorRuns();
+    }
     return liveness ? ExemptionTally.ofLivenessRuns() : new ExemptionTally();
   }
 

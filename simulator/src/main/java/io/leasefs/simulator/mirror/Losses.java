@@ -1,0 +1,160 @@
+package io.leasefs.simulator.mirror;
+
+import static io.leasefs.simulator.mirror.MirrorPlan.MILLI;
+import static io.leasefs.simulator.mirror.MirrorPlan.SECOND;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.rules.ReplicaProbe;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+
+/** Destroys chunks, and knows from the disks which chunks no server can read. */
+final class Losses {
+  /** Within this time a chunkserver has reported what it knows, or else its session has ended. */
+  private static final long REPORT_NANOS = 2 * SECOND;
+
+  private static final long POLL_NANOS = 100 * MILLI;
+
+  private record Chunk(MirroredDirectory side, ChunkHandle handle) {}
+
+  private final EventLoop loop;
+  private final Random random;
+
+  /** For each destroyed chunk, the time from which its master can know that; at first never. */
+  private final Map<Chunk, Long> knownNanos = new HashMap<>();
+
+  private final Map<MirroredDirectory, Long> wipedNanos = new HashMap<>();
+  private List<ChunkHandle> wiped = List.of();
+
+  Losses(EventLoop loop, Random random) {
+    this.loop = loop;
+    this.random = random;
+  }
+
+  /**
+   * Corrupts all replicas of a sealed chunk, if one is at rest. In half of the cases that is the
+   * newest, which a source may not have sent yet. Spares the marks that {@link MirrorAudit} needs.
+   */
+  boolean corrupt(MirroredDirectory side) {
+    SimulatedWorld world = side.world();
+    List<ChunkNode> nodes = world.chunkServers().nodes();
+    if (!world.checks().cluster.isNewest() || servers(side).size() < nodes.size()) {
+      return false;
+    }
+    List<ChunkEntry> chunks =
+        world.state().read(side::churned).entries().values().stream()
+            .flatMap(file -> file.chunks().stream())
+            .filter(chunk -> chunk.isShareable() && chunk.learners().isEmpty())
+            .filter(chunk -> chunk.loggedLength().orElseThrow() > 0)
+            .filter(chunk -> !wasDestroyed(side, chunk.handle()))
+            .sorted(Comparator.comparing(ChunkEntry::handle))
+            .toList();
+    if (chunks.isEmpty()) {
+      return false;
+    }
+    ChunkHandle chunk =
+        chunks
+            .get(random.nextBoolean() ? chunks.size() - 1 : random.nextInt(chunks.size()))
+            .handle();
+    nodes.forEach(node -> world.disks().corrupt(node, chunk, random.nextBoolean()));
+    loop.note("MIRROR LOSS of chunk " + chunk + " in " + side);
+    destroyed(side, List.of(chunk));
+    return true;
+  }
+
+  /** Gives every chunkserver of a site an empty disk. Its masters keep their logs. */
+  void wipe(MirroredDirectory side) {
+    SimulatedWorld world = side.world();
+    wipedNanos.put(side, loop.now());
+    for (ChunkNode node : world.chunkServers().nodes()) {
+      world.disks().wipe(node);
+      loop.post(random.nextLong(SECOND), "starts again", () -> world.chunkServers().restart(node));
+    }
+    wiped =
+        world.state().read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE)).stream()
+            .filter(chunk -> chunk.loggedLength().orElse(1) > 0)
+            .map(ChunkEntry::handle)
+            .toList();
+    destroyed(side, wiped);
+  }
+
+  /** Whether the side's master can know of all that the latest wipe has destroyed. */
+  boolean hasNoticedWipe(MirroredDirectory side) {
+    return wiped.stream()
+        .allMatch(chunk -> knownNanos.getOrDefault(new Chunk(side, chunk), 0L) < loop.now());
+  }
+
+  boolean wasWipedAfter(MirroredDirectory side, long nanos) {
+    return wipedNanos.getOrDefault(side, Long.MIN_VALUE) >= nanos;
+  }
+
+  boolean wasDestroyed(MirroredDirectory side, ChunkHandle chunk) {
+    return knownNanos.containsKey(new Chunk(side, chunk));
+  }
+
+  /** The files of a side's tree that cannot be read. */
+  List<String> lost(MirroredDirectory side, StoredTree tree) {
+    return knownToBeLost(side, tree, Epoch.NEVER);
+  }
+
+  /** Those of them of which the side's master could know at this time. */
+  List<String> knownToBeLost(MirroredDirectory side, StoredTree tree, long nanos) {
+    return tree.filesWith(
+        chunk ->
+            wasDestroyed(side, chunk)
+                && knownNanos.getOrDefault(new Chunk(side, chunk), Epoch.NEVER) <= nanos
+                && servers(side).stream()
+                    .noneMatch(server -> ReplicaProbe.hasFirstBlock(server, chunk)));
+  }
+
+  private void destroyed(MirroredDirectory side, List<ChunkHandle> chunks) {
+    chunks.forEach(chunk -> knownNanos.putIfAbsent(new Chunk(side, chunk), Epoch.NEVER));
+    awaitNotice(side, chunks);
+  }
+
+  /** A loss is noticed when all servers run, and none wrongly takes its replica for intact. */
+  private void awaitNotice(MirroredDirectory side, List<ChunkHandle> chunks) {
+    List<ChunkServer> servers = servers(side);
+    boolean all = servers.size() == side.world().chunkServers().nodes().size();
+    List<ChunkHandle> left =
+        chunks.stream()
+            .filter(chunk -> !all || servers.stream().anyMatch(server -> trusts(server, chunk)))
+            .toList();
+    chunks.stream()
+        .filter(chunk -> !left.contains(chunk))
+        .forEach(
+            chunk ->
+                knownNanos.merge(new Chunk(side, chunk), loop.now() + REPORT_NANOS, Math::min));
+    if (!left.isEmpty()) {
+      loop.post(POLL_NANOS, "losses", () -> awaitNotice(side, left));
+    }
+  }
+
+  private static boolean trusts(ChunkServer server, ChunkHandle chunk) {
+    return ReplicaProbe.find(server, chunk)
+        .filter(copy -> copy.core().report().state() != ReplicaState.DAMAGED)
+        .filter(copy -> copy.stored().committedLength() > 0)
+        .filter(_ -> !ReplicaProbe.hasFirstBlock(server, chunk))
+        .isPresent();
+  }
+
+  private static List<ChunkServer> servers(MirroredDirectory side) {
+    return side.world().chunkServers().nodes().stream()
+        .flatMap(
+            node ->
+                Optional.ofNullable(node.host().process())
+                    .map(process -> process.service(ChunkServer.class))
+                    .stream())
+        .toList();
+  }
+}

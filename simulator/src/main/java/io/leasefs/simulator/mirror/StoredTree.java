@@ -1,0 +1,93 @@
+package io.leasefs.simulator.mirror;
+
+import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.FileEntry;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * A directory tree with the chunks of its files, read from a master's state.
+ *
+ * @param entries by their paths below the root, which has the empty path; parents come first
+ */
+record StoredTree(Map<String, Entry> entries) {
+  static final StoredTree EMPTY = new StoredTree(Map.of());
+
+  /** Identifies a file's content, wherever its chunks end. */
+  record Bytes(long length, int checksum) {}
+
+  /**
+   * A file, link or directory.
+   *
+   * @param chunks without holes
+   * @param bytes empty while a chunk is open
+   */
+  record Entry(FileStatus status, List<ChunkEntry> chunks, Optional<Bytes> bytes) {
+    boolean hasChunk(Predicate<ChunkHandle> test) {
+      return chunks.stream().map(ChunkEntry::handle).anyMatch(test);
+    }
+  }
+
+  static StoredTree of(StateView view, FilePath root) {
+    return of(view, root, _ -> true);
+  }
+
+  /** Leaves out what lies below the directories whose paths fail the test. */
+  static StoredTree of(StateView view, FilePath root, Predicate<String> enters) {
+    StoredTree tree = new StoredTree(new LinkedHashMap<>());
+    tree.add(view, "", view.stat(root), enters);
+    return tree;
+  }
+
+  /** The paths of the files that have such a chunk. */
+  List<String> filesWith(Predicate<ChunkHandle> test) {
+    return entries.entrySet().stream()
+        .filter(named -> named.getValue().hasChunk(test))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  Optional<Entry> find(String path) {
+    return Optional.ofNullable(entries.get(path));
+  }
+
+  private void add(StateView view, String path, FileStatus status, Predicate<String> enters) {
+    entries.put(path, entry(view, status));
+    if (status.isDirectory() && enters.test(path)) {
+      for (FileStatus child : view.list(status.path(), "", Integer.MAX_VALUE)) {
+        add(view, path + "/" + child.path().name(), child, enters);
+      }
+    }
+  }
+
+  private static Entry entry(StateView view, FileStatus status) {
+    List<ChunkEntry> chunks = new ArrayList<>();
+    boolean sealed = true;
+    long length = 0;
+    int checksum = 0;
+    for (ChunkHandle handle : view.file(status.id()).map(FileEntry::chunks).orElse(List.of())) {
+      ChunkSeal seal;
+      if (handle.isHole()) {
+        seal = new ChunkSeal(1, handle.holeBytes(), Crc32c.ofZeros(handle.holeBytes()));
+      } else {
+        chunks.add(view.chunk(handle).orElseThrow());
+        seal = chunks.getLast().visibleSeal().orElse(ChunkSeal.placeholder(0));
+      }
+      sealed &= !seal.isPlaceholder();
+      length += seal.lengthBytes();
+      checksum = Crc32c.combine(checksum, seal.checksum(), seal.lengthBytes());
+    }
+    return new Entry(
+        status, chunks, sealed ? Optional.of(new Bytes(length, checksum)) : Optional.empty());
+  }
+}
