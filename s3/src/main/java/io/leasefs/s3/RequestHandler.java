@@ -72,7 +72,7 @@ final class RequestHandler extends Handler.Abstract {
     S3Exception error =
         switch (failure) {
           case S3Exception known -> known;
-          case LeaseFsException cluster -> S3Exception.of(cluster);
+          case LeaseFsException cluster -> router.translate(cluster);
           default -> {
             LOG.error("internal error request={} operation={}", exchange.id(), operation, failure);
             yield S3Error.INTERNAL_ERROR.exception("Internal error. See the gateway's log.");
@@ -83,7 +83,7 @@ final class RequestHandler extends Handler.Abstract {
           "request failed request={} operation={} error={}",
           exchange.id(),
           operation,
-          error.description());
+          failure.getMessage());
     }
     if (committed) {
       throw new IOException(error);

@@ -4,6 +4,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.access.Account;
 import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.access.BucketView;
+import io.leasefs.s3.access.ClusterErrors;
 import io.leasefs.s3.api.FormUpload;
 import io.leasefs.s3.api.Operation;
 import io.leasefs.s3.api.S3Call;
@@ -49,6 +50,11 @@ final class RequestRouter {
   /** The operation's name, once the request has been authenticated. */
   String label() {
     return label;
+  }
+
+  /** Translates a failure of the cluster into what this request's caller may be told. */
+  S3Exception translate(LeaseFsException failure) {
+    return ClusterErrors.translate(failure, Optional.ofNullable(access));
   }
 
   S3Response run() {

@@ -182,11 +182,21 @@ public final class Authorizer {
     return prefix;
   }
 
-  /** Whether the caller may be told about a directory, such as how much of its quota is used. */
-  public boolean mayDescribe(FilePath directory) {
-    if (limits().isEmpty()) {
-      return true;
+  /** Whether no limit or policy makes this request's rights differ from its identity's. */
+  boolean hasOnlyFilePermissions() {
+    if (isAnonymous() || limits().isPresent()) {
+      return false;
     }
+    return buckets.values().stream()
+        .map(BucketView::settings)
+        .noneMatch(
+            settings ->
+                settings.policy().restricts(accessKey())
+                    || (invitesCaller(settings) && !hasFullAccess(accessKey())));
+  }
+
+  /** Whether the caller may be told about a directory, such as how much of its quota is used. */
+  boolean mayDescribe(FilePath directory) {
     List<String> names = directory.names();
     if (names.isEmpty() || seen(names.getFirst()).isEmpty()) {
       return false;

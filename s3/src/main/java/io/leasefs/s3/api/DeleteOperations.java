@@ -2,6 +2,7 @@ package io.leasefs.s3.api;
 
 import com.google.common.primitives.Longs;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.access.ClusterErrors;
 import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
@@ -88,7 +89,7 @@ final class DeleteOperations {
     } catch (S3Exception failure) {
       return Optional.of(failure);
     } catch (LeaseFsException failure) {
-      return Optional.of(S3Exception.of(failure));
+      return Optional.of(ClusterErrors.translate(failure, Optional.of(call.access())));
     }
   }
 

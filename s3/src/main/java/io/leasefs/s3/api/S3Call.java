@@ -1,9 +1,5 @@
 package io.leasefs.s3.api;
 
-import com.google.common.base.Throwables;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.access.BucketSettings;
 import io.leasefs.s3.auth.Payload;
@@ -37,34 +33,11 @@ public record S3Call(
           .header(EXPECTED_OWNER)
           .ifPresent(owner -> access.checkOwner(new Bucket(request.bucket()), owner));
     }
-    try {
-      return Permissions.run(
-          operation,
-          request,
-          access,
-          store -> new S3Call(request, payload, store, access, origin).run(operation));
-    } catch (LeaseFsException failure) {
-      // The master's message names users and groups.
-      if (access.isAnonymous() && failure.code() == ErrorCode.PERMISSION) {
-        throw Authorizer.denied();
-      }
-      // It also says how much others have stored under a shared quota.
-      if (failure.code() == ErrorCode.QUOTA_EXCEEDED && !access.mayDescribe(directoryOf(failure))) {
-        throw S3Error.QUOTA_EXCEEDED.exception(
-            "The quota of the key's directory, or of one above it, is exceeded.");
-      }
-      throw failure;
-    }
-  }
-
-  /** The directory that the master named when it refused a change; the root if that is unknown. */
-  private static FilePath directoryOf(LeaseFsException refusal) {
-    for (Throwable cause : Throwables.getCausalChain(refusal).reversed()) {
-      if (cause instanceof LeaseFsException named && named.path() != null) {
-        return FilePath.parse(named.path());
-      }
-    }
-    return FilePath.ROOT;
+    return Permissions.run(
+        operation,
+        request,
+        access,
+        store -> new S3Call(request, payload, store, access, origin).run(operation));
   }
 
   private S3Response run(Operation operation) {
