@@ -38,6 +38,7 @@ final class ChangeApplier {
   private final Namespace namespace;
   private final SnapshotGuard guard;
   private final MirrorGuard mirrors;
+  private final SnapshotNameGuard names;
   private final DelegationApplier delegated;
   private final LongSupplier newOrdinal;
 
@@ -49,12 +50,14 @@ final class ChangeApplier {
       SpareApplier spares,
       CacheSessionTable cacheSessions,
       MirrorGuard mirrors,
+      SnapshotNameGuard names,
       LongSupplier newOrdinal) {
     this.namespace = namespace;
     this.files = files;
     this.smallFiles = smallFiles;
     this.spares = spares;
     this.mirrors = mirrors;
+    this.names = names;
     this.newOrdinal = newOrdinal;
     this.paths = new PathChangeApplier(namespace, chunks);
     this.delegated = new DelegationApplier(namespace, cacheSessions);
@@ -71,8 +74,10 @@ final class ChangeApplier {
       return spares.attach(attach.asUnusable(), session);
     }
     mirrors.checkWritable(touches, single.call());
+    names.checkNew(touches);
     if (single instanceof Operation.ChangePath one) {
       mirrors.checkStays(one.path(), one.change());
+      names.checkMove(one.path(), one.change());
     }
     var in =
         new ChangeContext(
@@ -155,8 +160,10 @@ final class ChangeApplier {
     List<Touch> touches = Touch.of(member);
     check(rule, touches, access);
     mirrors.checkWritable(touches, in.call());
+    names.checkNew(touches);
     if (member instanceof PathChange.At at) {
       mirrors.checkStays(at.path(), at.change());
+      names.checkMove(at.path(), at.change());
     }
   }
 

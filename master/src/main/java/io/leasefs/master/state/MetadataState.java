@@ -86,6 +86,7 @@ public final class MetadataState extends StateView {
   private final StripeApplier stripeApplier;
   private final MirrorApplier mirrorApplier;
   private final SnapshotGuard guard;
+  private final SnapshotNameGuard nameGuard;
 
   /** The state before the first entry. */
   public MetadataState() {
@@ -113,6 +114,7 @@ public final class MetadataState extends StateView {
     stripeApplier = new StripeApplier(namespace, chunks, sessions, stripes());
     mirrorApplier = new MirrorApplier(namespace, chunks, mirrors());
     guard = new SnapshotGuard(namespace, chunks);
+    nameGuard = new SnapshotNameGuard(namespace, mirrors());
     smallFiles =
         new SmallFileApplier(
             namespace,
@@ -131,6 +133,7 @@ public final class MetadataState extends StateView {
             new SpareApplier(namespace, chunks, sessions, chunkApplier, fileApplier),
             cacheSessions,
             mirrorGuard,
+            nameGuard,
             () -> reserveOrdinals(1));
   }
 
@@ -265,6 +268,7 @@ public final class MetadataState extends StateView {
               _ -> {
                 guard.checkNotFrozen(o);
                 mirrorGuard.checkCopy(o);
+                nameGuard.checkCopy(o);
                 return fileApplier.touched(snapshotApplier.copy(o, access(o.call().caller()), at));
               });
       case StageCopy(CopyTree o) ->
