@@ -21,7 +21,9 @@ class RandomTreeTransferTest {
   private static final int ROUNDS = 6;
 
   static LongStream seeds() {
-    return LongStream.rangeClosed(1, Long.getLong("transfer.seeds", 3));
+    // In seed 6, new files share chunks from the middle of each other.
+    LongStream first = LongStream.rangeClosed(1, Long.getLong("transfer.seeds", 3));
+    return LongStream.concat(first, LongStream.of(6)).distinct();
   }
 
   @ParameterizedTest
@@ -79,6 +81,8 @@ class RandomTreeTransferTest {
     Map.Entry<String, FileStatus> file = files.get(random.nextInt(files.size()));
     script.standby.write(file.getKey(), 0, 1);
     script.standby.setModified(file.getKey(), file.getValue().modifiedTime());
+    // Openness knows the content of a file only once its chunks are sealed, as in a snapshot.
+    script.standby.snapshot();
     return List.of(file.getKey());
   }
 

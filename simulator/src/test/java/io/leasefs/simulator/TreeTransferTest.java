@@ -118,6 +118,22 @@ class TreeTransferTest {
   }
 
   @Test
+  void chunksThatCannotBeClonedAreCopiedWithinTheStandby() {
+    List.of("head", "tail").forEach(name -> source.create(name, 3, CHUNK));
+    source.cloneTo("tail", "kept", CloneMode.CREATE);
+    source.concat("head", "tail");
+    assertThat(script.round().bytesSent()).isEqualTo(6 * CHUNK);
+
+    source.rename("kept", "tail");
+    String apart = source.snapshot();
+    source.delete("tail");
+    script.round();
+    source.restore(apart);
+    source.write("tail", CHUNK, 1);
+    assertThat(script.round().bytesSent()).isEqualTo(CHUNK);
+  }
+
+  @Test
   void aDirectoryStaysAtItsPathWhenTheSourceRenamesAndReplacesIt() {
     source.mkdirs("db/logs");
     source.create("db/table", 3, CHUNK);

@@ -5,6 +5,7 @@ import static io.leasefs.mirror.tree.Steps.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Range;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -139,8 +140,18 @@ final class Assembly {
     return segment.missing().isEmpty()
         ? joined
         : joined
-            .thenCompose(copy -> sender.fill(wanted, segment.missing(), segment.end(), copy, share))
+            .thenCompose(copy -> fill(copy, segment, copies))
             .thenCompose(_ -> target.stat(part));
+  }
+
+  private CompletableFuture<Void> fill(
+      FileStatus copy,
+      ClonePlan.Segment segment,
+      Function<FileStatus, CompletableFuture<FilePath>> copies) {
+    Range<Long> range = Range.closedOpen(segment.start(), segment.end());
+    return DonorReader.open(transfer, plan.places().subRangeMap(range), copies)
+        .thenCompose(
+            donors -> sender.fill(wanted, segment.missing(), segment.end(), copy, donors, share));
   }
 
   private CompletableFuture<FileStatus> join(ClonePlan.Offer offer, FilePath donor) {

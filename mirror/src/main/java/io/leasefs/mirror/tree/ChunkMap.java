@@ -3,7 +3,9 @@ package io.leasefs.mirror.tree;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Range;
+import com.google.common.collect.RangeMap;
 import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeMap;
 import com.google.common.collect.TreeRangeSet;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkHandle;
@@ -14,7 +16,9 @@ import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -143,13 +147,10 @@ final class ChunkMap {
 
   /** Some offsets at which another file would have to begin to match chunks of this one. */
   SortedSet<Long> positionsOf(ChunkMap other) {
-    if (starts.isEmpty()) {
-      extents.forEach(extent -> starts.put(extent.handle(), extent.start()));
-    }
     SortedSet<Long> positions = new TreeSet<>();
     for (Extent extent : other.extents) {
       if (!new ChunkHandle(extent.handle()).isHole()) {
-        for (long start : starts.get(extent.handle())) {
+        for (long start : startsOf(extent.handle())) {
           if (positions.size() * (long) other.extents.size() >= MAX_COMPARISONS) {
             return positions;
           }
@@ -160,6 +161,32 @@ final class ChunkMap {
       }
     }
     return positions;
+  }
+
+  /**
+   * The stored chunks that another file has anywhere, each with its offset there less that here.
+   */
+  RangeMap<Long, Long> shiftsTo(ChunkMap other) {
+    RangeMap<Long, Long> shifts = TreeRangeMap.create();
+    Set<Long> seen = new HashSet<>();
+    for (Extent extent : other.extents) {
+      if (!new ChunkHandle(extent.handle()).isHole() && seen.add(extent.handle())) {
+        for (long start : startsOf(extent.handle())) {
+          long end = start + extent.end() - extent.start();
+          if (contains(new Extent(extent.handle(), start, end))) {
+            shifts.put(Range.closedOpen(start, end), extent.start() - start);
+          }
+        }
+      }
+    }
+    return shifts;
+  }
+
+  private List<Long> startsOf(long handle) {
+    if (starts.isEmpty()) {
+      extents.forEach(extent -> starts.put(extent.handle(), extent.start()));
+    }
+    return starts.get(handle);
   }
 
   private boolean contains(Extent extent) {

@@ -1,7 +1,10 @@
 package io.leasefs.mirror.tree;
 
+import com.google.common.collect.ImmutableRangeMap;
 import com.google.common.collect.Range;
+import com.google.common.collect.RangeMap;
 import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeMap;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
@@ -16,12 +19,16 @@ import java.util.TreeMap;
 
 /**
  * Says how to put a file together from clones of other files, its <em>donors</em>, and which ranges
- * must be sent all the same. A clone can be shortened, joined to others and overwritten, but it
+ * must be written all the same. A clone can be shortened, joined to others and overwritten, but it
  * cannot lose its beginning.
  *
  * @param segments in order, and without gaps
+ * @param places where donors have chunks that no clone provides, so that they need not be sent
  */
-record ClonePlan(List<Segment> segments) {
+record ClonePlan(List<Segment> segments, RangeMap<Long, Place> places) {
+  /** A donor has the byte at offset {@code n} of the wanted file at {@code n + shift}. */
+  record Place(FileStatus donor, long shift) {}
+
   /**
    * A donor in one position.
    *
@@ -91,17 +98,32 @@ record ClonePlan(List<Segment> segments) {
     if (end > 0) {
       segments.add(new Segment(0, end, Optional.empty()));
     }
-    return new ClonePlan(List.copyOf(segments.reversed()));
+    return new ClonePlan(List.copyOf(segments.reversed()), ImmutableRangeMap.of());
+  }
+
+  /** Adds those of the places that lie in ranges which no clone provides. */
+  ClonePlan withPlaces(RangeMap<Long, Place> all) {
+    RangeMap<Long, Place> needed = TreeRangeMap.create();
+    missing().asRanges().forEach(range -> needed.putAll(all.subRangeMap(range)));
+    return new ClonePlan(segments, needed);
   }
 
   boolean hasDonors() {
-    return segments.stream().anyMatch(segment -> segment.offer().isPresent());
+    return !places.asMapOfRanges().isEmpty()
+        || segments.stream().anyMatch(segment -> segment.offer().isPresent());
   }
 
   RangeSet<Long> missing() {
     RangeSet<Long> missing = TreeRangeSet.create();
     segments.forEach(segment -> missing.addAll(segment.missing()));
     return missing;
+  }
+
+  /** The ranges that must be read at the source. */
+  RangeSet<Long> toSend() {
+    RangeSet<Long> toSend = missing();
+    toSend.removeAll(places.asMapOfRanges().keySet());
+    return toSend;
   }
 
   /** Tells a later run whether it may continue a file that was begun with this plan. */

@@ -2,6 +2,8 @@ package io.leasefs.mirror.tree;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.RangeMap;
+import com.google.common.collect.TreeRangeMap;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.api.SnapshotApi.SharerQuery;
@@ -67,10 +69,17 @@ final class Donors {
   CompletableFuture<ClonePlan> plan(
       Side entry, ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
     NavigableMap<FilePath, List<ClonePlan.Offer>> offers = new TreeMap<>();
+    RangeMap<Long, ClonePlan.Place> places = TreeRangeMap.create();
     Consumer<ChunkMap> consider =
         donor -> {
           if (mayUse(entry, donor.status())) {
             offers.put(donor.status().path(), ClonePlan.offers(wanted, donor));
+            wanted
+                .shiftsTo(donor)
+                .asMapOfRanges()
+                .forEach(
+                    (range, shift) ->
+                        places.put(range, new ClonePlan.Place(donor.status(), shift)));
           }
         };
     previous.ifPresent(consider);
@@ -81,7 +90,9 @@ final class Donors {
             LOOKUPS_IN_FLIGHT,
             path -> transfer.source().sealedChunks(path).thenAccept(consider))
         .thenApply(
-            _ -> ClonePlan.of(wanted, offers.values().stream().flatMap(List::stream).toList()));
+            _ ->
+                ClonePlan.of(wanted, offers.values().stream().flatMap(List::stream).toList())
+                    .withPlaces(places));
   }
 
   /** Any other donor of a suspect could give it the very chunks that are not trusted. */

@@ -302,7 +302,7 @@ final class FileContents {
       RangeSet<Long> changed = previous.map(now::changedSince).orElseGet(now::all);
       if (present.isEmpty()
           || changed.equals(now.all())
-          || now.storedBytes(changed) > now.storedBytes(plan.missing())) {
+          || now.storedBytes(changed) > now.storedBytes(plan.toSend())) {
         return completedFuture(Optional.empty());
       }
       FileStatus copy = present.get();

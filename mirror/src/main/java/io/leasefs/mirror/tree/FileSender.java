@@ -69,8 +69,14 @@ final class FileSender {
 
   /** Writes ranges into a copy of the wanted file's first {@code end} bytes. */
   CompletableFuture<Void> fill(
-      ChunkMap wanted, RangeSet<Long> ranges, long end, FileStatus copy, Counters.Share share) {
-    return opening(() -> new RangeCopy(transfer, throttle, wanted, end, copy, share).fill(ranges));
+      ChunkMap wanted,
+      RangeSet<Long> ranges,
+      long end,
+      FileStatus copy,
+      DonorReader donors,
+      Counters.Share share) {
+    return opening(
+        () -> new RangeCopy(transfer, throttle, wanted, end, copy, donors, share).fill(ranges));
   }
 
   /** Bounds the tasks that open or clone a file. They must not wait for each other. */
@@ -90,7 +96,14 @@ final class FileSender {
   }
 
   private RangeCopy wholeCopy(ChunkMap wanted, FileStatus copy, Counters.Share share) {
-    return new RangeCopy(transfer, throttle, wanted, wanted.status().lengthBytes(), copy, share);
+    return new RangeCopy(
+        transfer,
+        throttle,
+        wanted,
+        wanted.status().lengthBytes(),
+        copy,
+        new DonorReader(target),
+        share);
   }
 
   private CompletableFuture<FileStatus> sendSmall(ChunkMap wanted, Counters.Share share) {

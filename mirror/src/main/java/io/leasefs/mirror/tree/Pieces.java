@@ -9,6 +9,7 @@ import io.leasefs.common.model.DataRange;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.function.LongUnaryOperator;
 
 /** Cuts ranges of a file into pieces for reading, in order, and leaves out holes where it may. */
 final class Pieces implements Cursor<DataRange> {
@@ -16,22 +17,34 @@ final class Pieces implements Cursor<DataRange> {
   private static final int MIN_RUN_BYTES = 64 << 10;
 
   private final LongFunction<CompletableFuture<Optional<DataRange>>> findData;
+  private final LongUnaryOperator lastEnd;
   private final RangeSet<Long> left;
   private final RangeSet<Long> zeroed;
   private final int pieceBytes;
   private long dataEnd;
 
-  /**
-   * Creates a cursor over ranges that are closed below and open above.
-   *
-   * @param zeroed where the file's holes need not be read
-   */
   Pieces(
       LongFunction<CompletableFuture<Optional<DataRange>>> findData,
       RangeSet<Long> ranges,
       RangeSet<Long> zeroed,
       int pieceBytes) {
+    this(findData, _ -> Long.MAX_VALUE, ranges, zeroed, pieceBytes);
+  }
+
+  /**
+   * Creates a cursor over ranges that are closed below and open above.
+   *
+   * @param lastEnd where a piece that begins at an offset must end at the latest
+   * @param zeroed where the file's holes need not be read
+   */
+  Pieces(
+      LongFunction<CompletableFuture<Optional<DataRange>>> findData,
+      LongUnaryOperator lastEnd,
+      RangeSet<Long> ranges,
+      RangeSet<Long> zeroed,
+      int pieceBytes) {
     this.findData = findData;
+    this.lastEnd = lastEnd;
     this.left = TreeRangeSet.create(ranges);
     this.zeroed = zeroed;
     this.pieceBytes = pieceBytes;
@@ -49,6 +62,7 @@ final class Pieces implements Cursor<DataRange> {
       return skipHole(start, zeros.upperEndpoint()).thenCompose(_ -> next());
     }
     long end = Math.min(range.upperEndpoint(), start + pieceBytes);
+    end = Math.min(end, lastEnd.applyAsLong(start));
     if (zeros != null) {
       end = Math.min(end, dataEnd);
     }

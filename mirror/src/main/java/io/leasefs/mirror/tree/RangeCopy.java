@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
@@ -42,6 +43,7 @@ final class RangeCopy {
   private final ChunkMap wanted;
   private final long lengthBytes;
   private final AsyncReader reader;
+  private final DonorReader donors;
   private final FileStatus copy;
   private final FilePath progress;
   private final Counters.Share share;
@@ -69,6 +71,7 @@ final class RangeCopy {
       ChunkMap wanted,
       long lengthBytes,
       FileStatus copy,
+      DonorReader donors,
       Counters.Share share) {
     this.transfer = transfer;
     this.steps = transfer.steps();
@@ -78,6 +81,7 @@ final class RangeCopy {
     this.wanted = wanted;
     this.lengthBytes = lengthBytes;
     this.reader = source.reader(wanted);
+    this.donors = donors;
     this.copy = copy;
     this.progress = transfer.staging().progress(copy);
     this.share = share;
@@ -217,7 +221,8 @@ final class RangeCopy {
 
   private CompletableFuture<Void> send(
       RangeSet<Long> ranges, RangeSet<Long> zeroed, Writer writer) {
-    var cursor = new Pieces(this::findData, ranges, zeroed, throttle.pieceBytes());
+    var cursor =
+        new Pieces(this::findData, donors::endOfPiece, ranges, zeroed, throttle.pieceBytes());
     return ForEach.run(steps, cursor, PIECES_IN_FLIGHT, piece -> sendPiece(piece, writer));
   }
 
@@ -237,20 +242,33 @@ final class RangeCopy {
         read.thenAcceptBoth(
             begun, (bytes, _) -> Futures.pass(writer.write(piece.start(), bytes), ended));
     begun = started;
+    var sentBytes = new AtomicLong();
     CompletableFuture<Void> moved =
         throttle.move(
             piece,
             () -> {
-              Futures.pass(read(piece), read);
+              Futures.pass(readNearest(piece, sentBytes), read);
               return started.thenCompose(_ -> ended);
             });
-    Futures.onDone(
-        moved, _ -> share.sent(piece.end() - piece.start()), read::completeExceptionally);
+    Futures.onDone(moved, _ -> share.sent(sentBytes.get()), read::completeExceptionally);
     written = CompletableFuture.allOf(written, moved);
     if (++pieces % PIECES_PER_SAVE == 0) {
       written = written.thenRun(() -> saveSoon(piece.end()));
     }
     return written;
+  }
+
+  private CompletableFuture<ByteBuffer> readNearest(DataRange piece, AtomicLong sentBytes) {
+    return donors
+        .read(piece)
+        .thenCompose(
+            bytes -> {
+              if (bytes.isPresent()) {
+                return completedFuture(bytes.get());
+              }
+              sentBytes.set(piece.end() - piece.start());
+              return read(piece);
+            });
   }
 
   /** One save runs at a time, and the next one takes the newest offset. */
