@@ -95,11 +95,11 @@ final class ReadabilityRules implements RoundRules.Observer {
     Epoch epoch = rounds.epoch();
     List<String> lost = losses.lost(epoch.standby, epoch.copy);
     long reportedNanos = askedNanos - ok.silentNanos();
+    long overdueNanos = askedNanos - MAX_NOTICE_NANOS;
     loop.evaluated(OK);
     if (reportedNanos - REPORT_NANOS > incompleteSinceNanos
-        || !losses
-            .knownToBeLost(epoch.standby, epoch.copy, askedNanos - MAX_NOTICE_NANOS)
-            .isEmpty()) {
+        || (overdueNanos > epoch.startNanos
+            && !losses.knownToBeLost(epoch.standby, epoch.copy, overdueNanos).isEmpty())) {
       loop.violated(
           OK,
           "%s says ok, but %s has lost %s, and the last round has left out %s"

@@ -85,7 +85,7 @@ final class TrafficRules implements RoundRules.Observer {
   public void snapshotTaken(StoredTree tree) {
     for (StoredTree.Entry file : tree.entries().values()) {
       for (ChunkEntry chunk : file.chunks()) {
-        ChunkSeal seal = chunk.seal().orElseThrow();
+        ChunkSeal seal = chunk.seal().orElse(ChunkSeal.placeholder(0));
         ChunkSeal before = seals.put(chunk.handle(), seal);
         if (before != null && !before.equals(seal)) {
           copies.removeAll(chunk.handle());
