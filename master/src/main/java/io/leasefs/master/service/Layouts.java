@@ -108,7 +108,8 @@ public final class Layouts {
     FileStatus status =
         view.stat(file)
             .filter(_ -> !view.isPartlyPurged(file))
-            .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, file + ": no such file"));
+            .orElseThrow(
+                () -> new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no such file"));
     if (status.folder()) {
       throw LeaseFsException.at(status.path().text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
     }
