@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 
 /**
@@ -12,36 +13,63 @@ import io.leasefs.common.model.FilePath;
  * @param chunkBytes the chunk size, 1 MiB to 1 GiB; 0 for the cluster's default
  * @param durability whether every write is fsynced before it is acknowledged
  * @param mode permission bits; enforced in secure mode
+ * @param umasked further bits, which a umask has removed from the mode. They count only in a
+ *     directory with a default ACL.
  */
 public record CreateOptions(
-    boolean parents, int replication, long chunkBytes, Durability durability, int mode) {
-  /** No parent creation, the cluster's defaults, {@code replicated} durability, mode rw-r--r--. */
+    boolean parents,
+    int replication,
+    long chunkBytes,
+    Durability durability,
+    int mode,
+    int umasked) {
+  /**
+   * No parent creation, the cluster's defaults, {@code replicated} durability, and mode rw-rw-rw-
+   * with the umask 022.
+   */
   public static final CreateOptions DEFAULT =
-      new CreateOptions(false, 0, 0, Durability.REPLICATED, 0644);
+      new CreateOptions(false, 0, 0, Durability.REPLICATED, 0644, FileMode.DEFAULT_UMASK);
+
+  /** Options without a umask, unless the mode is a result of {@link FileMode#withUmask}. */
+  public CreateOptions(
+      boolean parents, int replication, long chunkBytes, Durability durability, int mode) {
+    this(
+        parents,
+        replication,
+        chunkBytes,
+        durability,
+        FileMode.afterUmask(mode),
+        FileMode.beforeUmask(mode) & ~mode);
+  }
 
   /** Returns a copy that does or does not create missing parent directories. */
   public CreateOptions withParents(boolean made) {
-    return new CreateOptions(made, replication, chunkBytes, durability, mode);
+    return new CreateOptions(made, replication, chunkBytes, durability, mode, umasked);
   }
 
   /** Returns a copy with this number of replicas. */
   public CreateOptions withReplication(int copies) {
-    return new CreateOptions(parents, copies, chunkBytes, durability, mode);
+    return new CreateOptions(parents, copies, chunkBytes, durability, mode, umasked);
   }
 
   /** Returns a copy with this chunk size. */
   public CreateOptions withChunkBytes(long bytes) {
-    return new CreateOptions(parents, replication, bytes, durability, mode);
+    return new CreateOptions(parents, replication, bytes, durability, mode, umasked);
   }
 
   /** Returns a copy with this durability. */
   public CreateOptions withDurability(Durability wanted) {
-    return new CreateOptions(parents, replication, chunkBytes, wanted, mode);
+    return new CreateOptions(parents, replication, chunkBytes, wanted, mode, umasked);
   }
 
-  /** Returns a copy with these permission bits. */
+  /** Returns a copy with these permission bits, or with a result of {@link FileMode#withUmask}. */
   public CreateOptions withMode(int bits) {
     return new CreateOptions(parents, replication, chunkBytes, durability, bits);
+  }
+
+  /** The mode together with its umask, as {@link FileMode#withUmask} returns it. */
+  public int creationMode() {
+    return FileMode.withUmask(mode | umasked, umasked & ~mode);
   }
 
   SmallFiles.Create request(String path) {
@@ -49,6 +77,7 @@ public record CreateOptions(
   }
 
   SmallFiles.Create request(FilePath path) {
-    return new SmallFiles.Create(path, parents, replication, chunkBytes, durability, mode);
+    return new SmallFiles.Create(
+        path, parents, replication, chunkBytes, durability, creationMode());
   }
 }

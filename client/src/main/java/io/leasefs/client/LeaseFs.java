@@ -52,6 +52,8 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclSpec;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
@@ -586,14 +588,14 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates a directory. Its parent must exist and the path must not. */
   public FileStatus mkdir(String path) {
-    return mkdir(path, false, 0755);
+    return mkdir(path, false, FileMode.withUmask(0777, FileMode.DEFAULT_UMASK));
   }
 
   /**
    * Creates a directory.
    *
    * @param parents whether to create missing parents and accept an existing directory
-   * @param mode permission bits; enforced in secure mode
+   * @param mode permission bits, or a result of {@link FileMode#withUmask}
    */
   public FileStatus mkdir(String path, boolean parents, int mode) {
     return change(path, new PathChange.Mkdir(parents, mode));
@@ -663,6 +665,15 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
+   * Replaces the access control list, and with it the mode's permission bits. {@link Acl#NONE}
+   * removes it; see {@link PathChange.SetAcl}. {@link FileStatus#acl} returns it, and {@link
+   * AclSpec} changes single entries. Needs feature level 4.
+   */
+  public FileStatus setAcl(String path, Acl acl) {
+    return change(path, new PathChange.SetAcl(acl));
+  }
+
+  /**
    * Sets an extended attribute; see {@link Xattrs} for the limits. Lookups return them in {@link
    * FileStatus#details}.
    */
@@ -679,7 +690,8 @@ public final class LeaseFs implements AutoCloseable {
   public FileStatus setXattr(
       String path, String name, byte[] value, boolean mayCreate, boolean mayReplace) {
     return change(
-        path, new PathChange.SetXattr(Xattrs.NONE.with(name, value), mayCreate, mayReplace));
+        path,
+        new PathChange.SetXattr(Xattrs.NONE.withApproved(name, value), mayCreate, mayReplace));
   }
 
   /**

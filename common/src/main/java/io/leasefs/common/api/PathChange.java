@@ -3,6 +3,8 @@ package io.leasefs.common.api;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -12,7 +14,9 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A change to the file or directory at one path. {@link #at} makes it a part of a batch. */
 public sealed interface PathChange {
@@ -136,6 +140,56 @@ public sealed interface PathChange {
 
   /** Changes the owner and the group, where present. */
   record SetOwner(Optional<String> owner, Optional<String> group) implements PathChange {}
+
+  /**
+   * Replaces the lists of the {@link Acl} that are present. Only the owner may. Fails with
+   * NOT_A_DIRECTORY for default entries on a file, and with INVALID_ARGUMENT for a symbolic link.
+   * Needs feature level 4.
+   *
+   * @param access also sets the mode's permission bits. An empty list removes the named entries and
+   *     the mask, and leaves the owning group what it had under that mask.
+   * @param defaults an empty list removes them
+   */
+  record SetAcl(Optional<List<AclEntry>> access, Optional<List<AclEntry>> defaults)
+      implements PathChange {
+    /** Covers the encoding of an entry, apart from its name. */
+    private static final int ENTRY_CHARS = 8;
+
+    public SetAcl {
+      access = access.map(Acl::checked);
+      defaults = defaults.map(Acl::checked);
+    }
+
+    /** Replaces both lists. */
+    public SetAcl(Acl acl) {
+      this(Optional.of(acl.access()), Optional.of(acl.defaults()));
+    }
+
+    /** Returns the mode that an inode has after this change. */
+    public int modeAfter(int mode, Acl old) {
+      if (access.isEmpty()) {
+        return mode;
+      }
+      return access.get().isEmpty()
+          ? old.modeWithoutEntries(mode)
+          : old.withAccess(access.get()).applyTo(mode);
+    }
+
+    /** Returns the ACL that an inode has after this change. */
+    public Acl aclAfter(Acl old) {
+      return old.withAccess(access.orElse(old.access()))
+          .withDefaults(defaults.orElse(old.defaults()))
+          .stored();
+    }
+
+    @Override
+    public int pathChars() {
+      return Stream.concat(access.stream(), defaults.stream())
+          .flatMap(List::stream)
+          .mapToInt(entry -> ENTRY_CHARS + entry.name().length())
+          .sum();
+    }
+  }
 
   /** Replaces a directory's quota, even if it already holds more. */
   record SetQuota(Quota quota) implements PathChange {}

@@ -85,7 +85,7 @@ public sealed interface Touch {
       return List.of(new Removes(path));
     } else if (change instanceof PathChange.SetAttributes c) {
       return List.of(c.mode().isPresent() ? new ChangesAccess(path) : new Modifies(path));
-    } else if (change instanceof PathChange.SetOwner) {
+    } else if (change instanceof PathChange.SetOwner || change instanceof PathChange.SetAcl) {
       return List.of(new ChangesAccess(path));
     } else if (change instanceof PathChange.SetTimes
         || change instanceof PathChange.SetXattr

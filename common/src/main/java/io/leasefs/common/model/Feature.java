@@ -39,6 +39,8 @@ public enum Feature {
       4, "keeping the quotas, policies and schedules of subdirectories in a restore"),
   PRIVATE_NAMES(4, "refusals that name only paths that the caller can reach"),
   CONTENT_CHECKSUMS(4, "ETags that follow from the content"),
+  ACLS(4, "access control lists"),
+  PRIVILEGED_XATTRS(4, "extended attributes that only administrators may set"),
   MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files");
 
   private final int level;

@@ -24,6 +24,7 @@ import java.util.OptionalLong;
  * @param timeSetSinceWrite whether the file is open for writing, and a user has set its
  *     modification time since the last acknowledged write; false in the reply to a change, and from
  *     an older master
+ * @param acl see {@link FileStatus#acl}
  */
 public record FileDetails(
     long changedMillis,
@@ -34,7 +35,8 @@ public record FileDetails(
     ExactTimes times,
     OptionalLong holeBytes,
     boolean xattrsHidden,
-    boolean timeSetSinceWrite) {
+    boolean timeSetSinceWrite,
+    Acl acl) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -67,6 +69,46 @@ public record FileDetails(
     this(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, false, false);
   }
 
+  /** Details without an ACL. */
+  public FileDetails(
+      long changedMillis,
+      long contentVersion,
+      Optional<String> linkTarget,
+      Xattrs xattrs,
+      int links,
+      ExactTimes times,
+      OptionalLong holeBytes,
+      boolean xattrsHidden,
+      boolean timeSetSinceWrite) {
+    this(
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        xattrs,
+        links,
+        times,
+        holeBytes,
+        xattrsHidden,
+        timeSetSinceWrite,
+        Acl.NONE);
+  }
+
+  public FileDetails withAcl(Acl other) {
+    return other.equals(acl)
+        ? this
+        : new FileDetails(
+            changedMillis,
+            contentVersion,
+            linkTarget,
+            xattrs,
+            links,
+            times,
+            holeBytes,
+            xattrsHidden,
+            timeSetSinceWrite,
+            other);
+  }
+
   /** These details for a caller who may not read the extended attributes. */
   public FileDetails withHiddenXattrs() {
     return new FileDetails(
@@ -78,7 +120,8 @@ public record FileDetails(
         times,
         holeBytes,
         true,
-        timeSetSinceWrite);
+        timeSetSinceWrite,
+        acl);
   }
 
   public FileDetails withXattrs(Xattrs all) {
@@ -91,12 +134,22 @@ public record FileDetails(
         times,
         holeBytes,
         false,
-        timeSetSinceWrite);
+        timeSetSinceWrite,
+        acl);
   }
 
   /** These details as the master stores them in the reply to a change. */
   public FileDetails forReplyToChange() {
     return new FileDetails(
-        changedMillis, contentVersion, linkTarget, Xattrs.NONE, links, times, holeBytes);
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        Xattrs.NONE,
+        links,
+        times,
+        holeBytes,
+        false,
+        false,
+        acl);
   }
 }

@@ -10,7 +10,36 @@ public final class FileMode {
   /** On a directory: only its owner or an entry's owner may delete or rename that entry. */
   public static final int STICKY = 01000;
 
+  /** The umask of what is created without a mode. */
+  public static final int DEFAULT_UMASK = 022;
+
+  private static final int MODE_BITS = 0xffff;
+  private static final int UMASK_SHIFT = 16;
+
   private FileMode() {}
+
+  /**
+   * Combines a mode and a umask into a value that every creation accepts as its mode. As on Linux,
+   * the umask applies unless the directory has a default {@link Acl}.
+   *
+   * <p>The low 16 bits, which are all that an older master reads, have the umask applied. The bits
+   * that it has removed follow them.
+   */
+  public static int withUmask(int mode, int umask) {
+    int whole = beforeUmask(mode);
+    int removed = whole & umask & 0777;
+    return (whole & ~removed) | (removed << UMASK_SHIFT);
+  }
+
+  /** The mode that a result of {@link #withUmask} means without a default ACL. */
+  public static int afterUmask(int creationMode) {
+    return creationMode & MODE_BITS;
+  }
+
+  /** The mode that was given to {@link #withUmask}. */
+  public static int beforeUmask(int creationMode) {
+    return afterUmask(creationMode) | ((creationMode >> UMASK_SHIFT) & 0777);
+  }
 
   /** Formats a mode as {@code ls} does, such as {@code rwxr-x---}. */
   public static String format(int mode) {

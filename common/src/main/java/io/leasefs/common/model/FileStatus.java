@@ -156,6 +156,14 @@ public record FileStatus(
     return copy(path, lengthBytes, lengthIncomplete, other);
   }
 
+  /**
+   * The access control list; {@link Acl#NONE} if the mode says everything. If it has access
+   * entries, the mode's group bits are its mask.
+   */
+  public Acl acl() {
+    return details.acl();
+  }
+
   /** Whether this file may have holes. */
   public boolean isSparse() {
     return details.holeBytes().isPresent();

@@ -4,19 +4,32 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.ImmutableSortedMap;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The extended attributes of a file or directory: names with binary values. Immutable. */
+/**
+ * The extended attributes of a file or directory: names with binary values. Immutable.
+ *
+ * <p>Names that begin with {@code security.} or {@code trusted.} are <em>privileged</em>. From
+ * feature level 4, only a superuser may change them. Before that any user could, so a kernel must
+ * see only those that are {@linkplain #isApproved approved}.
+ */
 public final class Xattrs {
-  public static final Xattrs NONE = new Xattrs(ImmutableSortedMap.of(), 0);
+  public static final Xattrs NONE = new Xattrs(ImmutableSortedMap.of(), Set.of(), 0);
+
+  /** The attribute that gives a program privileges on Linux. */
+  public static final String CAPABILITY = "security.capability";
 
   /** The longest name, in bytes of UTF-8. */
   public static final int MAX_NAME_BYTES = 255;
@@ -28,9 +41,12 @@ public final class Xattrs {
   private static final int OVERHEAD_BYTES = 32;
 
   private final ImmutableSortedMap<String, ByteBuffer> values;
+  private final Set<String> approved;
   private final int sizeBytes;
 
-  private Xattrs(ImmutableSortedMap<String, ByteBuffer> values, int sizeBytes) {
+  private Xattrs(
+      ImmutableSortedMap<String, ByteBuffer> values, Set<String> approved, int sizeBytes) {
+    this.approved = approved;
     this.values = values;
     this.sizeBytes = sizeBytes;
   }
@@ -47,7 +63,7 @@ public final class Xattrs {
           checkName(name);
           copies.put(name, ByteBuffer.wrap(value.clone()));
         });
-    return of(copies);
+    return of(copies, Set.of());
   }
 
   /** Returns the names in ascending order. */
@@ -84,24 +100,56 @@ public final class Xattrs {
     checkName(name);
     Map<String, ByteBuffer> more = new TreeMap<>(values);
     more.put(name, ByteBuffer.wrap(value.clone()));
-    return of(more);
+    return of(more, Sets.difference(approved, Set.of(name)));
+  }
+
+  /** Like {@link #with}, and approves the attribute if its name is privileged. */
+  public Xattrs withApproved(String name, byte[] value) {
+    Xattrs more = with(name, value);
+    return isPrivileged(name) ? of(more.values, Sets.union(approved, Set.of(name))) : more;
+  }
+
+  /**
+   * Whether a superuser has set this privileged attribute through {@link #withApproved}, at feature
+   * level 4 or later. {@link #withAll} and {@link #filter} keep the approval.
+   */
+  public boolean isApproved(String name) {
+    return approved.contains(name);
+  }
+
+  public Xattrs withoutApprovals() {
+    return approved.isEmpty() ? this : of(values, Set.of());
+  }
+
+  /** Whether only a superuser may set or remove an attribute of this name. */
+  public static boolean isPrivileged(String name) {
+    return name.startsWith("security.") || isSecret(name);
+  }
+
+  /** Whether only a superuser may read an attribute of this name. */
+  public static boolean isSecret(String name) {
+    return name.startsWith("trusted.");
+  }
+
+  /** Returns the attributes whose names pass a test. */
+  public Xattrs filter(Predicate<String> kept) {
+    Map<String, ByteBuffer> fewer = Maps.filterKeys(values, kept::test);
+    return fewer.size() == values.size() ? this : of(fewer, Sets.filter(approved, kept::test));
   }
 
   /** Returns a copy with the other's attributes, which replace those of the same name. */
   public Xattrs withAll(Xattrs other) {
     Map<String, ByteBuffer> more = new TreeMap<>(values);
     more.putAll(other.values);
-    return of(more);
+    return of(more, Sets.union(Sets.difference(approved, other.names()), other.approved));
   }
 
   /** Returns a copy without this attribute. */
   public Xattrs without(String name) {
-    Map<String, ByteBuffer> fewer = new TreeMap<>(values);
-    fewer.remove(name);
-    return of(fewer);
+    return filter(other -> !other.equals(name));
   }
 
-  private static Xattrs of(Map<String, ByteBuffer> values) {
+  private static Xattrs of(Map<String, ByteBuffer> values, Set<String> approved) {
     long size = 0;
     for (Map.Entry<String, ByteBuffer> entry : values.entrySet()) {
       size +=
@@ -119,7 +167,12 @@ public final class Xattrs {
               + " bytes, and the limit is "
               + MAX_BYTES);
     }
-    return values.isEmpty() ? NONE : new Xattrs(ImmutableSortedMap.copyOf(values), (int) size);
+    return values.isEmpty()
+        ? NONE
+        : new Xattrs(
+            ImmutableSortedMap.copyOf(values),
+            approved.isEmpty() ? Set.of() : Set.copyOf(approved),
+            (int) size);
   }
 
   /** Throws INVALID_ARGUMENT unless this may be the name of an attribute. */
@@ -135,7 +188,9 @@ public final class Xattrs {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof Xattrs xattrs && values.equals(xattrs.values);
+    return other instanceof Xattrs xattrs
+        && values.equals(xattrs.values)
+        && approved.equals(xattrs.approved);
   }
 
   @Override

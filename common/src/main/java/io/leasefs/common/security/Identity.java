@@ -3,11 +3,11 @@ package io.leasefs.common.security;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.AccountNames;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.regex.Pattern;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
@@ -22,7 +22,6 @@ import javax.security.auth.x500.X500Principal;
  */
 public record Identity(String name, Role role, List<String> groups) {
   public static final int MAX_GROUPS = 32;
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._@-]{0,63}");
 
   public Identity {
     checkName(name);
@@ -38,12 +37,7 @@ public record Identity(String name, Role role, List<String> groups) {
 
   /** Returns a valid user or group name. Fails with INVALID_ARGUMENT for any other. */
   public static String checkName(String name) {
-    if (!NAME.matcher(name).matches()) {
-      throw invalid(
-          "not a user or group name: '" + name + "'",
-          "use 1 to 64 letters, digits, '_', '.', '@' or '-', and start with a letter, digit or '_'");
-    }
-    return name;
+    return AccountNames.check(name);
   }
 
   /** Reads a certificate's subject without verifying the certificate. */
@@ -59,7 +53,7 @@ public record Identity(String name, Role role, List<String> groups) {
       throw invalidSubject(subject);
     }
     // A company's CA often adds an O such as "Example, Inc.", which cannot be a group.
-    List<String> groups = values(subject, "O").stream().filter(NAME.asMatchPredicate()).toList();
+    List<String> groups = values(subject, "O").stream().filter(AccountNames::isValid).toList();
     return new Identity(names.get(0), Role.parse(roles.get(0)), groups);
   }
 

@@ -176,6 +176,7 @@ final class ChangeService {
         leader.heap.requireRoom();
         leader.copies.checkReconciled(copy.source());
       }
+      case PathChange.SetAcl _ -> throw LeaseFsException.invalid("this master stores no ACLs");
       case PathChange.RequireUnused _ -> leader.features.require(Feature.UNUSED_CONDITION);
       case PathChange.SetOwner set -> {
         set.owner().ifPresent(name -> checkOwner(leader, name));

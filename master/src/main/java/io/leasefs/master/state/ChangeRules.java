@@ -148,6 +148,7 @@ public final class ChangeRules {
               may -> may.checkSetTimes(path), (to, in) -> to.paths.setTimes(path, c.times(), in));
       case PathChange.SetOwner c ->
           reversible(may -> may.checkSetOwner(path, c), (to, in) -> to.paths.setOwner(path, c, in));
+      case PathChange.SetAcl _ -> throw new IllegalArgumentException("not stored yet: " + change);
       case PathChange.SetXattr c ->
           reversible(
               may -> may.checkChangeXattrs(path),

@@ -2,6 +2,7 @@ package io.leasefs.common.rpc.codec;
 
 import com.google.protobuf.ByteString;
 import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
@@ -31,6 +32,12 @@ public final class DetailsCodec {
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
     value.holeBytes().ifPresent(to::setHoleBytes);
+    if (!value.acl().access().isEmpty()) {
+      to.setAccessAcl(AclCodec.toProto(value.acl().access()));
+    }
+    if (!value.acl().defaults().isEmpty()) {
+      to.setDefaultAcl(AclCodec.toProto(value.acl().defaults()));
+    }
     if (value.links() != 1) {
       to.setLinks(value.links());
     }
@@ -50,7 +57,10 @@ public final class DetailsCodec {
         from.hasTimes() ? toModel(from.getTimes()) : ExactTimes.NONE,
         from.hasHoleBytes() ? OptionalLong.of(from.getHoleBytes()) : OptionalLong.empty(),
         from.getXattrsHidden(),
-        from.getTimeSetSinceWrite());
+        from.getTimeSetSinceWrite(),
+        from.hasAccessAcl() || from.hasDefaultAcl()
+            ? new Acl(AclCodec.toModel(from.getAccessAcl()), AclCodec.toModel(from.getDefaultAcl()))
+            : Acl.NONE);
   }
 
   static ExactTimesProto toProto(ExactTimes value) {
@@ -110,6 +120,7 @@ public final class DetailsCodec {
                 name ->
                     XattrProto.newBuilder()
                         .setName(name)
+                        .setApproved(value.isApproved(name))
                         .setValue(ByteString.copyFrom(value.get(name).orElseThrow()))
                         .build())
             .toList();
@@ -121,7 +132,11 @@ public final class DetailsCodec {
     }
     Xattrs all = Xattrs.NONE;
     for (XattrProto xattr : from) {
-      all = all.with(xattr.getName(), xattr.getValue().toByteArray());
+      byte[] value = xattr.getValue().toByteArray();
+      all =
+          xattr.getApproved()
+              ? all.withApproved(xattr.getName(), value)
+              : all.with(xattr.getName(), value);
     }
     return all;
   }

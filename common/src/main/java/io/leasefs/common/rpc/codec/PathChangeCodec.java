@@ -74,6 +74,10 @@ public final class PathChangeCodec {
       set.replication().ifPresent(proto::setReplication);
       set.mode().ifPresent(proto::setMode);
       set.modifiedMillis().ifPresent(proto::setModifiedMillis);
+    } else if (value instanceof PathChange.SetAcl set) {
+      var proto = to.getSetAclBuilder();
+      set.access().map(AclCodec::toProto).ifPresent(proto::setAccess);
+      set.defaults().map(AclCodec::toProto).ifPresent(proto::setDefaults);
     } else if (value instanceof PathChange.SetOwner set) {
       var proto = to.getSetOwnerBuilder();
       set.owner().ifPresent(proto::setOwner);
@@ -124,6 +128,7 @@ public final class PathChangeCodec {
               from.getCopyVersion().getReplace(),
               from.getCopyVersion().getKeepParentTime());
       case SET_ATTRIBUTES -> toModel(from.getSetAttributes());
+      case SET_ACL -> toModel(from.getSetAcl());
       case SET_OWNER -> toModel(from.getSetOwner());
       case SET_QUOTA -> new PathChange.SetQuota(ProtoCodec.toModel(from.getSetQuota()));
       case CHANGE_NOT_SET -> throw new IllegalArgumentException("unknown kind of change");
@@ -161,6 +166,12 @@ public final class PathChangeCodec {
         from.hasReplication() ? Optional.of(from.getReplication()) : Optional.empty(),
         from.hasMode() ? Optional.of(from.getMode()) : Optional.empty(),
         from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty());
+  }
+
+  private static PathChange toModel(PathChangeProto.SetAcl from) {
+    return new PathChange.SetAcl(
+        from.hasAccess() ? Optional.of(AclCodec.toModel(from.getAccess())) : Optional.empty(),
+        from.hasDefaults() ? Optional.of(AclCodec.toModel(from.getDefaults())) : Optional.empty());
   }
 
   private static PathChange toModel(PathChangeProto.SetOwner from) {

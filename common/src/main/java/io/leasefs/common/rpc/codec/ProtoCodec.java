@@ -366,7 +366,7 @@ public final class ProtoCodec {
         .setReplication(value.replication())
         .setChunkBytes(value.chunkBytes())
         .setDurability(toProto(value.durability()))
-        .setMode(value.mode())
+        .setMode(value.acl().narrow(value.mode()))
         .setModifiedMillis(value.modifiedMillis())
         .setCreatedMillis(value.createdMillis())
         .setOpenWriters(value.openWriters())
@@ -379,6 +379,8 @@ public final class ProtoCodec {
   }
 
   public static FileStatus toModel(FileStatusProto value) {
+    FileDetails details =
+        value.hasDetails() ? DetailsCodec.toModel(value.getDetails()) : FileDetails.UNKNOWN;
     return new FileStatus(
         new FilePath(value.getPath()),
         new FileId(value.getId()),
@@ -387,7 +389,7 @@ public final class ProtoCodec {
         value.getReplication(),
         value.getChunkBytes(),
         toModel(value.getDurability()),
-        value.getMode(),
+        details.acl().applyTo(value.getMode()),
         value.getModifiedMillis(),
         value.getCreatedMillis(),
         value.getOpenWriters(),
@@ -395,7 +397,7 @@ public final class ProtoCodec {
         value.getOwner(),
         value.getGroup(),
         value.getLengthIncomplete(),
-        value.hasDetails() ? DetailsCodec.toModel(value.getDetails()) : FileDetails.UNKNOWN);
+        details);
   }
 
   public static QuotaProto toProto(Quota value) {
