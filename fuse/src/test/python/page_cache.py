@@ -7,6 +7,7 @@ import ctypes
 import fcntl
 import mmap
 import os
+import re
 import resource
 import sys
 import tempfile
@@ -18,6 +19,8 @@ from pathlib import Path
 
 PAGE = mmap.PAGESIZE
 CALLERS = 1000
+KERNEL = tuple(int(number) for number in re.findall(r"\d+", os.uname().release)[:2])
+SYNC_FILE_RANGE_WRITE = 2
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -109,6 +112,65 @@ class PageCache(unittest.TestCase):
                 self.assertEqual(set(followers), {b"1"})
         os.write(writer, b"2")
         self.assertEqual(os.pread(reader, 3, length), b"12", "the first read after an append")
+
+    def mapped_appender(self, path):
+        appender = self.descriptor(path, os.O_RDWR | os.O_APPEND)
+        if KERNEL < (6, 6):
+            self.skipTest("this kernel cannot map a file that is open for appending")
+        return appender, self.enterContext(mmap.mmap(appender, 0))
+
+    def test_the_mapping_of_an_appender_shows_the_appends_of_both_mounts(self):
+        content = b"start"
+        self.a.write_bytes(content)
+        own, mapping = self.mapped_appender(self.a)
+        other = self.descriptor(self.b, os.O_WRONLY | os.O_APPEND)
+        # Python's slices end at the length that the file had, but the mapping has the whole page.
+        start = ctypes.addressof(ctypes.c_char.from_buffer(mapping))
+        for number, writer in enumerate([own, other, other, own, own, other]):
+            self.assertEqual(ctypes.string_at(start, len(content)), content)
+            content += b"line %d" % number
+            os.write(writer, b"line %d" % number)
+            if writer == other:
+                os.fstat(own)
+        self.assertEqual(ctypes.string_at(start, len(content)), content)
+
+    def test_an_unlock_sends_what_the_mapping_of_an_appender_has_changed(self):
+        self.a.write_bytes(b"old")
+        appender, mapping = self.mapped_appender(self.a)
+        fcntl.flock(appender, fcntl.LOCK_EX)
+        mapping[:] = b"new"
+        fcntl.flock(appender, fcntl.LOCK_UN)
+        self.assertEqual(self.b.read_bytes(), b"new")
+
+    def test_the_pages_of_a_mapping_do_not_tear_an_append(self):
+        """The kernel splits each vector into four requests, and writes the page back between them."""
+        self.a.write_bytes(b"-" * 2 * PAGE)
+        appender, mapping = self.mapped_appender(self.a)
+        other = self.descriptor(self.b, os.O_WRONLY | os.O_APPEND)
+        done = threading.Event()
+
+        def repeat(*calls):
+            while not done.is_set():
+                for call in calls:
+                    call()
+
+        def write_back():
+            LIBC.sync_file_range(appender, ctypes.c_int64(0), ctypes.c_int64(PAGE), SYNC_FILE_RANGE_WRITE)
+
+        with ThreadPoolExecutor() as pool:
+            rivals = [
+                pool.submit(repeat, lambda: mapping.__setitem__(0, ord("-")), write_back),
+                pool.submit(repeat, lambda: os.write(other, b"-")),
+            ]
+            try:
+                for _ in range(30):
+                    os.writev(appender, [b"x"] * 1000)
+            finally:
+                done.set()
+            for rival in rivals:
+                rival.result()
+        self.assertEqual([len(run) for run in self.b.read_bytes().split(b"-") if len(run) % 1000], [])
+        self.assertEqual(self.b.read_bytes().count(b"x"), 30_000)
 
     def test_direct_reads_see_direct_writes_of_another_mount(self):
         self.a.write_bytes(b"0" * 8 * PAGE)

@@ -8,16 +8,19 @@ attributes, and do not look at st_blocks, at the exact bounds of holes, or at ti
 """
 
 import os
+import re
 import stat
 
 from .libc import FALLOCATE_MODES, KEEP_SIZE
 from .state import File, Opening, mount_of
 from .steps import Step
 
+KERNEL = tuple(int(number) for number in re.findall(r"\d+", os.uname().release)[:2])
+
 
 def refuses_shared_mapping(opening: Opening) -> bool:
-    """A shared mapping of a descriptor that writes with O_APPEND is ENODEV."""
-    return "APPEND" in opening.flags_at_open and opening.can_write()
+    """Before Linux 6.6, a shared mapping of a descriptor that writes with O_APPEND is ENODEV."""
+    return KERNEL < (6, 6) and "APPEND" in opening.flags_at_open and opening.can_write()
 
 
 def may_keep_time(call: Step, opening: Opening) -> bool:

@@ -41,6 +41,7 @@ class Generator:
         weights = {self._open: 5, self._close: 2, self._read: 7, self._write: 7, self._read_around_write: 5}
         optional = {self._resize: 3, self._copy: 1.5, self._mapping: 6, self._lock: 5, self._descriptor: 4}
         optional |= {self._race: 3, self._attributes: 6, self._names: 8, self._reopen: 2}
+        optional |= {self._mapped_appender: 2}
         self.weights = weights | {move: weight * rng.choice([0, 1, 1, 2]) for move, weight in optional.items()}
 
     def program(self) -> Steps:
@@ -147,6 +148,31 @@ class Generator:
             store = step("store", mapping=number, offset=offset, **self._data())
             others = [step("msync", mapping=number), step("unmap", mapping=number)]
             yield rng.choices([load, store, *others], [5, 5, 1, 1])[0]
+
+    def _mapped_appender(self) -> Steps:
+        """Keeps a log mapped while it and a partner append to it, as a mail server does with its index."""
+        rng, state, path = self.rng, self.state, self.rng.choice(self.files)
+        own, partner, number = next(self.numbers), next(self.numbers), next(self.numbers)
+        for fd in own, partner:
+            yield step("open", process=self._process(), fd=fd, path=path, flags="RDWR|CREAT|APPEND")
+        if own in state.fds and partner in state.fds:
+            length = state.fds[own].file.status().st_size + 2 * self.scale
+            load = step("load", mapping=number, offset=0, length=length)
+            yield step("map", fd=own, mapping=number, length=length, shared=rng.random() < 0.8, writable=True)
+            for _ in range(rng.randint(2, 3)):
+                writer = rng.choice([own, partner])
+                yield load
+                if rng.random() < 0.3:
+                    yield step("store", mapping=number, offset=self._offset(own), **self._data())
+                yield from self._flush_other_mount(writer)
+                if writer in state.fds:
+                    yield step("write", fd=writer, **self._data())
+                yield from self._catch_up(own)
+            yield load
+        while len(state.mappings) > MAX_MAPPINGS:
+            yield step("unmap", mapping=next(iter(state.mappings)))
+        while len(state.fds) > MAX_DESCRIPTORS:
+            yield from self._close()
 
     def _lock(self) -> Steps:
         rng, kind = self.rng, self.rng.choice(LOCK_KINDS)

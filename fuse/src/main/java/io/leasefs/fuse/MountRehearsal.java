@@ -35,7 +35,7 @@ public final class MountRehearsal implements AutoCloseable {
   private static final OptionalInt SAME = OptionalInt.empty();
   private static final Operations.Route PAGED = new Operations.Route(true, false);
   private static final Operations.WriteCall WRITE =
-      new Operations.WriteCall(false, false, PAGED, true, 0);
+      new Operations.WriteCall(false, false, PAGED, true, false, 0);
   private static final Operations.OpenFlags CREATE =
       new Operations.OpenFlags(false, true, false, true, false);
   private static final Operations.OpenFlags READ =
@@ -163,6 +163,11 @@ public final class MountRehearsal implements AutoCloseable {
 
   /** Caches nothing, so there is nothing to correct. */
   private static final class NoKernel implements KernelCache {
+    @Override
+    public boolean mapsDirectOpenings() {
+      return true;
+    }
+
     @Override
     public void invalidateAttributes(long inode) {}
 

@@ -82,6 +82,11 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   }
 
   @Override
+  public boolean mapsDirectOpenings() {
+    return true;
+  }
+
+  @Override
   public void invalidateAttributes(long inode) {
     invalidatedAttributes.add(inode);
   }
@@ -142,7 +147,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   }
 
   private static Operations.WriteCall call(boolean append, Route route) {
-    return new Operations.WriteCall(append, false, route, false, 0);
+    return new Operations.WriteCall(append, false, route, false, false, 0);
   }
 
   /** The inodes whose pages have been invalidated, once those of this file are. */

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -39,6 +40,7 @@ final class OpenFileTable implements AutoCloseable {
   private final Map<FileId, OpenInode> files = new ConcurrentHashMap<>();
   private final Map<Long, OpenHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
+  private final AtomicBoolean warnedOfMappings = new AtomicBoolean();
 
   private final AtomicReference<@Nullable LeaseFsException> lastLoss = new AtomicReference<>();
   final OpenFileHolds holds;
@@ -60,6 +62,14 @@ final class OpenFileTable implements AutoCloseable {
     PageCache.Opening opening = handle.opening;
     if (!opening.keepsPages) {
       data.invalidateReads();
+    }
+    // The kernel does not tell the mount when it refuses a mapping, so this cannot wait for that.
+    if (opening.refusesMapping && !warnedOfMappings.getAndSet(true)) {
+      log.warn(
+          "a program has opened {} for reading and appending, and this kernel cannot map such a"
+              + " file; if a program reports that mmap fails with \"No such device\", use Linux 6.6"
+              + " or later, or turn off its mappings (in Dovecot, set mmap_disable = yes)",
+          Printable.of(inode.path.text()));
     }
     return new Operations.Opened(handle.number, opening.keepsPages, opening.bypassesPages);
   }

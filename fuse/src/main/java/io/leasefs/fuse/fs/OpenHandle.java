@@ -61,7 +61,13 @@ final class OpenHandle {
     try {
       checkLocks();
       file.pages.used(opening);
-      shortWrites.run(offset, source.remaining(), call, () -> writeOrAppend(offset, source, call));
+      if (call.mapped()) {
+        // It can arrive between the parts of a system call, and must not end that call.
+        file.pages.overwriteThroughPages(offset, source.slice(), () -> data.write(offset, source));
+      } else {
+        shortWrites.run(
+            offset, source.remaining(), call, () -> writeOrAppend(offset, source, call));
+      }
     } catch (RuntimeException failure) {
       inode.failedToGrowDirectly =
           call.route().direct() && !call.route().paged() && end > inode.shownLength;

@@ -48,6 +48,10 @@ import org.jspecify.annotations.Nullable;
  * pages only by invalidating them. That is done when the cluster must have those changes, as before
  * an unlock, and only while the file is open in a way that allows a writable mapping.
  *
+ * <p>An opening for appending bypasses the pages in its reads and writes, but its mappings use
+ * them, as do {@code sendfile} and {@code splice}. So it counts as a reader of the pages like any
+ * other.
+ *
  * <h2>Replies that must not wait</h2>
  *
  * An invalidation locks each page. A read or write that goes through the pages may hold such a
@@ -86,8 +90,11 @@ final class PageCache {
     /** Whether it keeps the pages. Otherwise it drops them before the opening's first request. */
     final boolean keepsPages;
 
-    /** Whether all reads and writes bypass the pages. A shared mapping is then refused. */
+    /** Whether all reads and writes bypass the pages. */
     final boolean bypassesPages;
+
+    /** Whether the kernel refuses a shared mapping that a local file system would allow. */
+    final boolean refusesMapping;
 
     private final boolean readsPages;
     private final boolean mappable;
@@ -98,12 +105,17 @@ final class PageCache {
 
     private CompletableFuture<Void> lengthRaised = DONE;
 
-    private Opening(Operations.OpenFlags flags, @Nullable Evidence unconfirmed, long changes) {
+    private Opening(
+        Operations.OpenFlags flags,
+        @Nullable Evidence unconfirmed,
+        long changes,
+        boolean mapsDirectOpenings) {
       this.keepsPages = unconfirmed == null;
       // The kernel would split an append at page boundaries, and cache it at the wrong offset.
       this.bypassesPages = flags.append() && flags.write();
-      this.readsPages = flags.read() && !bypassesPages;
-      this.mappable = readsPages && flags.write();
+      this.readsPages = flags.read();
+      this.refusesMapping = readsPages && bypassesPages && !mapsDirectOpenings;
+      this.mappable = readsPages && flags.write() && !refusesMapping;
       this.unconfirmed = unconfirmed;
       this.changesBefore = changes;
     }
@@ -179,7 +191,8 @@ final class PageCache {
     Evidence now = new Evidence(stamp, tenure.getAsLong());
     synchronized (this) {
       boolean keeps = now.showsNoChangeSince(evidence) && invalidations().isDone();
-      Opening opening = new Opening(flags, keeps ? null : now, changes);
+      Opening opening =
+          new Opening(flags, keeps ? null : now, changes, invalidator.kernelMapsDirectOpenings());
       count(opening, 1);
       return opening;
     }
@@ -486,11 +499,13 @@ final class PageCache {
 
   /**
    * Like {@link #writeBack}, before a read or overwrite that bypasses the pages. The kernel does
-   * this itself for {@code O_DIRECT}, but Linux 5.15 and 6.1 do not for an opening that bypasses
-   * them.
+   * this itself for {@code O_DIRECT}, but for an opening that bypasses them only if it can also map
+   * such an opening.
    */
   CompletableFuture<Void> beforeBypassing(Opening opening, long offset, long bytes) {
-    return opening.bypassesPages ? writeBack(offset, offset + bytes) : DONE;
+    return opening.bypassesPages && !invalidator.kernelMapsDirectOpenings()
+        ? writeBack(offset, offset + bytes)
+        : DONE;
   }
 
   synchronized boolean mayBeMapped() {

@@ -70,6 +70,11 @@ final class PageInvalidator implements AutoCloseable {
     return pool;
   }
 
+  /** See {@link KernelCache#mapsDirectOpenings}. */
+  boolean kernelMapsDirectOpenings() {
+    return kernel.mapsDirectOpenings();
+  }
+
   /** Completes when the kernel has dropped the range. It never fails. */
   CompletableFuture<Void> invalidate(long inode, long from, long end) {
     return merge(

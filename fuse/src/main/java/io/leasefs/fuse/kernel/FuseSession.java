@@ -88,6 +88,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private volatile long session;
 
   private volatile boolean stopping;
+  private volatile boolean mapsDirectOpenings;
 
   /** Whether the kernel has ended the connection. */
   private volatile boolean disconnected;
@@ -173,6 +174,11 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       // A thread that takes longer frees the session when it ends.
       var _ = Uninterruptibles.awaitUninterruptibly(freed, STOP_WAIT_SECONDS, TimeUnit.SECONDS);
     }
+  }
+
+  @Override
+  public boolean mapsDirectOpenings() {
+    return mapsDirectOpenings;
   }
 
   @Override
@@ -375,6 +381,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private void process(long buffer) {
     long header = NativeMemory.getLong(buffer + BUFFER_MEMORY);
     if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_INIT) {
+      mapsDirectOpenings = Handshake.offersDirectMappings(header);
       ByteBuffer reply = Handshake.takeOver(header);
       fuse.process.call(session, buffer);
       var _ = send(reply);

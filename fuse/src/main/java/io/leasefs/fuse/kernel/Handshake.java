@@ -20,6 +20,7 @@ final class Handshake {
   private static final int MAX_PAGES = 1 << 22;
   private static final int CACHE_SYMLINKS = 1 << 23;
   private static final int HANDLE_KILLPRIV_V2 = 1 << 28;
+  private static final int INIT_EXT = 1 << 30;
   private static final int WANTED =
       POSIX_LOCKS
           | EXPORT_SUPPORT
@@ -30,13 +31,18 @@ final class Handshake {
           | PARALLEL_DIROPS
           | MAX_PAGES
           | CACHE_SYMLINKS
-          | HANDLE_KILLPRIV_V2;
+          | HANDLE_KILLPRIV_V2
+          | INIT_EXT;
+
+  /** In the second word of features, which exists only with {@link #INIT_EXT}. */
+  private static final int DIRECT_IO_ALLOW_MMAP = 1 << 4;
 
   private static final int PROTOCOL_MAJOR = 7;
   private static final int PROTOCOL_MINOR = 33;
   private static final int REQUEST_ID = 8;
   private static final int REQUEST_READ_AHEAD = 48;
   private static final int REQUEST_FEATURES = 52;
+  private static final int REQUEST_MORE_FEATURES = 56;
   private static final int REPLY_BYTES = 80;
 
   /** The kernel refuses a reply with this id as it does one to an interrupted request. */
@@ -67,7 +73,15 @@ final class Handshake {
         .putInt(0) // max_background and congestion_threshold: the kernel's defaults
         .putInt(Dispatcher.MAX_IO_BYTES) // max_write
         .putInt(1) // time_gran
-        .putShort((short) (Dispatcher.MAX_IO_BYTES / pageBytes)); // max_pages
+        .putShort((short) (Dispatcher.MAX_IO_BYTES / pageBytes)) // max_pages
+        .putShort((short) 0) // map_alignment
+        .putInt(offersDirectMappings(request) ? DIRECT_IO_ALLOW_MMAP : 0);
+  }
+
+  /** See {@link KernelCache#mapsDirectOpenings}. */
+  static boolean offersDirectMappings(long request) {
+    return (NativeMemory.getInt(request + REQUEST_FEATURES) & INIT_EXT) != 0
+        && (NativeMemory.getInt(request + REQUEST_MORE_FEATURES) & DIRECT_IO_ALLOW_MMAP) != 0;
   }
 
   /** Sizes libfuse's buffers and turns off its optional features, in a {@code fuse_conn_info}. */

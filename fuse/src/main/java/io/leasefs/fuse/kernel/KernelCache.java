@@ -7,6 +7,12 @@ public interface KernelCache {
   /** As the end of a range, the end of the file. */
   long END = Long.MAX_VALUE;
 
+  /**
+   * Whether an opening whose reads and writes bypass the pages can have a shared mapping. If so,
+   * the kernel writes back the range of each such read or write first. False before Linux 6.6.
+   */
+  boolean mapsDirectOpenings();
+
   /** Does not wait for any request, so it may be called while a lease is being revoked. */
   void invalidateAttributes(long inode);
 

@@ -62,8 +62,15 @@ public interface Operations {
    * @param append whether it writes at the end of the file, whatever the offset
    * @param sync whether O_SYNC or O_DSYNC applies
    * @param unprivileged whether the file must lose its setuid and setgid bits
+   * @param mapped whether there is no such call, because the kernel writes back a mapping's pages
    */
-  record WriteCall(boolean append, boolean sync, Route route, boolean unprivileged, int thread) {}
+  record WriteCall(
+      boolean append,
+      boolean sync,
+      Route route,
+      boolean unprivileged,
+      boolean mapped,
+      int thread) {}
 
   /**
    * Which caches a read or write uses.

@@ -67,6 +67,7 @@ final class Structs {
   /** The bytes of a write follow its {@code struct fuse_write_in}, which has its flags here. */
   private static final int WRITE_FLAGS_BEFORE_BYTES = 20;
 
+  private static final int WRITE_CACHE = 1;
   private static final int WRITE_KILL_SUIDGID = 1 << 2;
 
   private static final int LOCK_START = 8;
@@ -189,11 +190,13 @@ final class Structs {
    */
   static Operations.WriteCall getWriteCall(long file, long bytes, int thread) {
     int flags = getInt(file);
+    int writeFlags = getInt(bytes - WRITE_FLAGS_BEFORE_BYTES);
     return new Operations.WriteCall(
         (flags & O_APPEND) != 0,
         (flags & O_DSYNC) != 0,
         getRoute(file),
-        (getInt(bytes - WRITE_FLAGS_BEFORE_BYTES) & WRITE_KILL_SUIDGID) != 0,
+        (writeFlags & WRITE_KILL_SUIDGID) != 0,
+        (writeFlags & WRITE_CACHE) != 0,
         thread);
   }
 

@@ -66,6 +66,11 @@ class InodeEvictorTest implements KernelCache {
   }
 
   @Override
+  public boolean mapsDirectOpenings() {
+    return true;
+  }
+
+  @Override
   public void invalidateAttributes(long inode) {}
 
   @Override

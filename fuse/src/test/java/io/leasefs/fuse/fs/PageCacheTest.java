@@ -42,6 +42,7 @@ class PageCacheTest {
   private ContentStamp stamp = new ContentStamp(1, 1);
   private long tenure;
   private long length;
+  private boolean mapsDirectOpenings;
   private final PageCache pages =
       new PageCache(
           7,
@@ -296,6 +297,26 @@ class PageCacheTest {
     }
 
     @Test
+    void appendingOpeningCountsAsAMappingOnlyIfTheKernelCanMapIt() {
+      assertThat(open(APPEND).refusesMapping).isTrue();
+      assertThat(pages.writeBack(0, END)).isDone();
+
+      mapsDirectOpenings = true;
+      PageCache.Opening appending = open(APPEND);
+      assertThat(appending.refusesMapping).isFalse();
+      assertThat(pages.beforeBypassing(appending, 10, 5)).isDone();
+      assertThat(pages.writeBack(0, END)).isNotDone();
+    }
+
+    @Test
+    void mappingOfAnAppendingOpeningLosesItsLastPageBeforeTheLengthGrows() {
+      open(APPEND);
+      length = 5;
+      assertThat(pages.beforeShowing(5)).isNotDone();
+      assertThat(invalidated()).containsExactly(ALL, new Raised(5), new Range(4, END));
+    }
+
+    @Test
     void waitingInvalidationsAreMerged() {
       PageCache.Opening appending = open(APPEND);
       open(READ_WRITE);
@@ -405,6 +426,11 @@ class PageCacheTest {
     @Override
     public void raiseLength(long inode, long length) {
       sent.add(new Raised(length));
+    }
+
+    @Override
+    public boolean mapsDirectOpenings() {
+      return mapsDirectOpenings;
     }
 
     @Override

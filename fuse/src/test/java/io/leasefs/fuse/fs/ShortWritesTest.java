@@ -19,7 +19,7 @@ class ShortWritesTest {
   private final LeaseFsException loss = new LeaseFsException(ErrorCode.TIMED_OUT, "lost");
   private final List<Long> written = new ArrayList<>();
   private OptionalLong callBytes = OptionalLong.of(300);
-  private WriteCall call = new WriteCall(false, false, PAGED, false, 7);
+  private WriteCall call = new WriteCall(false, false, PAGED, false, false, 7);
   private final ShortWrites writes = new ShortWrites(thread -> callBytes);
 
   @Test
@@ -34,7 +34,7 @@ class ShortWritesTest {
 
   @Test
   void restOfAnAppendOfUnknownSizeFailsAtAnyOffset() {
-    call = new WriteCall(true, false, PAGED, false, 7);
+    call = new WriteCall(true, false, PAGED, false, false, 7);
     callBytes = OptionalLong.empty();
     write(0);
     fail(100);
