@@ -36,7 +36,15 @@ public final class InternalAccess {
 
   /** Waits for {@link NamespaceClient#createFile}. */
   public static FileHandle createFile(LeaseFs client, FileStatus in, String name, NewEntry entry) {
-    NamespaceClient.Created file = Waits.change(client.namespace.createFile(in, name, entry));
+    return handle(client, Waits.change(client.namespace.createFile(in, name, entry)));
+  }
+
+  /** Waits for {@link NamespaceClient#createHidden}. */
+  public static FileHandle createHidden(LeaseFs client, FileStatus in, NewEntry entry) {
+    return handle(client, Waits.change(client.namespace.createHidden(in, entry)));
+  }
+
+  private static FileHandle handle(LeaseFs client, NamespaceClient.Created file) {
     return client.handles().handle(file.descriptor(), file.status());
   }
 

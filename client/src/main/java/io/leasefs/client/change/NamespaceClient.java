@@ -1,5 +1,9 @@
 package io.leasefs.client.change;
 
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.client.write.HiddenSibling;
+import io.leasefs.common.edge.RandomSource;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.base.Preconditions;
@@ -48,6 +52,7 @@ public final class NamespaceClient {
   private final SmallFileClient smallFiles;
   private final OpenFileTable files;
   private final ReleasedRpcs released;
+  private final RandomSource random;
   private volatile Optional<DelegationClient> delegations = Optional.empty();
   private volatile boolean skipTrash;
 
@@ -56,6 +61,7 @@ public final class NamespaceClient {
     this.session = session;
     this.smallFiles = context.smallFiles();
     this.files = files;
+    this.random = context.edges().random();
     this.released = new ReleasedRpcs(router, session);
   }
 
@@ -101,16 +107,16 @@ public final class NamespaceClient {
   }
 
   /**
-   * Creates a directory, a symbolic link or an empty file. Without a delegation, a file begins with
-   * the default owner and group.
+   * Creates a directory, a symbolic link or an empty file, with all its settings in one step. With
+   * masters that have no atomic groups, a file begins with the default owner and group.
    */
   public CompletableFuture<FileStatus> create(FileStatus directory, String name, NewEntry entry) {
     FilePath path = address(directory, name);
     List<PathChange> changes =
-        Stream.concat(entry.creation().stream(), entry.assignment().stream()).toList();
+        Stream.concat(entry.creation().stream(), entry.settings().stream()).toList();
     return route(
         holder -> holder.create(directory, name, entry),
-        () -> entry.creation().isPresent() ? atMaster(path, changes) : putEmpty(path, entry));
+        () -> entry.creation().isPresent() ? atMaster(path, changes) : createEmpty(path, entry));
   }
 
   /** Like {@link #create}, and opens the file. */
@@ -118,10 +124,14 @@ public final class NamespaceClient {
     Function<FileStatus, Created> adopt = file -> new Created(file, files.adoptDelegated(file));
     return route(
         holder -> holder.create(directory, name, entry).thenApply(file -> file.map(adopt)),
-        () ->
-            smallFiles
-                .create(entry.fileAt(address(directory, name)).asExclusive(false))
-                .thenApply(creator -> new Created(creator.status(), files.adopt(creator))));
+        () -> createOpen(address(directory, name), entry));
+  }
+
+  /** Like {@link #createFile}, for an unfinished put, which listings omit. */
+  public CompletableFuture<Created> createHidden(FileStatus directory, NewEntry entry) {
+    FilePath path = HiddenSibling.of(address(directory, "unnamed"), random.nextLong());
+    return ifDelegating(holder -> holder.giveUp(directory.id()))
+        .thenCompose(done -> createOpen(path, entry));
   }
 
   /** Removes a file or an empty directory; see {@link DelegationClient#removing}. */
@@ -227,13 +237,46 @@ public final class NamespaceClient {
         .thenApply(Optional::orElseThrow);
   }
 
-  private CompletableFuture<FileStatus> putEmpty(FilePath path, NewEntry entry) {
-    PublishOptions options = PublishOptions.NONE.withXattrs(entry.xattrs());
+  private CompletableFuture<Created> createOpen(FilePath path, NewEntry entry) {
+    SmallFiles.Create file = entry.fileAt(path).asExclusive(false);
     return router
         .greeting()
-        .thenApply(all -> entry.fileAt(path).withDefaults(all.replication(), all.chunkBytes()))
         .thenCompose(
-            file -> smallFiles.put(file, ByteBuffer.allocate(0), false, Optional.empty(), options));
+            master -> smallFiles.create(file, hasGroups(master) ? entry.settings() : List.of()))
+        .thenApply(creator -> new Created(creator.status(), files.adopt(creator)));
+  }
+
+  private CompletableFuture<FileStatus> createEmpty(FilePath path, NewEntry entry) {
+    return router
+        .greeting()
+        .thenCompose(
+            master ->
+                entry.assignment().isPresent() && hasGroups(master)
+                    ? createAndClose(path, entry)
+                    : putEmpty(path, entry, master));
+  }
+
+  /** No change can follow a put in a group. The file exists whatever becomes of the close. */
+  private CompletableFuture<FileStatus> createAndClose(FilePath path, NewEntry entry) {
+    return smallFiles
+        .create(entry.fileAt(path), entry.settings())
+        .thenCompose(
+            creator -> smallFiles.closeLater(creator).exceptionally(failure -> creator.status()));
+  }
+
+  private CompletableFuture<FileStatus> putEmpty(
+      FilePath path, NewEntry entry, MasterApi.Greeting master) {
+    return smallFiles.put(
+        entry.fileAt(path).withDefaults(master.replication(), master.chunkBytes()),
+        ByteBuffer.allocate(0),
+        false,
+        Optional.empty(),
+        PublishOptions.NONE.withXattrs(entry.xattrs()));
+  }
+
+  /** An older master would refuse the whole batch, with the changes of other callers. */
+  private static boolean hasGroups(MasterApi.Greeting master) {
+    return master.featureLevel().has(Feature.CHANGE_GROUPS);
   }
 
   private static FilePath address(FileStatus directory, String name) {

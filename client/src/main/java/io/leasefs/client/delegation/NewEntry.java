@@ -1,5 +1,7 @@
 package io.leasefs.client.delegation;
 
+import java.util.List;
+import java.util.ArrayList;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
@@ -38,6 +40,17 @@ public record NewEntry(
 
   public NewEntry with(Optional<PathChange.SetOwner> owner) {
     return new NewEntry(creation, mode, owner, xattrs, open, durability);
+  }
+
+  /** The changes that must take effect together with the creation. */
+  public List<PathChange> settings() {
+    List<PathChange> settings = new ArrayList<>();
+    for (String name : xattrs.names()) {
+      Xattrs one = Xattrs.NONE.with(name, xattrs.get(name).orElseThrow());
+      settings.add(new PathChange.SetXattr(one, true, true));
+    }
+    assignment.ifPresent(settings::add);
+    return settings;
   }
 
   public SmallFiles.Create fileAt(FilePath path) {

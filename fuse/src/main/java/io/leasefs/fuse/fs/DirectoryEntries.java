@@ -1,6 +1,5 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
@@ -132,9 +131,7 @@ final class DirectoryEntries {
   Operations.Created createUnnamed(
       Operations.Caller caller, Inode directory, int mode, Operations.OpenFlags flags) {
     FileStatus parent = lookups.status(directory);
-    Waits.change(delegations.giveUp(directory.id));
-    FileHandle data =
-        fs.handles().createHidden(directory.address(), CreateOptions.DEFAULT.withMode(mode));
+    FileHandle data = InternalAccess.createHidden(fs, parent, newFile(caller, parent, mode));
     String address = FilePath.ofId(data.status().id()).text();
     Operations.Created created = opened(caller, directory, data, parent, flags);
     try {
@@ -186,9 +183,12 @@ final class DirectoryEntries {
       int mode,
       Operations.OpenFlags flags) {
     FileStatus parent = parentOf(directory, name);
-    NewEntry entry = owners.owned(NewEntry.openFile(mode, Durability.REPLICATED), parent, caller);
-    FileHandle data = InternalAccess.createFile(fs, parent, name, entry);
+    FileHandle data = InternalAccess.createFile(fs, parent, name, newFile(caller, parent, mode));
     return opened(caller, directory, data, parent, flags);
+  }
+
+  private NewEntry newFile(Operations.Caller caller, FileStatus parent, int mode) {
+    return owners.owned(NewEntry.openFile(mode, Durability.REPLICATED), parent, caller);
   }
 
   private Operations.Created opened(
@@ -199,7 +199,7 @@ final class DirectoryEntries {
       Operations.OpenFlags flags) {
     FileStatus status;
     try {
-      status = owners.assign(data.status(), caller, parent);
+      status = owners.correct(data.status(), caller, parent);
     } catch (RuntimeException failure) {
       data.close();
       throw failure;
@@ -330,7 +330,7 @@ final class DirectoryEntries {
   private Stat add(Operations.Caller caller, Inode directory, String name, NewEntry entry) {
     FileStatus parent = parentOf(directory, name);
     var created = namespace.create(parent, name, owners.owned(entry, parent, caller));
-    FileStatus status = owners.assign(Waits.change(created), caller, parent);
+    FileStatus status = owners.correct(Waits.change(created), caller, parent);
     // The reply to a change lacks the extended attributes.
     FileStatus complete = status.withDetails(status.details().withXattrs(entry.xattrs()));
     return attributes.created(reference(directory, complete), complete);

@@ -58,16 +58,19 @@ final class Owners {
         : Optional.of(change);
   }
 
-  /** Returns the entry with its creator as the owner, if this mount may assign one. */
+  /**
+   * Returns the entry with its creator as the owner, if this mount may assign one. As on Linux, it
+   * keeps the group of a directory that has the setgid bit.
+   */
   NewEntry owned(NewEntry entry, FileStatus directory, Operations.Caller caller) {
     return entry.with(assignment(ownName, directory.group(), caller, directory));
   }
 
   /**
-   * Gives a new entry to its creator, if this mount may. As on Linux, it keeps the group of a
-   * directory that has the setgid bit.
+   * Does nothing to an entry that was created as {@link #owned} intended. It was not if the masters
+   * have no atomic groups, or if another client changed the directory's group at the same time.
    */
-  FileStatus assign(FileStatus created, Operations.Caller caller, FileStatus directory) {
+  FileStatus correct(FileStatus created, Operations.Caller caller, FileStatus directory) {
     // Another client may have removed it already.
     return assignment(created.owner(), created.group(), caller, directory)
         .map(change -> List.of(change.at(FilePath.ofId(created.id()))))

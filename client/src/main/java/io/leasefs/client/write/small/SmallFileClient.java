@@ -1,5 +1,7 @@
 package io.leasefs.client.write.small;
 
+import io.leasefs.common.api.PathChange;
+import java.util.ArrayList;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
@@ -87,7 +89,18 @@ public final class SmallFileClient {
 
   /** Creates and opens a file without a chunk. The appender's first write adds one. */
   public CompletableFuture<AsyncAppender> create(Create request) {
-    return new Write(request.path(), Optional.empty(), none -> request, false)
+    return create(request, List.of());
+  }
+
+  /**
+   * Like {@link #create(Create)}, and changes the new file in the same step. The caller must know
+   * that the masters support such a group.
+   */
+  public CompletableFuture<AsyncAppender> create(Create request, List<PathChange> settings) {
+    List<Change> members = new ArrayList<>(List.of(request));
+    settings.forEach(setting -> members.add(setting.at(request.path())));
+    Change creation = settings.isEmpty() ? request : new ChangeGroup(members);
+    return new Write(request.path(), Optional.empty(), none -> creation, false)
         .start()
         .thenCompose(
             answer ->
