@@ -1,7 +1,8 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.common.model.FileStatus;
+import io.leasefs.client.copy.PreparedEntries;
+import io.leasefs.common.api.PathChange;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ final class MkdirCommand extends BaseCommand {
   @Option(
       names = "--owner",
       paramLabel = "OWNER[:GROUP]",
-      description = "Then give the directory to this owner, as chown does.")
+      description = "Give the directory to this owner, as chown does.")
   private @Nullable String owner;
 
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
@@ -44,12 +45,11 @@ final class MkdirCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     int bits = ModeText.apply(mode, 0755, true);
-    OwnerText newOwner = owner == null ? null : OwnerText.parse(owner);
+    List<PathChange> settings =
+        owner == null ? List.of() : List.of(OwnerText.parse(owner).change());
     return each(
         paths,
-        path -> {
-          FileStatus created = client().mkdir(path.text(), parents, bits);
-          out().changed(newOwner == null ? created : newOwner.applyTo(client(), created));
-        });
+        path ->
+            out().changed(new PreparedEntries(client(), settings).directory(path, parents, bits)));
   }
 }

@@ -1,8 +1,10 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** An argument of the form {@code OWNER}, {@code OWNER:GROUP} or {@code :GROUP}. */
@@ -14,6 +16,10 @@ record OwnerText(@Nullable String owner, @Nullable String group) {
         : new OwnerText(
             colon == 0 ? null : Identity.checkName(text.substring(0, colon)),
             Identity.checkName(text.substring(colon + 1)));
+  }
+
+  PathChange change() {
+    return new PathChange.SetOwner(Optional.ofNullable(owner), Optional.ofNullable(group));
   }
 
   FileStatus applyTo(LeaseFs client, FileStatus entry) {

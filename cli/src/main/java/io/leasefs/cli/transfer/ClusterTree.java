@@ -8,9 +8,9 @@ import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.copy.PreparedEntries;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -92,22 +92,20 @@ final class ClusterTree implements FileTree<FilePath> {
     reflink = when;
   }
 
-  /** Makes copies keep their owner and group. The caller sends the last of those changes. */
-  void keepOwners(CopiedOwners pending) {
-    owners = pending;
+  /** Makes copies appear with the owner and group of their sources. */
+  void keepOwners(CopiedOwners copied) {
+    owners = copied;
   }
 
-  private void keepOwner(FileStatus copy, TreeEntry<?> source) {
-    if (owners != null && source.owner() != null) {
-      owners.add(copy, source.owner());
-    }
+  /** What a new copy at this path needs besides its mode. */
+  private List<PathChange> settingsOf(FilePath path, TreeEntry<?> source) {
+    return owners == null || source.owner() == null
+        ? List.of()
+        : owners.forNew(path, source.owner());
   }
 
-  /** Blocks, so the callbacks of the client must not call it. */
-  private void sendOwners() {
-    if (owners != null) {
-      owners.sendFullBatches();
-    }
+  private PreparedEntries prepared(FilePath path, TreeEntry<?> source) {
+    return new PreparedEntries(client, settingsOf(path, source));
   }
 
   static TreeEntry<FilePath> entry(FileStatus status) {
@@ -167,11 +165,12 @@ final class ClusterTree implements FileTree<FilePath> {
   public CompletableFuture<Long> write(
       FilePath path, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException {
-    sendOwners();
+    List<PathChange> initial = settingsOf(path, source);
     Optional<Long> modifiedMillis = time.apply(source.modifiedMillis());
     InputStream content = in;
     if (writeMode != WriteMode.IN_PLACE
         && token == 0
+        && initial.isEmpty()
         && source.lengthBytes() <= BulkWriter.MAX_FILE_BYTES) {
       // The length is only a hint: files in /proc, for example, claim to be empty.
       byte[] head = in.readNBytes(BulkWriter.MAX_FILE_BYTES + 1);
@@ -185,19 +184,12 @@ final class ClusterTree implements FileTree<FilePath> {
                 settings.apply(source.options()),
                 writeMode == WriteMode.REPLACE,
                 modifiedMillis)
-            .thenApply(
-                copy -> {
-                  keepOwner(copy, source);
-                  return length;
-                });
+            .thenApply(_ -> length);
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
     }
-    long length = put(path, source.options(), modifiedMillis, content, progress);
-    if (owners != null) {
-      keepOwner(client.stat(path.text()), source);
-    }
-    return CompletableFuture.completedFuture(length);
+    return CompletableFuture.completedFuture(
+        put(path, source.options(), initial, modifiedMillis, content, progress));
   }
 
   /** Replacing takes two steps, because links cannot be published atomically. */
@@ -207,8 +199,7 @@ final class ClusterTree implements FileTree<FilePath> {
         && find(path).filter(old -> !old.isDirectory()).isPresent()) {
       client.delete(path.text());
     }
-    keepOwner(client.createSymlink(path.text(), source.linkTarget()), source);
-    sendOwners();
+    FileStatus _ = prepared(path, source).symlink(path, source.linkTarget());
     setTime(path, time.apply(source.modifiedMillis()));
   }
 
@@ -245,11 +236,10 @@ final class ClusterTree implements FileTree<FilePath> {
     if (!(source.path() instanceof FilePath from)) {
       return Optional.empty();
     }
-    CloneMode mode = writeMode == WriteMode.REPLACE ? CloneMode.REPLACE : CloneMode.CREATE;
-    Optional<FileStatus> clone = reflink.tryClone(client, from, path, mode);
+    Optional<FileStatus> clone =
+        reflink.tryClone(
+            () -> prepared(path, source).clone(from, path, writeMode == WriteMode.REPLACE));
     if (clone.isPresent()) {
-      keepOwner(clone.get(), source);
-      sendOwners();
       setTime(path, time.apply(source.modifiedMillis()));
     }
     return clone.map(FileStatus::lengthBytes);
@@ -287,10 +277,15 @@ final class ClusterTree implements FileTree<FilePath> {
     return bulk;
   }
 
-  /** Streams a file of any length and returns the length. */
+  /**
+   * Streams a file of any length and returns the length.
+   *
+   * @param initial made to the file of an atomic write before it appears
+   */
   long put(
       FilePath path,
       CreateOptions options,
+      List<PathChange> initial,
       Optional<Long> modifiedMillis,
       InputStream in,
       LongConsumer progress)
@@ -303,12 +298,13 @@ final class ClusterTree implements FileTree<FilePath> {
       setTime(path, modifiedMillis);
       return length;
     }
-    return putAtomically(path, settings.apply(options), modifiedMillis, in, progress);
+    return putAtomically(path, settings.apply(options), initial, modifiedMillis, in, progress);
   }
 
   private long putAtomically(
       FilePath path,
       CreateOptions options,
+      List<PathChange> initial,
       Optional<Long> modifiedMillis,
       InputStream in,
       LongConsumer progress)
@@ -317,6 +313,7 @@ final class ClusterTree implements FileTree<FilePath> {
     try {
       long length;
       try {
+        new PreparedEntries(client, initial).prepare(put);
         length = Contents.copy(in, put.writer(), put.writer()::writeHole, progress);
       } catch (LeaseFsException e) {
         throw put.notPut(e);
@@ -331,10 +328,9 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
-  public void createDirectory(FilePath path, int mode) {
-    FileStatus _ =
-        client.mkdir(
-            path.text(), settings.apply(CreateOptions.DEFAULT).parents(), mode | OWNER_ALL);
+  public void createDirectory(FilePath path, TreeEntry<?> source) {
+    boolean parents = settings.apply(CreateOptions.DEFAULT).parents();
+    FileStatus _ = prepared(path, source).directory(path, parents, source.mode() | OWNER_ALL);
   }
 
   @Override
@@ -347,9 +343,11 @@ final class ClusterTree implements FileTree<FilePath> {
   @Override
   public void setAttributes(FilePath path, TreeEntry<?> source) {
     setIfPermitted(path, source.mode(), time.apply(source.modifiedMillis()));
-    if (owners != null) {
-      keepOwner(client.stat(path.text()), source);
-      sendOwners();
+    if (owners != null && source.owner() != null) {
+      FileStatus copy = client.stat(path.text());
+      for (PathChange change : CopiedOwners.changes(TreeEntry.Owner.of(copy), source.owner())) {
+        var _ = client.apply(List.of(change.at(FilePath.ofId(copy.id()))));
+      }
     }
   }
 

@@ -6,8 +6,6 @@ import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.SnapshotApi.CloneMode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
 import java.io.IOException;
@@ -123,34 +121,27 @@ final class CpCommand extends TransferCommand {
             millis -> preserve || archive ? Optional.of(millis) : Optional.empty(),
             this::attributesNotSet);
     cluster.setReflink(reflink);
-    CopiedOwners owners = new CopiedOwners(client());
-    if ((preserve || archive) && isAdministrator()) {
-      cluster.keepOwners(owners);
+    if (preserve || archive) {
+      administratorName().ifPresent(name -> cluster.keepOwners(new CopiedOwners(client(), name)));
     }
     boolean copiedFile =
         !source.isDirectory() && (!keepExisting || !client().exists(target.text()));
-    try {
-      if (source.isDirectory()) {
-        copyDirectory(cluster, source, target);
-      } else if (copiedFile) {
-        long _ = copyFile(cluster, source, cluster, target);
-      }
-    } catch (IOException | LeaseFsException failure) {
-      try {
-        owners.sendAll();
-      } catch (LeaseFsException another) {
-        failure.addSuppressed(another);
-      }
-      throw failure;
+    if (source.isDirectory()) {
+      copyDirectory(cluster, source, target);
+    } else if (copiedFile) {
+      long _ = copyFile(cluster, source, cluster, target);
     }
-    owners.sendAll();
     if (out().isJson() && copiedFile) {
       out().changed(client().stat(target.text()));
     }
   }
 
-  private boolean isAdministrator() {
-    return await(client().admin().identities().whoAmI()).map(Identity::isSuperuser).orElse(true);
+  /** Empty for an ordinary user. Without secure mode, the caller has the empty name. */
+  private Optional<String> administratorName() {
+    Optional<Identity> caller = await(client().admin().identities().whoAmI());
+    return caller.isEmpty()
+        ? Optional.of("")
+        : caller.filter(Identity::isSuperuser).map(Identity::name);
   }
 
   private void copyDirectory(ClusterTree cluster, TreeEntry<FilePath> source, FilePath target)
@@ -175,7 +166,7 @@ final class CpCommand extends TransferCommand {
         && copying.filter().coversEverything()
         && !client().exists(target.text())
         && client().exists(target.parent().text())
-        && reflink.tryClone(client(), source, target, CloneMode.CREATE).isPresent();
+        && reflink.tryClone(() -> client().clone(source.text(), target.text())).isPresent();
   }
 
   private void printTree(FilePath target, long files, long bytes) {

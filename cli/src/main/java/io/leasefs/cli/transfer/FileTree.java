@@ -60,7 +60,7 @@ interface FileTree<P> {
     return entry.modifiedMillis() == millis;
   }
 
-  void createDirectory(P path, int mode) throws IOException;
+  void createDirectory(P path, TreeEntry<?> source) throws IOException;
 
   /** Lets the entries of a read-only directory be changed, until its attributes are set again. */
   default void allowWrites(TreeEntry<P> directory) throws IOException {}

@@ -347,13 +347,13 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public void createDirectory(Path path, int mode) throws IOException {
+  public void createDirectory(Path path, TreeEntry<?> source) throws IOException {
     Path parent = path.getParent();
     if (parent != null && !Files.exists(parent)) {
       Files.createDirectories(parent);
     }
     Files.createDirectory(
-        path, PosixFilePermissions.asFileAttribute(Modes.permissions(mode | OWNER_ALL)));
+        path, PosixFilePermissions.asFileAttribute(Modes.permissions(source.mode() | OWNER_ALL)));
   }
 
   @Override

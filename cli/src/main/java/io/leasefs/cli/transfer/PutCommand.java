@@ -184,6 +184,7 @@ final class PutCommand extends TransferCommand {
           cluster.put(
               target,
               CreateOptions.DEFAULT,
+              List.of(),
               Optional.empty(),
               copying.throttle().limit(checked),
               progress::add));

@@ -1,15 +1,13 @@
 package io.leasefs.cli.transfer;
 
-import io.leasefs.client.LeaseFs;
-import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.Stack;
+import java.util.function.Supplier;
 import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
@@ -32,11 +30,9 @@ enum Reflink {
           ErrorCode.TOO_FEW_SERVERS);
 
   /** Returns the clone, or empty if the data is to be copied instead. */
-  Optional<FileStatus> tryClone(LeaseFs client, FilePath source, FilePath target, CloneMode mode) {
+  Optional<FileStatus> tryClone(Supplier<FileStatus> clone) {
     try {
-      return this == NEVER
-          ? Optional.empty()
-          : Optional.of(client.clone(source.text(), target.text(), mode));
+      return this == NEVER ? Optional.empty() : Optional.of(clone.get());
     } catch (LeaseFsException e) {
       if (this == AUTO && COPY_MAY_SUCCEED.contains(e.code())) {
         return Optional.empty();

@@ -206,7 +206,7 @@ final class TreeCopy<S, T> {
   /** The walk waits only for the top directory, whose failure is that of the whole copy. */
   private void create(Directory directory) throws IOException {
     if (directory.parent == null) {
-      to.createDirectory(directory.target, directory.source.mode());
+      to.createDirectory(directory.target, directory.source);
       return;
     }
     directory.unfinished++;
@@ -214,7 +214,7 @@ final class TreeCopy<S, T> {
         tasks.submit(
             directory.parent.created,
             () -> {
-              to.createDirectory(directory.target, directory.source.mode());
+              to.createDirectory(directory.target, directory.source);
               return DONE;
             },
             _ -> release(directory),

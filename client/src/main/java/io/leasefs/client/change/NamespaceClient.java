@@ -1,9 +1,5 @@
 package io.leasefs.client.change;
 
-import io.leasefs.common.model.Feature;
-import io.leasefs.common.api.MasterApi;
-import io.leasefs.client.write.HiddenSibling;
-import io.leasefs.common.edge.RandomSource;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.base.Preconditions;
@@ -15,12 +11,16 @@ import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.write.HiddenSibling;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;

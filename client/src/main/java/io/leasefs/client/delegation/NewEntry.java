@@ -1,12 +1,12 @@
 package io.leasefs.client.delegation;
 
-import java.util.List;
-import java.util.ArrayList;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Xattrs;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**

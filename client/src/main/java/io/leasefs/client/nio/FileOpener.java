@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
@@ -34,10 +35,14 @@ import java.util.Set;
 
 /** Opens streams and channels, creating or truncating the file as the options say. */
 final class FileOpener {
-  private static final int OWNER_READ_WRITE = 0600;
+  private static final int OWNER_WRITE = 0200;
 
-  /** A file that is ready to be opened, and whether it is new. */
-  private record Prepared(FileHandle handle, boolean created) {}
+  /** A file that is ready to be opened, whether it is new, and whether it is open already. */
+  private record Prepared(FileHandle handle, boolean created, boolean open) {
+    Prepared(FileHandle handle, boolean created) {
+      this(handle, created, false);
+    }
+  }
 
   private final ClusterPath path;
   private final LeaseFs client;
@@ -110,18 +115,7 @@ final class FileOpener {
     if (!flags.write()) {
       return channelOf(openReadOnly());
     }
-    // A channel opens a new file a second time, which a read-only mode would forbid.
-    Prepared file = prepare(mode | OWNER_READ_WRITE, false);
-    FileChannel channel = channelOf(openForWriting(file));
-    FileStatus status = file.handle().status();
-    if (file.created() && status.mode() != mode) {
-      try {
-        Failures.run(path, () -> client.setMode(stablePath(status), mode));
-      } catch (IOException failure) {
-        throw Failures.closeAfter(failure, channel);
-      }
-    }
-    return channel;
+    return channelOf(openForWriting(prepare(mode, false)));
   }
 
   /** As on Linux, a directory can be opened, so that programs can force it after a rename. */
@@ -155,7 +149,9 @@ final class FileOpener {
   private FileHandle openForWriting(Prepared file) throws IOException {
     FileHandle handle = file.handle();
     try {
-      handle.keepOpen(flags.append());
+      if (!file.open()) {
+        handle.keepOpen(flags.append());
+      }
       if (flags.truncate() && !file.created()) {
         handle.truncate(0);
         if (handle.status().lengthBytes() == 0) {
@@ -213,8 +209,27 @@ final class FileOpener {
     if (streams) {
       return new Prepared(client.handles().create(text, options), true);
     }
+    if ((mode & OWNER_WRITE) == 0 && client.greeting().fileDetails()) {
+      return createReadOnly(text, options);
+    }
     FileWriter creator = client.create(text, options);
     creator.close();
     return new Prepared(client.handles().open(creator.closedAs().orElse(creator.status())), true);
+  }
+
+  /** A channel opens a new file a second time, which its mode allows only while it is hidden. */
+  private Prepared createReadOnly(String text, CreateOptions options) {
+    try (AtomicPut put = client.put(text, options, false)) {
+      FileStatus hidden = put.finish();
+      FileHandle handle = client.handles().open(hidden.withPath(FilePath.parse(text)));
+      try {
+        handle.keepOpen(flags.append());
+        client.rename(stablePath(hidden), text, false);
+      } catch (LeaseFsException failure) {
+        handle.close();
+        throw failure;
+      }
+      return new Prepared(handle, true, true);
+    }
   }
 }

@@ -9,9 +9,9 @@ import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.copy.PreparedEntries;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -31,7 +31,8 @@ import java.nio.file.FileSystemException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** One copy or move, within a file system or between two. */
 final class Transfer {
@@ -154,25 +155,51 @@ final class Transfer {
 
   /** A copy always has the permissions of its source, so that a private file stays private. */
   private void copyEntry(boolean replace, boolean withAttributes) throws IOException {
+    if (from.isDirectory() || from.isSymlink()) {
+      deleteTarget();
+    }
+    FilePath path = FilePath.parse(to.path());
     if (from.isDirectory()) {
-      deleteTarget();
-      target.client().mkdir(to.path(), false, from.mode());
+      create(withAttributes, entries -> entries.directory(path, false, from.mode()));
     } else if (from.isSymlink()) {
-      deleteTarget();
-      target.client().createSymlink(to.path(), from.details().linkTarget().orElseThrow());
-    } else if (!canClone(withAttributes) || !tryClone(replace)) {
-      copyFile(replace);
+      String link = from.details().linkTarget().orElseThrow();
+      create(withAttributes, entries -> entries.symlink(path, link));
+    } else if (!canClone(withAttributes) || !tryClone(path, replace, withAttributes)) {
+      copyFile(replace, withAttributes);
     }
     if (withAttributes) {
       copyAttributes();
     }
   }
 
+  /** Like {@code cp -p}, keeps only as much of the ownership as the caller may assign. */
+  private void create(boolean withOwner, Consumer<PreparedEntries> creation) {
+    LeaseFs client = target.client();
+    for (PathChange owner : withOwner ? ownerships() : List.<PathChange>of()) {
+      var entries = new PreparedEntries(client, List.of(owner));
+      if (Tolerated.run(() -> creation.accept(entries), ErrorCode.PERMISSION)) {
+        return;
+      }
+    }
+    creation.accept(new PreparedEntries(client, List.of()));
+  }
+
+  /** The best comes first. An empty name means the administrators, and is not assigned. */
+  private List<PathChange> ownerships() {
+    Optional<String> owner = Optional.of(from.owner()).filter(name -> !name.isEmpty());
+    Optional<String> group = Optional.of(from.group()).filter(name -> !name.isEmpty());
+    return Stream.of(
+            new PathChange.SetOwner(owner, group), new PathChange.SetOwner(Optional.empty(), group))
+        .filter(change -> change.owner().isPresent() || change.group().isPresent())
+        .distinct()
+        .map(PathChange.class::cast)
+        .toList();
+  }
+
   /** Returns false if the source's chunks cannot be shared by another file. */
-  private boolean tryClone(boolean replace) {
+  private boolean tryClone(FilePath path, boolean replace, boolean withOwner) {
     try {
-      CloneMode mode = replace ? CloneMode.REPLACE : CloneMode.CREATE;
-      source.client().clone(from.path().text(), to.path(), mode);
+      create(withOwner, entries -> entries.clone(from.path(), path, replace));
       return true;
     } catch (LeaseFsException refused) {
       if (refused.reason() == ErrorReason.CLONE_LIMIT) {
@@ -209,13 +236,14 @@ final class Transfer {
   }
 
   /** The target appears complete or not at all. */
-  private void copyFile(boolean replace) throws IOException {
+  private void copyFile(boolean replace, boolean withOwner) throws IOException {
     CreateOptions options = target.getFileSystem().newFiles().withMode(from.mode());
     try (FileReader reader = source.client().open(from.path().text())) {
       if (to.status().filter(FileStatus::isDirectory).isPresent()) {
         deleteTarget();
       }
       try (AtomicPut put = target.client().put(to.path(), options, replace)) {
+        create(withOwner, entries -> entries.prepare(put));
         reader.stream().transferTo(put.writer());
         put.commit(
             Optional.empty(),
@@ -230,24 +258,12 @@ final class Transfer {
     Instant modified = ExactTimes.clamped(exact.getEpochSecond(), exact.getNano());
     var times = new ExactTimes(from.details().times().accessed(), Optional.of(modified));
     PathChange.At change = new PathChange.SetTimes(times).at(FilePath.parse(to.path()));
-    FileStatus copy = client.apply(List.of(change)).orElseThrow();
+    client.apply(List.of(change));
     Xattrs xattrs = from.details().xattrs();
     for (String name : xattrs.names()) {
       if (name.startsWith(UserView.PREFIX)) {
         client.setXattr(to.path(), name, xattrs.get(name).orElseThrow());
       }
     }
-    // An empty name means the administrators, and cannot be assigned.
-    if (!from.group().isEmpty() && !copy.group().equals(from.group())) {
-      setOwnerIfPermitted(null, from.group());
-    }
-    if (!from.owner().isEmpty() && !copy.owner().equals(from.owner())) {
-      setOwnerIfPermitted(from.owner(), null);
-    }
-  }
-
-  /** Like {@code cp -p}, keeps the caller's ownership if the caller may not change it. */
-  private void setOwnerIfPermitted(@Nullable String owner, @Nullable String group) {
-    Tolerated.run(() -> target.client().setOwner(to.path(), owner, group), ErrorCode.PERMISSION);
   }
 }

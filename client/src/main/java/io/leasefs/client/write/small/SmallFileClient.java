@@ -1,7 +1,5 @@
 package io.leasefs.client.write.small;
 
-import io.leasefs.common.api.PathChange;
-import java.util.ArrayList;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
@@ -15,6 +13,7 @@ import io.leasefs.client.write.small.ChunkUploader.Stored;
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;
 import io.leasefs.common.api.SmallFiles.BatchResult;
@@ -36,6 +35,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

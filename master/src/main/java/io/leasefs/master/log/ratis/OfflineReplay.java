@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OfflineReplay {
   private final ReplicatedState state = new ReplicatedState();
+  private final Consumer<StateView> observer;
   private TermIndex position = TermIndex.valueOf(0, -1);
 
   /** The index of the newest checkpoint, even if it is corrupt. */
@@ -41,14 +43,21 @@ public final class OfflineReplay {
   private @Nullable String checkpointDamage;
   private @Nullable String damage;
 
-  private OfflineReplay() {}
+  private OfflineReplay(Consumer<StateView> observer) {
+    this.observer = observer;
+  }
 
   /**
    * Loads the newest intact checkpoint, and applies the log up to its end or to the first {@link
    * #damage}. Throws if that yields no metadata.
    */
   public static OfflineReplay of(Path folder) throws IOException {
-    OfflineReplay replay = new OfflineReplay();
+    return of(folder, _ -> {});
+  }
+
+  /** Like {@link #of(Path)}, and shows the metadata after each operation. */
+  public static OfflineReplay of(Path folder, Consumer<StateView> observer) throws IOException {
+    OfflineReplay replay = new OfflineReplay(observer);
     replay.loadCheckpoint(InterruptedInstallation.checkpoints(folder));
     replay.applySegments(LogExtent.segments(folder));
     if (replay.state.read(StateView::clusterId).isEmpty()) {
@@ -157,6 +166,12 @@ public final class OfflineReplay {
       byte[] data = entry.getStateMachineLogEntry().getLogData().toByteArray();
       for (Operation operation : LogEntryCodec.decode(data)) {
         var _ = state.apply(entry.getIndex(), entry.getTerm(), operation);
+        var _ =
+            state.read(
+                view -> {
+                  observer.accept(view);
+                  return view;
+                });
       }
     } else {
       state.skip(entry.getIndex());
