@@ -110,6 +110,7 @@ final class SnapshotChanges extends Spliterators.AbstractSpliterator<SnapshotCha
 
   private static boolean attributesDiffer(FileStatus before, FileStatus after) {
     return before.mode() != after.mode()
+        || !before.acl().equals(after.acl())
         || before.replication() != after.replication()
         || !before.owner().equals(after.owner())
         || !before.group().equals(after.group())

@@ -9,6 +9,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -94,6 +95,15 @@ public final class ReleasedRpcs {
   /** Stops at the first failure. */
   CompletableFuture<Optional<FileStatus>> send(List<PathChange.At> changes) {
     for (PathChange.At at : changes) {
+      if (at.change() instanceof PathChange.SetAcl) {
+        return router
+            .greeting()
+            .thenApply(
+                master -> {
+                  master.featureLevel().require(Feature.ACLS);
+                  throw unsupported("'" + describe(at) + "'");
+                });
+      }
       if (!KINDS.contains(at.change().getClass())) {
         throw unsupported("'" + describe(at) + "'");
       }

@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  * Methods throw a {@link Miss} for what they cannot answer. No I/O and no clock.
  */
 final class DelegatedTrees {
-  private static final int OWNER_SHIFT = 6;
-  private static final int GROUP_SHIFT = 3;
-
   private final Map<FileId, Node> nodes = new HashMap<>();
   private final Map<FilePath, Node> roots = new LinkedHashMap<>();
 
@@ -201,13 +198,13 @@ final class DelegatedTrees {
     return node.plain;
   }
 
-  /** Whether the node's mode grants these bits to the user. */
+  /** Whether the node's mode and ACL grant these bits to the user. */
   boolean permits(Node node, int bits) {
-    int shift =
-        user.filter(me -> me.name().equals(node.owner)).isPresent()
-            ? OWNER_SHIFT
-            : user.filter(me -> me.groups().contains(node.group)).isPresent() ? GROUP_SHIFT : 0;
-    return user.isEmpty() || ((node.mode >> shift) & bits) == bits;
+    return user.map(
+            me ->
+                node.acl.permits(
+                    node.mode, node.owner, node.group, me.name(), me.groups()::contains, bits))
+        .orElse(true);
   }
 
   /** Ownership makes the sticky bit irrelevant. */

@@ -46,7 +46,7 @@ public record NewEntry(
   public List<PathChange> settings() {
     List<PathChange> settings = new ArrayList<>();
     for (String name : xattrs.names()) {
-      Xattrs one = Xattrs.NONE.with(name, xattrs.get(name).orElseThrow());
+      Xattrs one = xattrs.filter(name::equals);
       settings.add(new PathChange.SetXattr(one, true, true));
     }
     assignment.ifPresent(settings::add);

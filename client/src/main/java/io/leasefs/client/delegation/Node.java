@@ -3,6 +3,7 @@ package io.leasefs.client.delegation;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
@@ -79,6 +80,7 @@ final class Node {
   long sequence;
 
   int mode;
+  Acl acl = Acl.NONE;
   String owner = "";
   String group = "";
   long length;
@@ -116,6 +118,7 @@ final class Node {
     sparse = false;
     fetched = status;
     mode = status.mode();
+    acl = status.acl();
     owner = status.owner();
     group = status.group();
     length = status.lengthBytes();
@@ -222,6 +225,9 @@ final class Node {
             xattrs,
             links,
             times.asOf(modifiedMillis),
-            sparse ? OptionalLong.of(0) : fetched.details().holeBytes()));
+            sparse ? OptionalLong.of(0) : fetched.details().holeBytes(),
+            false,
+            false,
+            acl));
   }
 }

@@ -8,8 +8,10 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Applies changes of names and attributes to the delegated trees as the master will, and adds them
@@ -30,7 +33,7 @@ import java.util.OptionalLong;
  */
 final class TreeChanges {
   private static final int CHANGE = FileMode.READ | FileMode.WRITE;
-  private static final int LINK_MODE = 0777;
+  private static final Acl.Inherited LINK_PERMISSIONS = new Acl.Inherited(0777, Acl.NONE);
 
   /** The master's versions are never negative, so these cannot be taken for one. */
   private static final long FIRST_VERSION = Long.MIN_VALUE;
@@ -75,6 +78,7 @@ final class TreeChanges {
       throw LeaseFsException.at(
           directory.path().child(name).text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
+    checkXattrNames(directory, entry.xattrs().names());
     Node node = new Node(newStatus(directory, name, entry, user, now), true);
     spend(directory, 0);
     nextId++;
@@ -103,6 +107,8 @@ final class TreeChanges {
             .filter(PathChange.CreateSymlink.class::isInstance)
             .map(creation -> ((PathChange.CreateSymlink) creation).target());
     boolean file = entry.creation().isEmpty();
+    Acl.Inherited inherited =
+        link.isPresent() ? LINK_PERMISSIONS : parent.acl.inherit(entry.mode(), directory);
     return new FileStatus(
         checkedPath(parent, name),
         new FileId(nextId),
@@ -111,7 +117,7 @@ final class TreeChanges {
         file ? defaults.replication() : directory ? 0 : 1,
         file ? defaults.chunkBytes() : directory ? 0 : ChunkSpec.MIN_CAPACITY,
         entry.durability(),
-        link.isPresent() ? LINK_MODE : entry.mode(),
+        inherited.mode(),
         now,
         now,
         0,
@@ -120,13 +126,14 @@ final class TreeChanges {
         entry.assignment().flatMap(PathChange.SetOwner::group).orElse(parent.group),
         false,
         new FileDetails(
-            now,
-            file ? FIRST_VERSION : 0,
-            link,
-            entry.xattrs(),
-            directory ? 2 : 1,
-            ExactTimes.NONE,
-            OptionalLong.empty()));
+                now,
+                file ? FIRST_VERSION : 0,
+                link,
+                entry.xattrs(),
+                directory ? 2 : 1,
+                ExactTimes.NONE,
+                OptionalLong.empty())
+            .withAcl(inherited.acl()));
   }
 
   /** Gives a file another name. One recall must cover all its names. */
@@ -214,7 +221,7 @@ final class TreeChanges {
     return trees.below(top).stream().anyMatch(node -> !node.otherNames.isEmpty());
   }
 
-  /** Applies changes of the owner, attributes and extended attributes, in order. */
+  /** Applies changes of the owner, attributes, the ACL and extended attributes, in order. */
   Node change(Node node, List<PathChange> changes, long now) {
     trees.requireChangeable(node);
     Xattrs xattrs = node.xattrs;
@@ -226,15 +233,56 @@ final class TreeChanges {
       contents.commitWithin(node);
     }
     // An empty file cannot be handed to a writer with extended attributes.
-    boolean merges = contents.isUnsent(node) && xattrs.equals(node.xattrs);
+    Acl.Inherited permissions = permissionsAfter(node, changes);
+    boolean merges =
+        contents.isUnsent(node) && xattrs.equals(node.xattrs) && isInheritable(node, permissions);
     if (!merges) {
       contents.commit(node, false);
       changes.forEach(change -> add(node, change.at(FilePath.ofId(node.id)), now, List.of()));
     }
     node.xattrs = xattrs;
+    node.mode = permissions.mode();
+    node.acl = permissions.acl();
     node.changedMillis = now;
     changes.forEach(change -> apply(node, change));
     return node;
+  }
+
+  private static Acl.Inherited permissionsAfter(Node node, List<PathChange> changes) {
+    int mode = node.mode;
+    Acl acl = node.acl;
+    for (PathChange change : changes) {
+      if (change instanceof PathChange.SetAttributes set && set.mode().isPresent()) {
+        mode = FileMode.afterUmask(set.mode().get());
+        acl = acl.withMode(mode);
+      } else if (change instanceof PathChange.SetAcl set) {
+        mode = set.modeAfter(mode, acl);
+        acl = set.aclAfter(acl);
+      }
+    }
+    return new Acl.Inherited(mode, acl);
+  }
+
+  /** Whether the file would have this mode and ACL if it had been created with the mode. */
+  private static boolean isInheritable(Node file, Acl.Inherited permissions) {
+    return Objects.requireNonNull(file.parent)
+        .acl
+        .inherit(permissions.mode(), false)
+        .equals(permissions);
+  }
+
+  /** Whether the master accepts and approves these depends on the user and the feature level. */
+  private void checkXattrNames(Node node, Set<String> names) {
+    if (names.stream().anyMatch(Xattrs::isPrivileged)
+        && (trees.isRestricted() || !defaults.featureLevel().has(Feature.PRIVILEGED_XATTRS))) {
+      throw new Miss(Miss.Need.MASTER, node);
+    }
+  }
+
+  private boolean isCertain(Node node, PathChange.SetAcl set) {
+    return defaults.featureLevel().has(Feature.ACLS)
+        && !node.status().isSymlink()
+        && (node.isDirectory() || set.defaults().map(List::isEmpty).orElse(true));
   }
 
   /** Returns the extended attributes after the change. */
@@ -242,6 +290,7 @@ final class TreeChanges {
     // The master has not sent the extended attributes of a file that the user cannot read.
     boolean complete = trees.permits(node, FileMode.READ) || contents.has(node);
     if (complete && change instanceof PathChange.SetXattr set) {
+      checkXattrNames(node, set.xattr().names());
       boolean exists = xattrs.names().contains(set.xattr().names().first());
       if (exists ? set.mayReplace() : set.mayCreate()) {
         return xattrs.withAll(set.xattr());
@@ -252,12 +301,14 @@ final class TreeChanges {
           : ErrorReason.NO_SUCH_XATTR.at(node.path().text());
     }
     if (complete && change instanceof PathChange.RemoveXattr remove) {
+      checkXattrNames(node, Set.of(remove.name()));
       if (!xattrs.names().contains(remove.name())) {
         throw ErrorReason.NO_SUCH_XATTR.at(node.path().text());
       }
       return xattrs.without(remove.name());
     }
     if ((complete && change instanceof PathChange.SetAttributes set && set.replication().isEmpty())
+        || (complete && change instanceof PathChange.SetAcl acl && isCertain(node, acl))
         || change instanceof PathChange.SetTimes
         || (change instanceof PathChange.SetOwner && !trees.isRestricted())) {
       return xattrs;
@@ -267,7 +318,6 @@ final class TreeChanges {
 
   private static void apply(Node node, PathChange change) {
     if (change instanceof PathChange.SetAttributes set) {
-      node.mode = set.mode().orElse(node.mode);
       node.modifiedMillis = set.modifiedMillis().orElse(node.modifiedMillis);
       node.times = set.modifiedMillis().isPresent() ? node.times.withoutModified() : node.times;
     } else if (change instanceof PathChange.SetTimes set) {

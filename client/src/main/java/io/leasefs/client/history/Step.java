@@ -51,11 +51,12 @@ public final class Step {
 
   /** Such as {@code 0640 alice:staff}. */
   static String access(FileStatus status) {
-    return "%04o %s:%s"
+    return "%04o %s:%s%s"
         .formatted(
             status.mode(),
             FileStatus.displayName(status.owner()),
-            FileStatus.displayName(status.group()));
+            FileStatus.displayName(status.group()),
+            status.acl().isEmpty() ? "" : " with the ACL " + status.acl());
   }
 
   Step of(Version wanted) {

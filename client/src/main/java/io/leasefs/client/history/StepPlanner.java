@@ -3,6 +3,7 @@ package io.leasefs.client.history;
 import io.leasefs.client.history.Plan.Doubt;
 import io.leasefs.client.history.Step.Kind;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -198,19 +199,20 @@ final class StepPlanner {
   }
 
   /**
-   * Gives a directory its former attributes, except for rights of others, which would also apply to
-   * what stays in it. Returns its new mode.
+   * Gives a directory its former attributes, as far as {@link FormerAccess} allows. Returns its new
+   * mode.
    */
   private int adjust(FileStatus wanted, FileStatus existing) {
     FilePath path = existing.path();
-    int mode = wanted.mode() & (existing.mode() | ~GROUP_AND_OTHERS);
-    boolean groupMatters = (((mode >> 3) ^ mode) & 07) != 0;
-    String group = groupMatters ? existing.group() : wanted.group();
-    if (!group.equals(wanted.group())) {
-      mode &= ~070 | (mode << 3);
-    }
-    if (mode != wanted.mode() || !group.equals(wanted.group())) {
+    FormerAccess access = FormerAccess.of(wanted, existing);
+    int mode = access.mode();
+    String group = access.group();
+    if (!access.isThatOf(wanted)) {
       doubts.add(new Doubt(path, "is not opened to more users; it was " + Step.access(wanted)));
+    }
+    if (!access.acl().equals(existing.acl())) {
+      Acl whole = access.acl().withAccess(access.acl().accessOr(mode));
+      steps.add(new Step(Kind.ADJUST, path, new PathChange.SetAcl(whole)));
     }
     if (mode != existing.mode()) {
       steps.add(new Step(Kind.ADJUST, path, mode(mode)));
@@ -228,8 +230,10 @@ final class StepPlanner {
         }
       }
       for (String name : then.names()) {
-        Xattrs one = Xattrs.NONE.with(name, then.get(name).orElseThrow());
-        steps.add(new Step(Kind.ADJUST, path, new PathChange.SetXattr(one, true, true)));
+        Xattrs one = then.filter(name::equals);
+        if (!one.equals(now.filter(name::equals))) {
+          steps.add(new Step(Kind.ADJUST, path, new PathChange.SetXattr(one, true, true)));
+        }
       }
     }
     return mode;

@@ -233,6 +233,7 @@ final class TimePolicy {
 
   private static boolean hasSameAccess(Version one, Version other) {
     return one.status().mode() == other.status().mode()
+        && one.status().acl().equals(other.status().acl())
         && one.status().owner().equals(other.status().owner())
         && one.status().group().equals(other.status().group());
   }

@@ -57,6 +57,7 @@ public record Version(Store store, Node node) {
         file.lengthBytes(),
         file.modifiedTime(),
         file.mode(),
+        file.acl(),
         file.owner(),
         file.group(),
         file.details().linkTarget(),

@@ -33,9 +33,21 @@ public final class Caching {
    *     not accept releases.
    * @param cooperative in a delegation session, whether both sides know demands, conditions and
    *     allowances. The master sets it, and an older client does not send it back.
+   * @param knowsAcls likewise, whether both sides know ACLs. Otherwise nothing with an ACL is
+   *     delegated, because the holder would show wrong modes for the entries that it creates.
    */
   public record Session(
-      SessionId id, ClientId client, long ttlNanos, long releases, boolean cooperative) {
+      SessionId id,
+      ClientId client,
+      long ttlNanos,
+      long releases,
+      boolean cooperative,
+      boolean knowsAcls) {
+    public Session(
+        SessionId id, ClientId client, long ttlNanos, long releases, boolean cooperative) {
+      this(id, client, ttlNanos, releases, cooperative, false);
+    }
+
     public Session(SessionId id, ClientId client, long ttlNanos, long releases) {
       this(id, client, ttlNanos, releases, false);
     }

@@ -16,7 +16,6 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** A change to the file or directory at one path. {@link #at} makes it a part of a batch. */
 public sealed interface PathChange {
@@ -152,9 +151,6 @@ public sealed interface PathChange {
    */
   record SetAcl(Optional<List<AclEntry>> access, Optional<List<AclEntry>> defaults)
       implements PathChange {
-    /** Covers the encoding of an entry, apart from its name. */
-    private static final int ENTRY_CHARS = 8;
-
     public SetAcl {
       access = access.map(Acl::checked);
       defaults = defaults.map(Acl::checked);
@@ -184,10 +180,7 @@ public sealed interface PathChange {
 
     @Override
     public int pathChars() {
-      return Stream.concat(access.stream(), defaults.stream())
-          .flatMap(List::stream)
-          .mapToInt(entry -> ENTRY_CHARS + entry.name().length())
-          .sum();
+      return new Acl(access.orElse(List.of()), defaults.orElse(List.of())).sizeBytes();
     }
   }
 

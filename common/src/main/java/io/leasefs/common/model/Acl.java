@@ -25,8 +25,15 @@ public record Acl(List<AclEntry> access, List<AclEntry> defaults) {
   /** The most entries of each list, including those without a name. */
   public static final int MAX_ENTRIES = 32;
 
+  /**
+   * The limit on the length of all names in a list. A page of 1,000 statuses then fits in one
+   * message.
+   */
+  public static final int MAX_NAME_CHARS = 768;
+
   private static final int PERMISSION_BITS = 0777;
   private static final int ENTRIES_OF_MODE = 3;
+  private static final int ENTRY_BYTES = 8;
 
   public Acl {
     access = checked(access);
@@ -41,6 +48,11 @@ public record Acl(List<AclEntry> access, List<AclEntry> defaults) {
     if (entries.size() > MAX_ENTRIES) {
       throw invalid(
           "an ACL has at most " + MAX_ENTRIES + " entries, and this one has " + entries.size(),
+          "name groups instead of users");
+    }
+    if (entries.stream().mapToInt(entry -> entry.name().length()).sum() > MAX_NAME_CHARS) {
+      throw invalid(
+          "the names in an ACL have at most " + MAX_NAME_CHARS + " characters together",
           "name groups instead of users");
     }
     List<AclEntry> sorted = new ArrayList<>(entries);
@@ -182,9 +194,66 @@ public record Acl(List<AclEntry> access, List<AclEntry> defaults) {
         acl.applyTo(mode), (directory ? acl.withDefaults(defaults) : acl).stored());
   }
 
+  /** An upper bound of the bytes that it adds to a status in a message. */
+  public int sizeBytes() {
+    int bytes = 0;
+    for (List<AclEntry> entries : List.of(access, defaults)) {
+      for (AclEntry entry : entries) {
+        bytes += ENTRY_BYTES + entry.name().length();
+      }
+    }
+    return bytes;
+  }
+
   /** The mask of a complete list; all bits if it has none. */
   public static int maskOf(List<AclEntry> entries) {
     return has(entries, Kind.MASK) ? find(entries, Kind.MASK) : FileMode.ALL;
+  }
+
+  /**
+   * Whether one complete list is certain to grant no user any of these bits that another denies.
+   * Both must belong to the same owning group. The owner is left out.
+   */
+  public static boolean grantsNoMore(List<AclEntry> one, List<AclEntry> other, int bits) {
+    int toGroups = 0;
+    for (AclEntry entry : one) {
+      if (entry.kind() != Kind.OWNER && entry.kind() != Kind.MASK) {
+        int granted = effective(one, entry) & bits;
+        if ((granted & ~effectiveFor(other, entry)) != 0) {
+          return false;
+        }
+        toGroups |= entry.kind() == Kind.GROUP || entry.kind() == Kind.OWNING_GROUP ? granted : 0;
+      }
+    }
+    // Without an entry of its own, a user falls back to the groups, and a group to the others.
+    int toOthers = find(one, Kind.OTHER) & bits;
+    for (AclEntry entry : other) {
+      int fallback = entry.kind() == Kind.USER ? toGroups | toOthers : toOthers;
+      if (entry.kind().isNamed()
+          && one.stream().noneMatch(same -> AclEntry.ORDER.compare(same, entry) == 0)
+          && (fallback & ~effective(other, entry)) != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * The bits that a complete list is certain to grant to the user or group of another list's entry.
+   */
+  public static int effectiveFor(List<AclEntry> entries, AclEntry subject) {
+    int everyone = FileMode.ALL;
+    for (AclEntry entry : entries) {
+      if (AclEntry.ORDER.compare(entry, subject) == 0) {
+        return effective(entries, entry);
+      }
+      everyone &= entry.kind() == Kind.OWNER ? FileMode.ALL : effective(entries, entry);
+    }
+    return everyone;
+  }
+
+  private static int effective(List<AclEntry> entries, AclEntry entry) {
+    return entry.permissions() & (entry.kind().isMasked() ? maskOf(entries) : FileMode.ALL);
   }
 
   /** The text form with commas, which {@link #parse} reads. */

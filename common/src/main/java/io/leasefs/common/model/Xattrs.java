@@ -105,8 +105,14 @@ public final class Xattrs {
 
   /** Like {@link #with}, and approves the attribute if its name is privileged. */
   public Xattrs withApproved(String name, byte[] value) {
-    Xattrs more = with(name, value);
-    return isPrivileged(name) ? of(more.values, Sets.union(approved, Set.of(name))) : more;
+    return with(name, value).approving(name::equals);
+  }
+
+  /** Returns a copy in which the privileged attributes whose names pass a test are approved too. */
+  public Xattrs approving(Predicate<String> names) {
+    Set<String> more =
+        Sets.filter(names(), name -> isApproved(name) || (isPrivileged(name) && names.test(name)));
+    return more.size() == approved.size() ? this : of(values, more);
   }
 
   /**

@@ -229,7 +229,7 @@ public final class CacheLeases {
         entry ->
             reply.complete(
                 new Delegating.Session(
-                    new Caching.Session(entry.session(), client, ttl, 0, true),
+                    new Caching.Session(entry.session(), client, ttl, 0, true, true),
                     entry.firstId().orElseThrow())));
   }
 
@@ -363,7 +363,8 @@ public final class CacheLeases {
                   .delegationOf(holder, canonical)
                   .filter(root -> view.isPlain(canonical, root))
                   .isPresent()
-              && (session.cooperative() || conditions.isEmpty());
+              && (session.cooperative() || conditions.isEmpty())
+              && (session.knowsAcls() || view.stat(canonical).acl().isEmpty());
       return new Caching.Lookup(found, held, holder.revocations(), conditions);
     }
     table.release(holder, session.releases(), List.of()); // A late release must not end this lease.

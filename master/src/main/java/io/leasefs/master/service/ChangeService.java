@@ -4,6 +4,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
@@ -168,6 +169,12 @@ final class ChangeService {
         if (!set.replication().map(Requests::isValidReplication).orElse(true)) {
           throw LeaseFsException.invalid(Requests.invalidReplication(set.replication().get()));
         }
+        // A new mask makes a new ACL, so a file may stop sharing its old one with others.
+        if (set.mode().isPresent()
+            && leader.heap.isNearlyFull()
+            && leader.metadata.read(view -> hasAcl(view, at.path()))) {
+          leader.heap.requireRoomForAcl();
+        }
       }
       case PathChange.RestoreEntry _, PathChange.PurgeEntry _ ->
           leader.features.require(Feature.RESTORE_BY_VERSION);
@@ -176,7 +183,12 @@ final class ChangeService {
         leader.heap.requireRoom();
         leader.copies.checkReconciled(copy.source());
       }
-      case PathChange.SetAcl _ -> throw LeaseFsException.invalid("this master stores no ACLs");
+      case PathChange.SetAcl set -> {
+        leader.features.require(Feature.ACLS);
+        if (!set.aclAfter(Acl.NONE).isEmpty()) {
+          leader.heap.requireRoomForAcl();
+        }
+      }
       case PathChange.RequireUnused _ -> leader.features.require(Feature.UNUSED_CONDITION);
       case PathChange.SetOwner set -> {
         set.owner().ifPresent(name -> checkOwner(leader, name));
@@ -185,6 +197,10 @@ final class ChangeService {
       default -> {}
     }
     return List.of();
+  }
+
+  private static boolean hasAcl(StateView view, FilePath path) {
+    return view.exists(path) && !view.stat(path).acl().access().isEmpty();
   }
 
   /** The empty name stands for the administrators. A mirror must be able to copy it. */

@@ -59,7 +59,7 @@ final class ChangeApplier {
     this.mirrors = mirrors;
     this.names = names;
     this.newOrdinal = newOrdinal;
-    this.paths = new PathChangeApplier(namespace, chunks);
+    this.paths = files.pathChangeApplier;
     this.delegated = new DelegationApplier(namespace, cacheSessions);
     this.guard = new SnapshotGuard(namespace, chunks);
   }

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.Optional;
@@ -48,6 +49,10 @@ record ChangeContext(
 
   String user() {
     return call.user();
+  }
+
+  boolean isSuperuser() {
+    return call.caller().map(Identity::isSuperuser).orElse(true);
   }
 
   long trashOrdinal() {

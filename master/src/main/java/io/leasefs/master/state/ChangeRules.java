@@ -15,6 +15,7 @@ import io.leasefs.master.state.namespace.OperationPermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
@@ -83,7 +84,10 @@ public final class ChangeRules {
               .reversibleIf(!c.parents() && !c.overwrite());
       case SmallFiles.Put c ->
           rule(
-              may -> may.checkCreate(c.file().path(), c.replace()),
+              may -> {
+                may.checkCreate(c.file().path(), c.replace());
+                may.checkXattrNames(c.file().path(), c.options().xattrs().names());
+              },
               (to, in) -> to.smallFiles.put(c, in));
       case SmallFiles.Close c ->
           rule(
@@ -103,7 +107,7 @@ public final class ChangeRules {
       case PathChange.Require c ->
           reversible(
               may -> may.checkAccess(path, c.xattrs().isPresent() ? FileMode.READ : 0),
-              (to, _) -> to.paths.require(path, c));
+              (to, in) -> to.paths.require(path, c, in));
       case PathChange.RequireUnused _ ->
           reversible(may -> may.checkAccess(path, 0), (to, _) -> to.paths.requireUnused(path));
       case PathChange.Mkdir c ->
@@ -148,14 +152,15 @@ public final class ChangeRules {
               may -> may.checkSetTimes(path), (to, in) -> to.paths.setTimes(path, c.times(), in));
       case PathChange.SetOwner c ->
           reversible(may -> may.checkSetOwner(path, c), (to, in) -> to.paths.setOwner(path, c, in));
-      case PathChange.SetAcl _ -> throw new IllegalArgumentException("not stored yet: " + change);
+      case PathChange.SetAcl c ->
+          reversible(may -> may.checkSetAcl(path), (to, in) -> to.paths.setAcl(path, c, in));
       case PathChange.SetXattr c ->
           reversible(
-              may -> may.checkChangeXattrs(path),
-              (to, in) -> to.paths.setXattr(path, c, in.wallMillis()));
+              may -> may.checkChangeXattrs(path, c.xattr().names()),
+              (to, in) -> to.paths.setXattr(path, c, in));
       case PathChange.RemoveXattr c ->
           reversible(
-              may -> may.checkChangeXattrs(path),
+              may -> may.checkChangeXattrs(path, Set.of(c.name())),
               (to, in) -> to.paths.removeXattr(path, c.name(), in.wallMillis()));
       case PathChange.SetQuota c ->
           rule(may -> may.checkSetQuota(path), (to, _) -> to.paths.setQuota(path, c.quota()));

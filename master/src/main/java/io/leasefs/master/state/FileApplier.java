@@ -63,7 +63,7 @@ final class FileApplier {
   private final MirrorGuard mirrorGuard;
   private final FileReads reads;
   private final ModificationTimes times;
-  private final PathChangeApplier pathChangeApplier;
+  final PathChangeApplier pathChangeApplier;
 
   FileApplier(
       Namespace namespace,
@@ -77,7 +77,7 @@ final class FileApplier {
     this.sessionApplier = sessionApplier;
     this.mirrorGuard = mirrorGuard;
     this.reads = new FileReads(namespace, chunks);
-    this.pathChangeApplier = new PathChangeApplier(namespace, chunks);
+    this.pathChangeApplier = new PathChangeApplier(namespace, chunks, sessionApplier::owner);
     this.times = new ModificationTimes(namespace, chunks);
   }
 
@@ -179,6 +179,7 @@ final class FileApplier {
     }
     namespace.writers().open(file, new Opening(session, ordinal, operation.token(), false));
     namespace.newContentVersion(file, ordinal);
+    namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
   }
 
@@ -193,6 +194,7 @@ final class FileApplier {
     }
     namespace.writers().open(file, new Opening(session, ordinal, 0, true));
     namespace.newContentVersion(file, ordinal);
+    namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
   }
 
@@ -317,6 +319,7 @@ final class FileApplier {
   Value concat(Operation.Concat operation, long ordinal) {
     Inode.File target = Concatenation.apply(namespace, chunks, operation);
     namespace.newContentVersion(target, ordinal);
+    namespace.privileged.beforeWrite(target, operation.call().caller());
     return touched(target);
   }
 

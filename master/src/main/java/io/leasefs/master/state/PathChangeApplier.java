@@ -4,15 +4,16 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
-import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.EntryExchange;
 import io.leasefs.master.state.namespace.FileAccess;
@@ -22,33 +23,45 @@ import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Namespace.IfExists;
 import io.leasefs.master.state.namespace.Recoveries;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** The effects of {@link PathChange}s. Each returns its inode. A rejection has changed nothing. */
 final class PathChangeApplier {
   private final Namespace namespace;
   private final ChunkTable chunks;
+  private final Function<SessionId, Optional<String>> sessionOwners;
   private final FileReads reads;
   private final ModificationTimes times;
 
-  PathChangeApplier(Namespace namespace, ChunkTable chunks) {
+  PathChangeApplier(
+      Namespace namespace, ChunkTable chunks, Function<SessionId, Optional<String>> sessionOwners) {
+    this.sessionOwners = sessionOwners;
     this.namespace = namespace;
     this.chunks = chunks;
     this.reads = new FileReads(namespace, chunks);
     this.times = new ModificationTimes(namespace, chunks);
   }
 
-  Inode require(FilePath path, PathChange.Require condition) {
-    Inode inode = namespace.require(path);
-    long version = reads.status(path, inode).details().contentVersion();
-    if (inode.id != condition.file().value()
-        || !condition
-            .contentVersion()
-            .map(it -> it == version && it != FileDetails.UNSETTLED)
-            .orElse(true)
-        || !condition.xattrs().map(inode.xattrs()::equals).orElse(true)) {
-      throw ErrorReason.CONDITION_FAILED.at(path.text());
+  /** Compares the attributes that the caller sees. Older clients do not see approvals. */
+  Inode require(FilePath path, PathChange.Require condition, ChangeContext in) {
+    Inode inode = require(path, condition.file(), condition.contentVersion());
+    if (condition.xattrs().isPresent()) {
+      Xattrs seen = namespace.privileged.visible(inode, in.isSuperuser());
+      if (!seen.withoutApprovals().equals(condition.xattrs().get().withoutApprovals())) {
+        throw ErrorReason.CONDITION_FAILED.at(path.text());
+      }
     }
     return entry(path, inode);
+  }
+
+  private Inode require(FilePath path, FileId file, Optional<Long> contentVersion) {
+    Inode inode = namespace.require(path);
+    long version = reads.status(path, inode).details().contentVersion();
+    if (inode.id != file.value()
+        || !contentVersion.map(it -> it == version && it != FileDetails.UNSETTLED).orElse(true)) {
+      throw ErrorReason.CONDITION_FAILED.at(path.text());
+    }
+    return inode;
   }
 
   Inode requireUnused(FilePath path) {
@@ -63,9 +76,7 @@ final class PathChangeApplier {
     if (mkdir.parents() && namespace.findOrNull(path) instanceof Inode.Directory existing) {
       return existing;
     }
-    if (path.equals(FilePath.PUT_ASIDE)
-        && namespace.has(Feature.MIRRORS)
-        && in.call().caller().map(Identity::isSuperuser).orElse(true)) {
+    if (path.equals(FilePath.PUT_ASIDE) && namespace.has(Feature.MIRRORS) && in.isSuperuser()) {
       return namespace.createPutAside(mkdir.mode(), in.user(), in.ids(namespace), in.wallMillis());
     }
     Namespace.Slot slot = namespace.slotFor(path, mkdir.parents());
@@ -122,8 +133,11 @@ final class PathChangeApplier {
   }
 
   Inode copy(FilePath path, PathChange.CopyVersion copy, ChangeContext in) {
-    return recoveries(in)
-        .copy(path, copy, in.user(), in.ids(namespace), in.trashOrdinals(), in.wallMillis());
+    Inode made =
+        recoveries(in)
+            .copy(path, copy, in.user(), in.ids(namespace), in.trashOrdinals(), in.wallMillis());
+    namespace.privileged.afterCopy(made, in.call().caller());
+    return made;
   }
 
   Inode setAttributes(FilePath path, PathChange.SetAttributes set, ChangeContext in) {
@@ -160,13 +174,31 @@ final class PathChangeApplier {
     return entry(path, inode);
   }
 
+  Inode setAcl(FilePath path, PathChange.SetAcl set, ChangeContext in) {
+    namespace.featureLevel().require(Feature.ACLS);
+    Inode inode = namespace.require(path);
+    if (inode.linkTarget().isPresent()) {
+      throw LeaseFsException.at(
+          path.text(), ErrorCode.INVALID_ARGUMENT, "a symbolic link has no ACL");
+    }
+    Acl old = inode.attributes.acl();
+    Acl acl = set.aclAfter(old);
+    if (!acl.defaults().isEmpty() && !(inode instanceof Inode.Directory)) {
+      throw LeaseFsException.at(
+          path.text(), ErrorCode.NOT_A_DIRECTORY, "only a directory has a default ACL");
+    }
+    namespace.setPermissions(inode, set.modeAfter(inode.attributes.mode(), old), acl);
+    inode.changedMillis = in.wallMillis();
+    return entry(path, inode);
+  }
+
   Inode setQuota(FilePath path, Quota quota) {
     Inode.Directory directory = namespace.requireDirectory(path);
     namespace.setQuota(directory, quota);
     return directory;
   }
 
-  Inode setXattr(FilePath path, PathChange.SetXattr set, long now) {
+  Inode setXattr(FilePath path, PathChange.SetXattr set, ChangeContext in) {
     Inode inode = namespace.require(path);
     boolean exists = inode.xattrs().names().contains(set.xattr().names().first());
     if (exists && !set.mayReplace()) {
@@ -176,7 +208,13 @@ final class PathChangeApplier {
     if (!exists && !set.mayCreate()) {
       throw ErrorReason.NO_SUCH_XATTR.at(path.text());
     }
-    return store(entry(path, inode), inode.xattrs().withAll(set.xattr()), now);
+    return store(entry(path, inode), added(path, inode, set.xattr(), in.user()), in.wallMillis());
+  }
+
+  /** Returns an inode's extended attributes together with new ones. */
+  private Xattrs added(FilePath path, Inode inode, Xattrs more, String user) {
+    namespace.privileged.checkNoOtherWriter(path, inode, more, user, sessionOwners);
+    return inode.xattrs().withAll(namespace.privileged.admitted(more));
   }
 
   Inode removeXattr(FilePath path, String name, long now) {
@@ -217,7 +255,7 @@ final class PathChangeApplier {
   Inode publish(FilePath from, PathChange.Publish to, String user, long ordinal, long now) {
     Inode.File file = namespace.requireFile(from);
     IfExists ifExists = check(to.target(), to.replace(), to.options());
-    Xattrs xattrs = file.xattrs().withAll(to.options().xattrs());
+    Xattrs xattrs = added(from, file, to.options().xattrs(), user);
     Inode moved = namespace.rename(from, to.target(), ifExists, user, ordinal, now);
     return to.options().xattrs().isEmpty() ? moved : store(moved, xattrs, now);
   }
@@ -227,11 +265,7 @@ final class PathChangeApplier {
     if (options.expected().isPresent()) {
       PublishOptions.Expected expected = options.expected().get();
       var _ = namespace.requireFile(target);
-      var _ =
-          require(
-              target,
-              new PathChange.Require(
-                  expected.file(), Optional.of(expected.contentVersion()), Optional.empty()));
+      var _ = require(target, expected.file(), Optional.of(expected.contentVersion()));
     }
     return replace ? IfExists.removal(options.skipTrash(), options.expendable()) : IfExists.FAIL;
   }

@@ -60,6 +60,11 @@ final class SessionApplier {
     this.chunkApplier = chunkApplier;
   }
 
+  /** The name of the identity that has a session, in secure mode. */
+  Optional<String> owner(SessionId session) {
+    return identities.owner(session);
+  }
+
   /**
    * Rejects an entry from another term. A decision based on what only the leader knows, such as its
    * clock or the health of servers, is valid only in the term in which it was made.

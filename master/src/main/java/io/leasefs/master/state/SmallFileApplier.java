@@ -73,7 +73,7 @@ final class SmallFileApplier {
     this.fileApplier = fileApplier;
     this.sessionApplier = sessionApplier;
     this.ordinals = ordinals;
-    this.pathChangeApplier = new PathChangeApplier(namespace, chunks);
+    this.pathChangeApplier = fileApplier.pathChangeApplier;
   }
 
   Value reserve(ReserveChunks operation, SessionId session, long ordinal) {
@@ -133,6 +133,7 @@ final class SmallFileApplier {
             in.trashOrdinal());
     if (reservation != null) {
       attach(file, close.content().orElseThrow(), reservation);
+      namespace.privileged.beforeWrite(file, in.call().caller());
     }
     if (reservation != null && close.writtenMillis().isEmpty()) {
       file.changedMillis = in.wallMillis();
@@ -176,7 +177,7 @@ final class SmallFileApplier {
     reservation.ifPresent(reserved -> attach(file, put.content().orElseThrow(), reserved));
     namespace.edit(file).modifiedMillis = put.modifiedMillis().orElse(in.wallMillis());
     if (!put.options().xattrs().isEmpty()) {
-      namespace.setXattrs(file, put.options().xattrs());
+      namespace.setXattrs(file, namespace.privileged.admitted(put.options().xattrs()));
     }
     return file;
   }
@@ -200,6 +201,7 @@ final class SmallFileApplier {
     namespace.references().truncate(file, 0, in.ordinal());
     reservation.ifPresent(reserved -> attach(file, rewrite.content().orElseThrow(), reserved));
     namespace.newContentVersion(file, in.trashOrdinal());
+    namespace.privileged.beforeWrite(file, in.call().caller());
     namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
     file.changedMillis = in.wallMillis();
     return file;

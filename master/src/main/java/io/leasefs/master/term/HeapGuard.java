@@ -27,6 +27,16 @@ public final class HeapGuard {
     }
   }
 
+  /** Throws NO_SPACE if the heap is too full for another ACL. */
+  public void requireRoomForAcl() {
+    if (isNearlyFull()) {
+      throw new LeaseFsException(
+          ErrorCode.NO_SPACE,
+          "the master's heap is nearly full, so ACLs can only be removed",
+          "delete files and empty the trash, or restart the master with a larger heap (-Xmx)");
+    }
+  }
+
   /**
    * Throws NO_SPACE if the heap is nearly full and a table has this many entries. Small tables may
    * still grow, so that a full master remains usable.

@@ -14,6 +14,9 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.AclSpec;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
@@ -24,6 +27,7 @@ import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Lineage;
@@ -480,8 +484,8 @@ public final class RandomOperations {
 
   private Operation changePath() {
     FilePath file = random.nextBoolean() ? path() : byId();
-    String name = "user." + random.nextInt(2);
-    Xattrs xattr = Xattrs.NONE.with(name, new byte[] {(byte) wall});
+    String name = (wall % 3 == 0 ? "trusted." : "user.") + random.nextInt(2);
+    Xattrs xattr = Xattrs.NONE.withApproved(name, new byte[] {(byte) wall});
     PathChange change =
         switch (random.nextInt(7)) {
           case 0, 1 -> new PathChange.SetXattr(xattr, random.nextInt(4) > 0, random.nextInt(4) > 0);
@@ -668,9 +672,11 @@ public final class RandomOperations {
 
   private SmallFiles.Change member() {
     FilePath path = path();
-    return switch (random.nextInt(30)) {
+    return switch (random.nextInt(33)) {
+      case 30, 31, 32 -> setAcl();
       case 27, 28, 29 -> versionChange();
-      case 0, 1 -> new PathChange.Mkdir(random.nextInt(4) == 0, 0750).at(path);
+      case 0, 1 ->
+          new PathChange.Mkdir(random.nextInt(4) == 0, FileMode.withUmask(0777, 027)).at(path);
       case 2 ->
           new PathChange.Rename(
                   path(), List.of(PathChange.Rename.Mode.values()).get(random.nextInt(4)))
@@ -692,6 +698,23 @@ public final class RandomOperations {
       case 15 -> new PathChange.HoldOpen().at(byId());
       case 16 -> new PathChange.Delete(true, random.nextBoolean(), false).at(existingEntry());
       default -> smallChange();
+    };
+  }
+
+  private SmallFiles.Change setAcl() {
+    FilePath path = existingEntry();
+    boolean inherited = random.nextBoolean();
+    return new PathChange.SetAcl(aclEntries(), inherited ? aclEntries() : Optional.empty())
+        .at(inherited ? path.parent() : path);
+  }
+
+  private Optional<List<AclEntry>> aclEntries() {
+    String named = "u:etl:" + random.nextInt(8) + ",g:data:" + random.nextInt(8);
+    return switch (random.nextInt(6)) {
+      case 0 -> Optional.empty();
+      case 1 -> Optional.of(List.of());
+      case 2 -> Optional.of(Acl.entriesOf(random.nextInt(01000)));
+      default -> Optional.of(AclSpec.parse(named).addTo(Acl.NONE, random.nextInt(01000)).access());
     };
   }
 

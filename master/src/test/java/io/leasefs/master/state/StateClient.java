@@ -9,6 +9,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -24,7 +25,11 @@ import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.namespace.FileAccess;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -72,6 +77,24 @@ final class StateClient {
         state,
         List.of(new Placement(server, disk, 1, registered.session())),
         new Identity("admin", Role.ADMIN));
+  }
+
+  /** The same, at a feature level. */
+  static StateClient adminAt(int level) {
+    StateClient admin = admin().withCurrentRules();
+    admin.raiseLevel(level);
+    return admin;
+  }
+
+  void raiseLevel(int level) {
+    ok(run(_ -> new Operation.RaiseFeatureLevel(new FeatureLevel(level))));
+  }
+
+  /** The state after a checkpoint has been written and read. */
+  MetadataState reloaded() throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Checkpoint.write(state, out);
+    return Checkpoint.read(new ByteArrayInputStream(out.toByteArray()));
   }
 
   StateClient user(String name, String... groups) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Versions;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
@@ -28,7 +27,7 @@ class UndoableRemovalTest {
   private static final PathChange UNLINK = new PathChange.Delete(false, true, true);
   private static final long HOUR = 3_600_000;
 
-  private StateClient client = at(4);
+  private StateClient client = StateClient.adminAt(4);
 
   @AfterEach
   void stateIsConsistent() {
@@ -49,7 +48,7 @@ class UndoableRemovalTest {
 
   @Test
   void removalIsPermanentBelowLevelFour() {
-    client = at(3);
+    client = StateClient.adminAt(3);
     ok(client.put("/q/f", 0644, 5), unlink("/q/f", 0), unlink("/q", 0));
     assertThat(trash()).isEmpty();
   }
@@ -117,7 +116,7 @@ class UndoableRemovalTest {
   @ParameterizedTest
   @CsvSource({"3, 644", "4, 600"})
   void aRestoredFileStaysPrivateFromLevelFour(int level, String mode) {
-    client = at(level);
+    client = StateClient.adminAt(level);
     ok(client.put("/q/f", 0644, 5), client.put("/q/g", 0644, 5), client.chmod("/q", 0700));
     ok(client.delete("/q/f"), client.delete("/q/g"), client.restore("/q/g"));
     ok(client.delete("/q"), client.mkdir("/q", 0755), client.restore("/q/f"));
@@ -156,12 +155,6 @@ class UndoableRemovalTest {
     var query = new Versions.Query(Versions.Listing.CURRENT, path(directory), 0, "");
     Versions.Item item = state.versions(query, caller.identity).items().getFirst();
     return item.node().orElseThrow().evictedMillis();
-  }
-
-  private static StateClient at(int level) {
-    StateClient admin = StateClient.admin().withCurrentRules();
-    ok(admin.run(_ -> new Operation.RaiseFeatureLevel(new FeatureLevel(level))));
-    return admin;
   }
 
   private String link(String path, String existing) {

@@ -45,6 +45,7 @@ public final class CachingCodec {
         .setTtlNanos(from.ttlNanos())
         .setReleases(from.releases())
         .setCooperative(from.cooperative())
+        .setKnowsAcls(from.knowsAcls())
         .build();
   }
 
@@ -54,7 +55,8 @@ public final class CachingCodec {
         ProtoCodec.toModel(from.getClient()),
         from.getTtlNanos(),
         from.getReleases(),
-        from.getCooperative());
+        from.getCooperative(),
+        from.getKnowsAcls());
   }
 
   public static CacheRenewalProto toProto(Caching.Renewal from) {

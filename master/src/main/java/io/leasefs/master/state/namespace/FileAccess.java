@@ -22,8 +22,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates owner, group and mode for one caller, and checks lookups. {@link OperationPermissions}
- * builds the checks for changes on it. Superusers and callers without TLS pass every check.
+ * Evaluates owner, group, mode and ACL for one caller, and checks lookups. {@link
+ * OperationPermissions} builds the checks for changes on it. Superusers and callers without TLS
+ * pass every check.
  *
  * <p>A failed check throws PERMISSION. A path that does not exist passes if the caller may learn
  * that, and the lookup itself then reports it.
@@ -156,7 +157,8 @@ public final class FileAccess {
       return status;
     }
     if (permits(inode, FileMode.READ)) {
-      return status.withDetails(status.details().withXattrs(inode.xattrs()));
+      return status.withDetails(
+          status.details().withXattrs(namespace.privileged.visible(inode, unrestricted)));
     }
     return status.isDirectory() ? status.withDetails(status.details().withHiddenXattrs()) : status;
   }
@@ -339,10 +341,17 @@ public final class FileAccess {
     return permits(inode.attributes, bits);
   }
 
-  /** Only the first class that matches counts: owner, then group, then others. */
   private boolean permits(InodeAttributes attributes, int bits) {
-    int shift = is(attributes.owner()) ? 6 : isIn(attributes.group()) ? 3 : 0;
-    return unrestricted || ((attributes.mode() >> shift) & bits) == bits;
+    return unrestricted
+        || attributes
+            .acl()
+            .permits(
+                attributes.mode(),
+                attributes.owner(),
+                attributes.group(),
+                user,
+                groups::contains,
+                bits);
   }
 
   public void require(FilePath requested, Inode inode, int bits) {
@@ -359,7 +368,8 @@ public final class FileAccess {
     return "%s (%s %s:%s)"
         .formatted(
             namespace.pathOf(inode),
-            FileMode.format(inode.modeBits()),
+            FileMode.format(inode.modeBits())
+                + (inode.attributes.acl().access().isEmpty() ? "" : "+"),
             FileStatus.displayName(inode.attributes.owner()),
             FileStatus.displayName(inode.attributes.group()));
   }

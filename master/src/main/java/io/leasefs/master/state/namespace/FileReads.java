@@ -81,7 +81,10 @@ public final class FileReads {
                   Xattrs.NONE,
                   2 + directory.subdirectoryCount() - (SnapshotTable.of(directory) == null ? 0 : 1),
                   inode.exactTimes(),
-                  OptionalLong.empty()));
+                  OptionalLong.empty(),
+                  false,
+                  false,
+                  inode.attributes.acl()));
       case Inode.File file -> {
         FileIndex index = namespace.tree.index(file);
         long length = index.lengthBytes();
@@ -116,7 +119,8 @@ public final class FileReads {
                     ? OptionalLong.of(index.holeBytes())
                     : OptionalLong.empty(),
                 false,
-                namespace.writers().isTimeSetSinceWrite(id)));
+                namespace.writers().isTimeSetSinceWrite(id),
+                inode.attributes.acl()));
       }
     };
   }

@@ -2,6 +2,9 @@ package io.leasefs.master.state.namespace;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.master.state.format.ModeCodec;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
@@ -38,7 +41,7 @@ public final class FormerAncestors {
   public void add(Inode inode, Inode.Directory parent) {
     Set<InodeAttributes> restricted = new LinkedHashSet<>();
     for (Inode.Directory at = parent; at != null; at = at.parent) {
-      if ((at.modeBits() & SEARCHABLE_BY_ALL) != SEARCHABLE_BY_ALL) {
+      if ((at.attributes.narrowedMode() & SEARCHABLE_BY_ALL) != SEARCHABLE_BY_ALL) {
         restricted.add(at.attributes);
       }
     }
@@ -82,17 +85,23 @@ public final class FormerAncestors {
   static boolean keepsOut(
       Inode.Directory directory, Collection<InodeAttributes> former, String owner) {
     List<InodeAttributes> open = new ArrayList<>(former);
-    open.removeIf(one -> (one.mode() & SEARCH_BY_GROUP_AND_OTHERS) == SEARCH_BY_GROUP_AND_OTHERS);
+    open.removeIf(
+        one -> (one.narrowedMode() & SEARCH_BY_GROUP_AND_OTHERS) == SEARCH_BY_GROUP_AND_OTHERS);
     for (Inode at = directory; at != null && !open.isEmpty(); at = at.parent) {
       InodeAttributes now = at.attributes;
       int search = now.mode() & SEARCH_BY_GROUP_AND_OTHERS;
       open.removeIf(
           then ->
-              (search & ~then.mode()) == 0
-                  && (search == 0 || now.group().equals(then.group()))
+              (search == 0 || admitsNoMore(now, then))
                   && List.of(then.owner(), owner, "").contains(now.owner()));
     }
     return open.isEmpty();
+  }
+
+  private static boolean admitsNoMore(InodeAttributes now, InodeAttributes then) {
+    return now.group().equals(then.group())
+        && Acl.grantsNoMore(
+            now.acl().accessOr(now.mode()), then.acl().accessOr(then.mode()), FileMode.EXECUTE);
   }
 
   void capture(StateSnapshot snapshot) {
@@ -103,7 +112,7 @@ public final class FormerAncestors {
           sink.number(entry.parent);
           sink.number(entry.restricted.size());
           for (InodeAttributes directory : entry.restricted) {
-            sink.number(directory.mode());
+            ModeCodec.write(sink, directory.mode(), directory.acl());
             sink.text(directory.owner());
             sink.text(directory.group());
           }
@@ -116,9 +125,11 @@ public final class FormerAncestors {
       long parent = source.number();
       List<InodeAttributes> restricted = new ArrayList<>();
       for (long more = source.number(); more > 0; more--) {
+        ModeCodec.Permissions permissions = ModeCodec.read(source);
         restricted.add(
             inodes.share(
-                InodeAttributes.ofDirectory((int) source.number())
+                InodeAttributes.ofDirectory(0)
+                    .withPermissions(permissions.mode(), permissions.acl())
                     .withOwner(source.text(), source.text())));
       }
       put(inode, parent, List.copyOf(restricted));

@@ -1,11 +1,14 @@
 package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.Durability;
+import io.leasefs.master.state.format.SharedAcls;
 
 /**
  * The attributes that many inodes have in common. Equal values share one instance.
  *
+ * @param acl as {@link Acl#stored} returns it, and in agreement with the mode
  * @param owner empty if not set
  * @param group empty if not set
  * @param replication 0 for a directory
@@ -14,6 +17,7 @@ import io.leasefs.common.model.Durability;
  */
 public record InodeAttributes(
     int mode,
+    Acl acl,
     String owner,
     String group,
     int replication,
@@ -22,34 +26,58 @@ public record InodeAttributes(
     boolean sparse) {
   public InodeAttributes {
     mode &= 0xffff;
+    acl = SharedAcls.share(acl);
   }
 
   static InodeAttributes ofDirectory(int mode) {
-    return new InodeAttributes(mode, "", "", 0, Durability.REPLICATED, 0, false);
+    return new InodeAttributes(mode, Acl.NONE, "", "", 0, Durability.REPLICATED, 0, false);
   }
 
   static InodeAttributes ofFile(int mode, int replication, Durability durability, long chunkBytes) {
-    return new InodeAttributes(mode, "", "", replication, durability, chunkBytes, false);
+    return new InodeAttributes(mode, Acl.NONE, "", "", replication, durability, chunkBytes, false);
   }
 
-  static InodeAttributes ofFile(SmallFiles.Create file) {
-    return ofFile(file.mode(), file.replication(), file.durability(), file.chunkBytes());
+  static InodeAttributes ofDirectory(int creationMode, Inode.Directory parent) {
+    return ofDirectory(0).inheriting(parent.attributes.acl, creationMode, true);
   }
 
+  static InodeAttributes ofFile(SmallFiles.Create file, Inode.Directory parent) {
+    return ofFile(0, file.replication(), file.durability(), file.chunkBytes())
+        .inheriting(parent.attributes.acl, file.mode(), false);
+  }
+
+  /** Like chmod, this also sets the mask of an ACL. */
   public InodeAttributes withMode(int newMode) {
-    return new InodeAttributes(newMode, owner, group, replication, durability, chunkBytes, sparse);
+    return withPermissions(newMode, acl.withMode(newMode));
+  }
+
+  public InodeAttributes withPermissions(int newMode, Acl newAcl) {
+    return new InodeAttributes(
+        newMode, newAcl, owner, group, replication, durability, chunkBytes, sparse);
+  }
+
+  /** These attributes for a new entry of a directory with this ACL. */
+  public InodeAttributes inheriting(Acl parent, int creationMode, boolean directory) {
+    Acl.Inherited inherited = parent.inherit(creationMode, directory);
+    return withPermissions(inherited.mode(), inherited.acl());
+  }
+
+  /** The mode that grants nobody more than the ACL does. */
+  public int narrowedMode() {
+    return acl.narrow(mode);
   }
 
   InodeAttributes withReplication(int newReplication) {
-    return new InodeAttributes(mode, owner, group, newReplication, durability, chunkBytes, sparse);
+    return new InodeAttributes(
+        mode, acl, owner, group, newReplication, durability, chunkBytes, sparse);
   }
 
   public InodeAttributes withOwner(String newOwner, String newGroup) {
     return new InodeAttributes(
-        mode, newOwner, newGroup, replication, durability, chunkBytes, sparse);
+        mode, acl, newOwner, newGroup, replication, durability, chunkBytes, sparse);
   }
 
   InodeAttributes asSparse() {
-    return new InodeAttributes(mode, owner, group, replication, durability, chunkBytes, true);
+    return new InodeAttributes(mode, acl, owner, group, replication, durability, chunkBytes, true);
   }
 }

@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Quota;
+import io.leasefs.master.state.format.ModeCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ final class InodeCodec {
     attributes = inode.attributes;
     sink.flag(newAttributes);
     if (newAttributes) {
-      sink.number(attributes.mode());
+      ModeCodec.write(sink, attributes.mode(), attributes.acl());
       sink.text(attributes.owner());
       sink.text(attributes.group());
       sink.number(attributes.replication());
@@ -134,10 +135,12 @@ final class InodeCodec {
     createdMillis += source.number();
     long modified = createdMillis + source.number();
     if (source.flag()) {
+      ModeCodec.Permissions permissions = ModeCodec.read(source);
       attributes =
           values.attributes.share(
               new InodeAttributes(
-                  (int) source.number(),
+                  permissions.mode(),
+                  permissions.acl(),
                   values.texts.share(source.text()),
                   values.texts.share(source.text()),
                   (int) source.number(),

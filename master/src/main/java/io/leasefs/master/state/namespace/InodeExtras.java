@@ -7,7 +7,9 @@ import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.format.TimesCodec;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +30,15 @@ public record InodeExtras(
   void write(StateSink sink) {
     sink.number(contentVersion);
     sink.text(linkTarget.orElse(""));
-    sink.number(xattrs.names().size());
+    // A negative count means that each attribute is followed by whether it is approved.
+    boolean approvals = xattrs.names().stream().anyMatch(xattrs::isApproved);
+    sink.number(approvals ? -xattrs.names().size() : xattrs.names().size());
     for (String name : xattrs.names()) {
       sink.text(name);
       sink.bytes(xattrs.get(name).orElseThrow());
+      if (approvals) {
+        sink.flag(xattrs.isApproved(name));
+      }
     }
     TimesCodec.write(sink, times);
   }
@@ -40,11 +47,20 @@ public record InodeExtras(
     long contentVersion = source.number();
     Optional<String> linkTarget = Optional.of(source.text()).filter(text -> !text.isEmpty());
     Map<String, byte[]> xattrs = new TreeMap<>();
-    for (long left = source.number(); left > 0; left--) {
-      xattrs.put(source.text(), source.bytes());
+    Set<String> approved = new TreeSet<>();
+    long count = source.number();
+    for (long left = Math.abs(count); left > 0; left--) {
+      String name = source.text();
+      xattrs.put(name, source.bytes());
+      if (count < 0 && source.flag()) {
+        approved.add(name);
+      }
     }
     return new InodeExtras(
-        contentVersion, linkTarget, Xattrs.copyOf(xattrs), TimesCodec.read(source));
+        contentVersion,
+        linkTarget,
+        Xattrs.copyOf(xattrs).approving(approved::contains),
+        TimesCodec.read(source));
   }
 
   /**
@@ -56,7 +72,11 @@ public record InodeExtras(
     for (String name : changed.names()) {
       copies.put(new String(name.toCharArray()), changed.get(name).orElseThrow());
     }
-    return new InodeExtras(Math.max(0, contentVersion), linkTarget, Xattrs.copyOf(copies), times);
+    return new InodeExtras(
+        Math.max(0, contentVersion),
+        linkTarget,
+        Xattrs.copyOf(copies).approving(changed::isApproved),
+        times);
   }
 
   /** Returns null if nothing is left to store. */

@@ -8,12 +8,14 @@ import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.Quota;
@@ -46,6 +48,7 @@ public final class Namespace {
   static final FileId ROOT = new FileId(0);
   private static final byte[] HIDDEN = FilePath.HIDDEN_PREFIX.getBytes(StandardCharsets.UTF_8);
   private static final int DIRECTORY_MODE = 0755;
+  private static final int PARENT_MODE = FileMode.withUmask(0777, FileMode.DEFAULT_UMASK);
   private static final InodeAttributes LINK_ATTRIBUTES =
       InodeAttributes.ofFile(0777, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
 
@@ -54,6 +57,7 @@ public final class Namespace {
   private final EffectsRecorder effects;
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
+  public final PrivilegedXattrs privileged = new PrivilegedXattrs(this);
   final HoldTable holds = new HoldTable();
   private final RecentDeletions recentDeletions = new RecentDeletions();
   public final FormerAncestors formerAncestors = new FormerAncestors();
@@ -435,6 +439,10 @@ public final class Namespace {
     edit(inode).attributes = inodes.share(inode.attributes.withMode(mode));
   }
 
+  public void setPermissions(Inode inode, int mode, Acl acl) {
+    edit(inode).attributes = inodes.share(inode.attributes.withPermissions(mode, acl));
+  }
+
   public void setOwner(Inode inode, String owner, String group) {
     edit(inode).attributes = inodes.share(inode.attributes.withOwner(owner, group));
   }
@@ -542,7 +550,7 @@ public final class Namespace {
     Inode.Directory directory = slot.existing();
     slot.missing().forEach(Namespace::checkNotReserved);
     for (String name : slot.missing()) {
-      directory = addDirectory(directory, name, DIRECTORY_MODE, user, ids, wallMillis);
+      directory = addDirectory(directory, name, PARENT_MODE, user, ids, wallMillis);
     }
     return directory;
   }
@@ -579,7 +587,7 @@ public final class Namespace {
       String user,
       LongSupplier ids,
       long wallMillis) {
-    InodeAttributes attributes = owned(InodeAttributes.ofDirectory(mode), user, parent);
+    InodeAttributes attributes = owned(InodeAttributes.ofDirectory(mode, parent), user, parent);
     Inode.Directory directory =
         new Inode.Directory(ids.getAsLong(), bytes(name), attributes, wallMillis);
     inodes.add(directory);
@@ -593,7 +601,7 @@ public final class Namespace {
       checkNotReserved(slot.name());
     }
     Inode.Directory parent = make(slot, user, ids, wallMillis);
-    InodeAttributes attributes = owned(InodeAttributes.ofFile(create), user, parent);
+    InodeAttributes attributes = owned(InodeAttributes.ofFile(create, parent), user, parent);
     Inode.File file = addFile(parent, ids.getAsLong(), slot.name(), attributes, wallMillis);
     if (startsHidden(file.name)) {
       writers.beginPut(file.id, session);
@@ -637,7 +645,7 @@ public final class Namespace {
       checkQuota(slot, lengthBytes);
     }
     Inode.Directory parent = make(slot, user, () -> reserveIds(1, ordinal), wallMillis);
-    InodeAttributes attributes = owned(InodeAttributes.ofFile(create), user, parent);
+    InodeAttributes attributes = owned(InodeAttributes.ofFile(create, parent), user, parent);
     return addFile(parent, id, path.name(), attributes, wallMillis);
   }
 

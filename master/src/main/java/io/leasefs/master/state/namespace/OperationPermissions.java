@@ -3,13 +3,16 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.PathChange.Rename.Mode;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The permission checks for a caller who is not a superuser, following HDFS. They run when a change
@@ -39,13 +42,14 @@ public final class OperationPermissions {
   public void checkPublish(FilePath from, FilePath to, boolean replace, PublishOptions options) {
     checkRename(from, to, replace);
     if (!options.xattrs().isEmpty()) {
-      checkChangeXattrs(from);
+      checkChangeXattrs(from, options.xattrs().names());
     }
   }
 
   /** Links and sticky directories are writable by all, so only their owner may change them. */
-  public void checkChangeXattrs(FilePath path) {
+  public void checkChangeXattrs(FilePath path, Set<String> names) {
     Inode inode = access.resolve(path).inode();
+    checkXattrNames(path, names);
     if (inode == null || access.owns(inode)) {
       return;
     }
@@ -54,6 +58,28 @@ public final class OperationPermissions {
       throw access.denied(path, "does not own " + access.describe(inode));
     }
     access.require(path, inode, FileMode.WRITE);
+  }
+
+  public void checkXattrNames(FilePath path, Set<String> names) {
+    if (namespace.has(Feature.PRIVILEGED_XATTRS) && names.stream().anyMatch(Xattrs::isPrivileged)) {
+      throw access.denied(
+          path, "must be an administrator to change security.* or trusted.* attributes");
+    }
+  }
+
+  public void checkSetAcl(FilePath path) {
+    Inode inode = access.resolve(path).inode();
+    if (inode != null && !access.owns(inode)) {
+      throw access.denied(path, "does not own " + access.describe(inode));
+    }
+  }
+
+  /** In an ACL, one entry must grant both bits. The lookup has accepted any entry for searching. */
+  private void checkChangeEntries(FilePath path, Inode.Directory directory) {
+    access.require(path, directory, FileMode.WRITE);
+    if (!directory.attributes.acl().access().isEmpty()) {
+      access.require(path, directory, FileMode.WRITE | FileMode.EXECUTE);
+    }
   }
 
   /** As with Linux's protected_hardlinks, a user cannot pin a file that they may not change. */
@@ -102,7 +128,7 @@ public final class OperationPermissions {
   public void checkCreate(FilePath path, boolean replace) {
     FileAccess.Resolved found = resolveEntry(path);
     if (found.inode() == null) {
-      access.require(path, found.directory(), FileMode.WRITE);
+      checkChangeEntries(path, found.directory());
     } else if (replace) {
       checkDelete(path, false);
     }
@@ -156,7 +182,7 @@ public final class OperationPermissions {
     if (inode == null) {
       return;
     }
-    access.require(path, found.directory(), FileMode.WRITE);
+    checkChangeEntries(path, found.directory());
     if (isStickyForCaller(found.directory())) {
       checkStickyEntry(path, inode);
     }

@@ -6,6 +6,9 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.AclEntry.Kind;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
@@ -181,9 +184,23 @@ public final class Recoveries {
     if (member || access.owns(source) || old.group().equals(parent.attributes.group())) {
       return old.withOwner(user, old.group()).withMode(mode);
     }
-    int both = (mode >> 3) & mode & FileMode.ALL;
+    Acl acl =
+        new Acl(forAnotherGroup(old.acl().accessOr(mode)), forAnotherGroup(old.acl().defaults()));
     return old.withOwner(user, parent.attributes.group())
-        .withMode((mode & ~GROUP_AND_OTHERS) | (both << 3) | both);
+        .withPermissions(acl.applyTo(mode), acl.stored());
+  }
+
+  /** Leaves the owning group and others only what every user had. */
+  private static List<AclEntry> forAnotherGroup(List<AclEntry> entries) {
+    int narrowed = new Acl(entries, List.of()).narrow(0);
+    int both = (narrowed >> 3) & narrowed & FileMode.ALL;
+    return entries.stream()
+        .map(
+            entry ->
+                entry.kind() == Kind.OWNING_GROUP || entry.kind() == Kind.OTHER
+                    ? entry.withPermissions(both)
+                    : entry)
+        .toList();
   }
 
   /** The directories above a version, including all that not everyone could search. */

@@ -189,6 +189,7 @@ public final class VersionReads {
   private Node node(Store store, FilePath path, Inode entry) {
     FileStatus status = access.withXattrs(files.status(path, entry));
     work += status.details().xattrs().sizeBytes() + entry.named().linkTarget().orElse("").length();
+    work += status.acl().sizeBytes();
     Usage usage = store.own() && path.equals(store.root()) ? namespace.usage(entry) : null;
     return new Node(
         status,

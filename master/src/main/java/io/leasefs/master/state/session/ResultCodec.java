@@ -25,6 +25,7 @@ import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.format.ModeCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.format.TimesCodec;
@@ -161,7 +162,7 @@ final class ResultCodec {
           sink.number(status.replication());
           sink.number(status.chunkBytes());
           sink.flag(status.durability() == Durability.SYNCED);
-          sink.number(status.mode());
+          ModeCodec.write(sink, status.mode(), status.acl());
           sink.number(status.modifiedMillis());
           sink.number(status.createdMillis());
           sink.number(status.openWriters());
@@ -182,16 +183,24 @@ final class ResultCodec {
     if (source.format() < 6 || !source.flag()) {
       return Optional.empty();
     }
+    FilePath path = new FilePath(source.text());
+    FileId id = new FileId(source.number());
+    boolean directory = source.flag();
+    long lengthBytes = source.number();
+    int replication = (int) source.number();
+    long chunkBytes = source.number();
+    Durability durability = source.flag() ? Durability.SYNCED : Durability.REPLICATED;
+    ModeCodec.Permissions permissions = ModeCodec.read(source);
     return Optional.of(
         new FileStatus(
-            new FilePath(source.text()),
-            new FileId(source.number()),
-            source.flag(),
-            source.number(),
-            (int) source.number(),
-            source.number(),
-            source.flag() ? Durability.SYNCED : Durability.REPLICATED,
-            (int) source.number(),
+            path,
+            id,
+            directory,
+            lengthBytes,
+            replication,
+            chunkBytes,
+            durability,
+            permissions.mode(),
             source.number(),
             source.number(),
             (int) source.number(),
@@ -200,13 +209,14 @@ final class ResultCodec {
             source.text(),
             source.flag(),
             new FileDetails(
-                source.number(),
-                source.number(),
-                Optional.of(source.text()).filter(target -> !target.isEmpty()),
-                Xattrs.NONE,
-                source.format() >= 8 ? (int) source.number() : 1,
-                TimesCodec.read(source),
-                readHoleBytes(source))));
+                    source.number(),
+                    source.number(),
+                    Optional.of(source.text()).filter(target -> !target.isEmpty()),
+                    Xattrs.NONE,
+                    source.format() >= 8 ? (int) source.number() : 1,
+                    TimesCodec.read(source),
+                    readHoleBytes(source))
+                .withAcl(permissions.acl())));
   }
 
   private static OptionalLong readHoleBytes(StateSource source) {

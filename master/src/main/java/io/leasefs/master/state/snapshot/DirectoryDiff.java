@@ -136,6 +136,7 @@ sealed class DirectoryDiff permits PathDiff {
     FileStatus status = files.status(namespace.pathOf(entry), entry);
     Inode inode = entry.named();
     bytes += STATUS_BYTES + status.path().text().length() + inode.linkTarget().orElse("").length();
+    bytes += status.acl().sizeBytes();
     for (String name : inode.xattrs().names()) {
       bytes += name.length() + inode.xattrs().get(name).orElseThrow().length;
     }

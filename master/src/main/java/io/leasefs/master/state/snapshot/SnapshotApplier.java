@@ -3,6 +3,7 @@ package io.leasefs.master.state.snapshot;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
@@ -19,6 +20,7 @@ import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.DirectorySettings;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.InodeAttributes;
 import io.leasefs.master.state.namespace.InodeTree;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.SnapshotTable;
@@ -209,10 +211,10 @@ public final class SnapshotApplier {
   }
 
   private TreeCopy extend(CopyTree operation, @Nullable TreeCopy begun, Slice slice, long ordinal) {
-    // As with any new inode, a clone belongs to its creator and to the group of its directory.
-    String group = CopyRules.isClone(operation) ? cloneParent(operation).attributes.group() : "";
+    InodeAttributes parent =
+        CopyRules.isClone(operation) ? cloneParent(operation).attributes : null;
     UnaryOperator<Inode> duplicate =
-        inode -> duplicate(operation, inode, inode == slice.source(), group, ordinal);
+        inode -> duplicate(operation, inode, inode == slice.source(), parent, ordinal);
     List<Inode> rest = slice.inodes();
     TreeCopy copy = begun;
     if (copy == null) {
@@ -231,7 +233,11 @@ public final class SnapshotApplier {
   }
 
   private Inode duplicate(
-      CopyTree operation, Inode inode, boolean isRoot, String group, long ordinal) {
+      CopyTree operation,
+      Inode inode,
+      boolean isRoot,
+      @Nullable InodeAttributes parent,
+      long ordinal) {
     boolean clone = CopyRules.isClone(operation);
     boolean asNew = clone && operation.kind() != CopyTree.Kind.CLONE_PRESERVING;
     long now = operation.wallMillis();
@@ -244,7 +250,8 @@ public final class SnapshotApplier {
         copy.extras = copy.extras.withTimes(ExactTimes.NONE);
       }
       copy.attributes =
-          namespace.inodes.share(inode.attributes.withOwner(operation.call().user(), group));
+          namespace.inodes.share(
+              asNew(inode, operation.call().user(), Objects.requireNonNull(parent)));
     }
     if (clone && copy instanceof Inode.Directory directory) {
       directory.quota = Quota.NONE;
@@ -253,7 +260,21 @@ public final class SnapshotApplier {
     if (copy instanceof Inode.File file) {
       namespace.references().share(file);
     }
+    if (!operation.kind().isSnapshot()) {
+      namespace.privileged.afterCopy(copy, operation.call().caller());
+    }
     return copy;
+  }
+
+  /**
+   * Like any new inode, a clone belongs to its creator and to the group of its directory, and
+   * inherits that directory's default ACL. Without one, it keeps the ACL of its source.
+   */
+  private static InodeAttributes asNew(Inode source, String user, InodeAttributes parent) {
+    InodeAttributes owned = source.attributes.withOwner(user, parent.group());
+    return parent.acl().defaults().isEmpty() || source.linkTarget().isPresent()
+        ? owned
+        : owned.inheriting(parent.acl(), owned.narrowedMode(), source instanceof Inode.Directory);
   }
 
   // ---------------------------------------------------------------- committing
@@ -266,7 +287,7 @@ public final class SnapshotApplier {
           new Inode.Directory(
               namespace.reserveIds(1, ordinal),
               SnapshotTable.NAME,
-              namespace.inodes.share(directory.attributes.withMode(HOLDER_MODE)),
+              namespace.inodes.share(directory.attributes.withPermissions(HOLDER_MODE, Acl.NONE)),
               operation.wallMillis());
       snapshots.add(holder);
       namespace.inodes.add(holder);
@@ -352,6 +373,7 @@ public final class SnapshotApplier {
     }
     file.setModified(operation.wallMillis());
     namespace.newContentVersion(file, ordinal);
+    namespace.privileged.beforeWrite(file, operation.call().caller());
     namespace.references().share(file);
     namespace.restores().markWritten(file.id);
     return file;
