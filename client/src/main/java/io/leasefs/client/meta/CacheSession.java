@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The entries cached under one session. Thread-safe; a hit takes no lock. */
+/** The entries cached under one session. Thread-safe; a hit on a path takes no lock. */
 final class CacheSession {
 
   /**
@@ -35,15 +35,9 @@ final class CacheSession {
 
   /** What is known of a leased directory besides its status. */
   private static final class Directory {
-    volatile CachedListing listing = CachedListing.NONE;
-
-    // Guarded by the session.
-    int lookups;
-    String lastName = "";
+    final CachedListing listing = new CachedListing();
+    final SiblingLookups lookups = new SiblingLookups();
   }
-
-  /** One more lookup must precede a listing for each so many entries. */
-  private static final int ENTRIES_PER_LOOKUP = 64;
 
   final Caching.Session id;
 
@@ -206,12 +200,7 @@ final class CacheSession {
     FilePath path = reply.directory().found().orElseThrow().status().path();
     if (put(asked, path, reply.directory(), false)) {
       Directory directory = directories.computeIfAbsent(path.text(), text -> new Directory());
-      CachedListing longer = directory.listing.with(after, page, page.size() < limit);
-      int added = longer.entries().size() - directory.listing.entries().size();
-      if (names + added <= maxNames) {
-        names += added;
-        directory.listing = longer;
-      }
+      names += directory.listing.add(after, page, page.size() < limit, maxNames - names);
     }
   }
 
@@ -219,27 +208,28 @@ final class CacheSession {
   synchronized void countLookup(FilePath path) {
     String parent = path.parent().text();
     if (entries.containsKey(parent)) {
-      Directory directory = directories.computeIfAbsent(parent, text -> new Directory());
-      if (!directory.lastName.equals(path.name())) {
-        directory.lastName = path.name();
-        directory.lookups++;
-      }
+      directories.computeIfAbsent(parent, text -> new Directory()).lookups.count(path.name());
     }
   }
 
-  /** Whether so many entries were fetched on their own that a listing is due. Counts anew if so. */
-  synchronized boolean claimListing(FileStatus status) {
-    Directory directory = directories.get(status.path().text());
-    if (directory == null || directory.lookups < 2 + status.chunkCount() / ENTRIES_PER_LOOKUP) {
-      return false;
+  /** See {@link SiblingLookups#claim}. */
+  synchronized Optional<SiblingLookups.Page> claimListing(
+      FileStatus status, String name, int capacity) {
+    return Optional.ofNullable(directories.get(status.path().text()))
+        .flatMap(directory -> directory.lookups.claim(status, name, capacity));
+  }
+
+  /** Reports the page that was listed instead of looking up this path. */
+  synchronized void listedFor(FilePath path, List<FileStatus> page) {
+    Directory directory = directories.get(path.parent().text());
+    if (directory != null) {
+      directory.lookups.listed(path.name(), page);
     }
-    directory.lookups = 0;
-    return true;
   }
 
   synchronized void remove(FilePath path) {
     Directory directory = directories.remove(path.text());
-    names -= directory == null ? 0 : directory.listing.entries().size();
+    names -= directory == null ? 0 : directory.listing.size();
     Entry entry = entries.remove(path.text());
     if (entry != null) {
       sortedPaths.remove(path.text());

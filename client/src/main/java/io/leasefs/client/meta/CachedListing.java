@@ -11,44 +11,46 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The first entries of a leased directory, or all of them. The directory's lease covers only their
- * names, ids and types. Immutable.
+ * names, ids and types. Thread-safe.
  */
 final class CachedListing {
-  static final CachedListing NONE = new CachedListing(List.of(), false);
+  /** Nothing is ever added to it. */
+  static final CachedListing NONE = new CachedListing();
 
-  private final List<FileStatus> entries;
-  private final boolean complete;
+  private final List<FileStatus> entries = new ArrayList<>();
   private final Map<String, Integer> positions = new HashMap<>();
+  private boolean complete;
 
-  private CachedListing(List<FileStatus> entries, boolean complete) {
-    this.entries = entries;
-    this.complete = complete;
-    entries.forEach(entry -> positions.put(entry.path().name(), positions.size()));
-  }
-
-  /** Adds the page that follows a name, if that leaves no gap and makes the listing no shorter. */
-  CachedListing with(String after, List<FileStatus> page, boolean last) {
+  /**
+   * Adds what is new in the page that follows a name, if that leaves no gap and fits in the room.
+   * Returns the number of added entries.
+   */
+  synchronized int add(String after, List<FileStatus> page, boolean last, int room) {
     int from = positionAfter(after);
-    if (complete || from < 0 || from + page.size() < entries.size()) {
-      return this;
+    int added = from + page.size() - entries.size();
+    if (complete || from < 0 || added < 0 || added > room) {
+      return 0;
     }
-    List<FileStatus> all = new ArrayList<>(entries.subList(0, from));
-    all.addAll(page);
-    return new CachedListing(List.copyOf(all), last);
+    for (FileStatus entry : page.subList(page.size() - added, page.size())) {
+      positions.put(entry.path().name(), entries.size());
+      entries.add(entry);
+    }
+    complete = last;
+    return added;
   }
 
   /** The entries that follow a name, up to a limit; null unless all of them are known. */
-  @Nullable List<FileStatus> page(String after, int limit) {
+  synchronized @Nullable List<FileStatus> page(String after, int limit) {
     int from = positionAfter(after);
     return from >= 0 && (complete || limit <= entries.size() - from) ? known(after, limit) : null;
   }
 
   /** Those of the entries that follow a name, up to a limit, that are known. */
-  List<FileStatus> known(String after, int limit) {
+  synchronized List<FileStatus> known(String after, int limit) {
     int from = positionAfter(after);
     return from < 0
         ? List.of()
-        : entries.subList(from, from + Math.min(limit, entries.size() - from));
+        : List.copyOf(entries.subList(from, from + Math.min(limit, entries.size() - from)));
   }
 
   /** The position of the entry that follows a name; -1 if the name is not listed. */
@@ -57,14 +59,14 @@ final class CachedListing {
   }
 
   /** Whether the name is known not to exist. Listings omit snapshots and unfinished puts. */
-  boolean lacks(String name) {
+  synchronized boolean lacks(String name) {
     return complete
         && !positions.containsKey(name)
         && !name.equals(SnapshotApi.DIRECTORY_NAME)
         && !name.startsWith(FilePath.HIDDEN_PREFIX);
   }
 
-  List<FileStatus> entries() {
-    return entries;
+  synchronized int size() {
+    return entries.size();
   }
 }

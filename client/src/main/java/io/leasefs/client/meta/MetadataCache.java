@@ -181,9 +181,17 @@ public final class MetadataCache {
   private CompletableFuture<Optional<Caching.Listing>> fetchListing(
       FilePath path, String after, int limit) {
     CacheSession session = current;
-    if (session == null || listable(session, path).isEmpty()) {
+    if (session == null
+        || listable(session, path)
+            .filter(status -> status.chunkCount() <= capacity() / 2)
+            .isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
+    return fetchPage(session, path, after, limit);
+  }
+
+  private CompletableFuture<Optional<Caching.Listing>> fetchPage(
+      CacheSession session, FilePath path, String after, int limit) {
     Caching.Session asked = session.asking();
     return router
         .ask("list " + path, master -> master.cacheList(asked, path, after, limit))
@@ -208,7 +216,7 @@ public final class MetadataCache {
     return Optional.ofNullable(session.lists ? session.get(path.text()) : null)
         .flatMap(Entry::found)
         .map(FileLayout::status)
-        .filter(status -> status.isDirectory() && status.chunkCount() <= capacity() / 2);
+        .filter(FileStatus::isDirectory);
   }
 
   /** Discards an entry whose replica locations have failed. */
@@ -300,15 +308,16 @@ public final class MetadataCache {
   /** Lists the directory instead if a program is looking up its entries one by one. */
   private CompletableFuture<Optional<FileLayout>> fetchWithSiblings(
       String what, CacheSession session, FilePath path, int maxChunks) {
-    int limit = Caching.Listing.MAX_ENTRIES;
-    if (listable(session, path.parent())
-        .filter(parent -> parent.chunkCount() <= limit && session.claimListing(parent))
-        .isEmpty()) {
+    Optional<SiblingLookups.Page> page =
+        listable(session, path.parent())
+            .flatMap(parent -> session.claimListing(parent, path.name(), capacity()));
+    if (page.isEmpty()) {
       return fetch(what, session, path, maxChunks);
     }
-    return fetchListing(path.parent(), "", limit)
+    return fetchPage(session, path.parent(), page.get().after(), page.get().limit())
         .thenCompose(
             listed -> {
+              listed.ifPresent(reply -> session.listedFor(path, reply.statuses()));
               Entry entry = usable(path, maxChunks);
               return entry != null
                   ? CompletableFuture.completedFuture(entry.found())

@@ -44,7 +44,7 @@ class CacheSessionTest {
     CacheSession session = session(3);
     FilePath directory = new FilePath("/d");
     session.put(session.asking(), listing("/d", "c"), "b", 2);
-    assertThat(session.listing(directory).entries()).isEmpty();
+    assertThat(session.listing(directory).size()).isZero();
     session.put(session.asking(), listing("/d", "a", "b"), "", 2);
     assertThat(session.page(directory, "a", 1, true)).hasSize(1);
     assertThat(session.page(directory, "a", 2, true)).isNull();

@@ -18,6 +18,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -45,9 +47,11 @@ class CachedListingTest {
   @AutoClose private final LeaseFs writer = cluster.client();
 
   private final List<String> calls = new CopyOnWriteArrayList<>();
-  private final RemoteNetwork network = new RemoteNetwork(10_000_000_000L, false, Optional.empty());
   private final AtomicLong acknowledged = new AtomicLong();
+  private final Set<Long> evictions = ConcurrentHashMap.newKeySet();
+  private final AtomicLong listed = new AtomicLong();
   private volatile Set<String> unsupported = Set.of();
+  private RemoteNetwork network;
 
   @BeforeAll
   static void start() throws Exception {
@@ -98,6 +102,57 @@ class CachedListingTest {
     try (LeaseFs reader = caching(FILES)) {
       assertThat(reader.list("/large", "", 100)).hasSize(FILES);
       assertThat(calls).containsExactly("cacheLookup", "list");
+    }
+  }
+
+  /** The cache is full after a third of the entries, so each further lease evicts another. */
+  @Test
+  void aDirectoryThatExceedsTheCacheTakesFewRequestsForEachEntry() {
+    List<String> files = IntStream.range(1_000, 4_000).mapToObj(i -> "/huge/f" + i).toList();
+    writer.mkdir("/huge");
+    try (BulkWriter bulk = writer.bulkWriter()) {
+      files.forEach(
+          file -> Futures.ignore(bulk.put(file, ByteBuffer.allocate(0), CreateOptions.DEFAULT)));
+    }
+
+    walk(files);
+    assertThat(calls).as("requests in the order of the listing").hasSizeLessThan(files.size() / 10);
+
+    List<String> backwards = files.reversed().subList(0, 1_500);
+    walk(backwards);
+    assertThat(calls).doesNotContain("cacheList").hasSizeLessThan(backwards.size() + 100);
+    assertThat(evictions).as("rounds of evictions").hasSizeBetween(1, backwards.size() / 20);
+
+    walk(IntStream.range(0, 100).mapToObj(i -> files.get(30 * i)).toList());
+    assertThat(listed).as("entries fetched for a walk that skips most").hasValueLessThan(250);
+  }
+
+  /** Looks up each file after its directory, as a mount does. */
+  private void walk(List<String> files) {
+    calls.clear();
+    evictions.clear();
+    listed.set(0);
+    try (LeaseFs reader = caching(1_024)) {
+      for (String file : files) {
+        assertThat(reader.exists("/huge")).isTrue();
+        assertThat(reader.stat(file).path().text()).isEqualTo(file);
+      }
+    }
+  }
+
+  @Test
+  void aListingOfSeveralPagesIsCachedWhole() {
+    fill("/paged");
+    List<FileStatus> all = writer.list("/paged", "", 100);
+    try (LeaseFs reader = caching(100)) {
+      assertThat(reader.list("/paged", "f20", 3)).isEqualTo(all.subList(11, 14));
+      assertThat(reader.list("/paged", "", 8)).isEqualTo(all.subList(0, 8));
+      assertThat(reader.list("/paged", "f14", 8)).isEqualTo(all.subList(5, 13));
+      assertThat(reader.list("/paged", "f22", 8)).isEqualTo(all.subList(13, FILES));
+      calls.clear();
+      assertThat(reader.list("/paged", "", 100)).isEqualTo(all);
+      assertThat(reader.exists("/paged/missing")).isFalse();
+      assertThat(calls).isEmpty();
     }
   }
 
@@ -200,6 +255,7 @@ class CachedListingTest {
   }
 
   private LeaseFs caching(int entries) {
+    network = new RemoteNetwork(10_000_000_000L, false, Optional.empty());
     return LeaseFs.connect(
         LeaseFsConfig.of(List.of(cluster.masterAddress()))
             .withCache(new CacheOptions("test", entries)),
@@ -221,6 +277,10 @@ class CachedListingTest {
               }
               if (name.equals("renewCacheSession")) {
                 acknowledged.set((Long) arguments[1]);
+                evictions.add((Long) arguments[1]);
+              }
+              if (name.equals("cacheList")) {
+                listed.addAndGet((Integer) arguments[3]);
               }
               if (unsupported.contains(name)) {
                 return CompletableFuture.failedFuture(

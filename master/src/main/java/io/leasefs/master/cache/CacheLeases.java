@@ -383,6 +383,19 @@ public final class CacheLeases {
     return new Caching.Lookup(found, leased, holder.revocations());
   }
 
+  /**
+   * Updates a result of {@link #lease} that further ones have followed in the same reply. Those may
+   * have evicted leases, and a holder that heard of that first would discard the result as
+   * outdated.
+   */
+  public Caching.Lookup upToDate(Caching.Session session, FilePath path, Caching.Lookup lookup) {
+    CacheHolder holder = findActive(session);
+    return holder == null || holder.revocations() == lookup.revocations()
+        ? lookup
+        : new Caching.Lookup(
+            lookup.found(), lookup.leased() && table.isGranted(holder, path), holder.revocations());
+  }
+
   /** Files take precedence over leases when the heap is nearly full. */
   private void afterLeasing() {
     leasesUnpublished = false;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CacheHolder implements Blocker {
   /** The most revocations in one reply. */
-  private static final int PAGE = 256;
+  static final int PAGE = 256;
 
   final int maxLeases;
   final long openedNanos;

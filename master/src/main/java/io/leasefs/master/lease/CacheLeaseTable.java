@@ -87,6 +87,11 @@ public final class CacheLeaseTable {
     return !delegations.mayBeDelegated(new Scope(path, false)) && shared.grant(holder, path);
   }
 
+  /** Whether the holder has a shared lease on this path that is not revoked. */
+  public boolean isGranted(CacheHolder holder, FilePath path) {
+    return shared.isGranted(holder, path);
+  }
+
   /**
    * Revokes the shared leases in these scopes. Returns what a change there must wait for; null if
    * nobody can answer from such a lease any more.
@@ -146,7 +151,7 @@ public final class CacheLeaseTable {
     return shared.purge(more);
   }
 
-  /** Changes the memory for shared leases. Above it, each refused lease revokes another. */
+  /** Changes the memory for shared leases. Above it, each refused lease revokes others. */
   public void limitLeaseBytes(long maxBytes) {
     shared.limit(maxBytes);
   }

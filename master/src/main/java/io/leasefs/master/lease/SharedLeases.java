@@ -33,6 +33,9 @@ final class SharedLeases {
   /** More than one mount's own leases and the foreign ones that a delegation may revoke. */
   private static final int MAX_COUNTED = 100_000;
 
+  /** A holder loses at most one in so many of its leases to make room at one time. */
+  private static final int LEASES_PER_EVICTED = 64;
+
   private final NavigableMap<String, LeasedPath> all = new TreeMap<>();
 
   /** The paths with a lease that is not revoked, so that revoking a tree can stop and continue. */
@@ -70,7 +73,7 @@ final class SharedLeases {
   }
 
   /**
-   * Grants a lease if there is room. Otherwise revokes an old one to make room for later, unless
+   * Grants a lease if there is room. Otherwise revokes old ones to make room for later, unless
    * {@link #purge} is about to make some.
    */
   boolean grant(CacheHolder holder, FilePath path) {
@@ -95,6 +98,13 @@ final class SharedLeases {
     add(holder, leased == null ? new LeasedPath(path) : leased);
     bytes += needed;
     return true;
+  }
+
+  /** Whether the holder has a lease on this path that is not revoked. */
+  boolean isGranted(CacheHolder holder, FilePath path) {
+    LeasedPath leased = all.get(path.text());
+    SharedLease held = leased == null ? null : leased.find(holder);
+    return held != null && !held.revoked;
   }
 
   /** Revokes the leases in these scopes. Returns the holder that was asked last; null if none. */
@@ -212,8 +222,16 @@ final class SharedLeases {
     return true;
   }
 
+  /**
+   * Makes room for many leases at once, because an acknowledgement costs the holder a request. It
+   * takes only one more lease from a holder that has yet to acknowledge others.
+   */
   private void revokeOldest(CacheHolder holder) {
-    if (holder.oldest != null) {
+    int batch =
+        holder.unacknowledged() > 0
+            ? 1
+            : Math.clamp(holder.granted / LEASES_PER_EVICTED, 1, CacheHolder.PAGE);
+    for (int i = 0; i < batch && holder.oldest != null; i++) {
       revokeLease(holder.oldest);
     }
   }

@@ -59,7 +59,11 @@ final class CacheLookups {
                       session, view, status.path(), Optional.of(entry(view, access, status)));
           List<FileStatus> page =
               view.list(path, after, Math.clamp(limit, 1, Caching.Listing.MAX_ENTRIES));
-          return new Caching.Listing(lease.apply(directory), page.stream().map(lease).toList());
+          Caching.Lookup top = lease.apply(directory);
+          List<Caching.Lookup> entries = page.stream().map(lease).toList();
+          Function<Caching.Lookup, Caching.Lookup> upToDate =
+              one -> caches.upToDate(session, one.found().orElseThrow().status().path(), one);
+          return new Caching.Listing(upToDate.apply(top), entries.stream().map(upToDate).toList());
         });
   }
 

@@ -8,6 +8,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.term.CacheLimits;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +52,24 @@ class ManyMountsTest {
     world.get(world.client.cacheLookup(session, deep.child("first"), 0));
     assertThat(world.get(world.client.cacheLookup(session, deep.child("second"), 0)).leased())
         .isTrue();
+  }
+
+  @Test
+  void evictionsThatOvertakeAListingDoNotOutdateItsLeases() {
+    for (String name : List.of("/a", "/b", "/c", "/d")) {
+      world.get(world.client.mkdir(world.request(), new FilePath(name), false, 0755));
+    }
+    Caching.Session session = world.get(world.client.openCacheSession(new ClientId(1, 1), "m", 3));
+
+    Caching.Listing listing = world.get(world.client.cacheList(session, FilePath.ROOT, "", 10));
+
+    assertThat(world.get(world.client.renewCacheSession(session, 0)).revoked())
+        .containsExactly(FilePath.ROOT, new FilePath("/a"));
+    assertThat(listing.directory().leased()).isFalse();
+    assertThat(listing.entries())
+        .allMatch(entry -> entry.revocations() == 2)
+        .extracting(Caching.Lookup::leased)
+        .containsExactly(false, true, true, true);
   }
 
   @Test

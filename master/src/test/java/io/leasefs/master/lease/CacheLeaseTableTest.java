@@ -12,6 +12,8 @@ import io.leasefs.master.state.CacheSessionEntry;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CacheLeaseTableTest {
   private static final long TTL = 1_000_000_000;
@@ -55,6 +57,23 @@ class CacheLeaseTableTest {
     assertThat(table.grant(small, A)).isTrue();
     table.remove(large);
     assertThat(table.leaseCount()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30000, 100000000", "100000, 7000000"})
+  void aHolderThatScansAcknowledgesItsEvictionsInBatches(int maxLeases, long maxBytes) {
+    table.limitLeaseBytes(maxBytes);
+    CacheHolder holder = open(1, maxLeases);
+    int renewals = 0;
+    for (int i = 0; i < 60_000; i++) {
+      table.grant(holder, A.child("" + i));
+      if (!holder.send(holder.acknowledged(), 0).isEmpty()) {
+        table.renew(holder, holder.sent(), 0);
+        renewals++;
+      }
+    }
+    assertThat(renewals).isBetween(100, 130);
+    assertThat(table.leaseCount()).isBetween(29_000, 30_000);
   }
 
   @Test
