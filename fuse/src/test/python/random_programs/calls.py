@@ -16,6 +16,13 @@ from . import libc
 CLOCK_NANOS = 1_500_000_000 * 10**9
 FLOCK_STRUCT = "hhqqi4x"
 WITHOUT_NUL = bytes([1, *range(1, 256)])
+CREATORS = {
+    "file": lambda path: os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600)),
+    "directory": lambda path: os.mkdir(path, 0o700),
+    "link": lambda path: os.symlink("target", path),
+    "fifo": lambda path: os.mkfifo(path, 0o600),
+    "socket": lambda path: os.mknod(path, stat.S_IFSOCK | 0o600),
+}
 
 
 def data_of(fill: int, length: int) -> bytes:
@@ -238,6 +245,21 @@ class Calls:
 
     def mkfifo(self, path: str, mode: str) -> None:
         os.mkfifo(path, int(mode, 8))
+
+    def create_all(self, path: str, kind: str, count: int) -> list[dict[str, Any]]:
+        """Creates entries unless they exist, and describes each at once."""
+        found = []
+        for name in (f"{path}{number}" for number in range(count)):
+            try:
+                CREATORS[kind](name)
+            except FileExistsError:
+                pass
+            except PermissionError:
+                # A default ACL may take rights from the owner.
+                if os.lstat(name).st_mode & 0o600 == 0o600:
+                    raise
+            found.append(describe(os.lstat(name)))
+        return found
 
     def rmdir(self, path: str) -> None:
         os.rmdir(path)

@@ -1,10 +1,11 @@
 """Steps that consist of many calls. Most run two processes at once, in a way that still has only one right result."""
 
 import os
+import pathlib
 
 from .execution import Execution
 from .state import Opening, mount_of
-from .steps import Step, step
+from .steps import REMOTE_USER, Step, step
 from .workers import Reply
 
 FOLLOWER_TRIES = 6
@@ -78,6 +79,28 @@ def count_together(run: Execution, processes: list[str], kind: str, times: int) 
     run.run(step("read_file", process=processes[0], path="counter"))
 
 
+def create_together(run: Execution, kind: str, count: int) -> None:
+    """One user creates the same entries on both mounts. Whoever comes second must find each with its final owner."""
+    if not run.crew.second_admits_users:
+        return
+    call = step("create_all", path="race", kind=kind, count=count)
+    for process in "user", REMOTE_USER:
+        run.crew.send(process, run.directory, call)
+    for reply in [run.crew.receive(process) for process in ("user", REMOTE_USER)]:
+        run.compare(call, reply.expected, reply.actual)
+    for number in range(count):
+        run.run(step("rmdir" if kind == "directory" else "unlink", process="root1", path=f"race{number}"))
+
+
+def rename_with_whiteout(run: Execution, process: str, source: str, path: str, flag: str) -> None:
+    """The whiteout is removed again, because opening a device fails differently on a nodev mount."""
+    run.run(step("rename", process=process, source=source, path=path, flag=flag))
+    run.run(step("stat", process=process, path=source, follow=False))
+    for device in [one for one in pathlib.Path(run.state.local).rglob("*") if one.is_char_device()]:
+        if not device.is_symlink():
+            run.run(step("unlink", process="root1", path=str(device.relative_to(run.state.local))))
+
+
 def close_all(run: Execution) -> None:
     for number, mapping in list(run.state.mappings.items()):
         if mapping.opening.file.unflushed_in:
@@ -135,5 +158,8 @@ def _write_together(run: Execution, one: Step, other: Step) -> None:
 
 STEPS = {
     function.__name__: function
-    for function in (follow, append_together, write_together, read_beside_write, count_together, close_all, check_tree)
+    for function in (
+        *(follow, append_together, write_together, read_beside_write, count_together, create_together),
+        *(rename_with_whiteout, close_all, check_tree),
+    )
 }

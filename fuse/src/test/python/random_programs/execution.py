@@ -174,7 +174,7 @@ class Execution:
 
     def _on_path(self, call: Step) -> None:
         process = call.arguments["process"]
-        removes = call.name == "unlink" or (call.name == "rename" and not call.arguments["flag"])
+        removes = call.name == "unlink" or (call.name == "rename" and call.arguments["flag"] in ("", "WHITEOUT"))
         file = self.state.file_at(call.arguments["path"], follow=call.arguments.get("follow", not removes))
         if call.name == "stat":
             self._stat(call, process, file)

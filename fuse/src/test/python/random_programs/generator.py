@@ -9,6 +9,7 @@ import os
 import random
 from typing import Any, Callable, Iterator
 
+from .calls import CREATORS
 from .libc import FALLOCATE_MODES
 from .state import Opening, State, mount_of
 from .steps import LOCAL_PROCESSES, REMOTE, USER_GROUP, USER_ID, USER_SECOND_GROUP, Step, step
@@ -19,6 +20,7 @@ NAMES = ["a", "b", "c", "é"]
 CHANGES_OF_PATHS = {"mkdir", "rmdir", "unlink", "rename", "link", "symlink", "mkfifo", "chmod", "chown", "truncate"}
 MAX_DESCRIPTORS = 7
 MAX_MAPPINGS = 3
+WHITEOUT_FLAGS = ["WHITEOUT", "WHITEOUT|NOREPLACE"]
 LOCK_KINDS = ["flock", "posix", "ofd"]
 RARE_FLAGS = {"SYNC": 0.04, "DSYNC": 0.03, "EXCL": 0.04, "NOFOLLOW": 0.1, "NOATIME": 0.03, "NOCTTY": 0.03}
 RARE_FLAGS |= {"TRUNC": 0.1, "PATH": 0.03, "DIRECTORY": 0.01}
@@ -201,6 +203,9 @@ class Generator:
 
     def _race(self) -> Steps:
         rng = self.rng
+        if REMOTE in self.processes and rng.random() < 0.3:
+            yield step("create_together", kind=rng.choice(["file", *CREATORS]), count=4)
+            return
         processes = rng.sample(sorted(set(self.processes)), 2)
         race = rng.choice(["follow", "follow", "append_together", "write_together", "read_beside_write", "count"])
         if race == "count":
@@ -255,6 +260,7 @@ class Generator:
             (3, step("unlink", **old)),
             (4, step("rename", source=old["path"], **new, flag=rng.choice(["", "", "NOREPLACE"]))),
             (2, step("rename", source=self._path(), **old, flag=rng.choice(["", "EXCHANGE"]))),
+            (1, step("rename_with_whiteout", source=old["path"], **new, flag=rng.choice(WHITEOUT_FLAGS))),
             (4, step("link", source=old["path"], **new)),
             (2, step("link_descriptor", fd=self._fd(lambda opening: "TMPFILE" in opening.flags), path=new["path"])),
             (1.5, step("symlink", target=rng.choice(NAMES), **new)),

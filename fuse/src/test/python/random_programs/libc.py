@@ -8,7 +8,7 @@ from typing import Callable
 AT_FDCWD = -100
 AT_SYMLINK_FOLLOW = 0x400
 MS_SYNC = 4
-RENAME_FLAGS = {"": 0, "NOREPLACE": 1, "EXCHANGE": 2}
+RENAME_FLAGS = {"": 0, "NOREPLACE": 1, "EXCHANGE": 2, "WHITEOUT": 4, "WHITEOUT|NOREPLACE": 5}
 KEEP_SIZE = 1
 FALLOCATE_MODES = {"extend": 0, "punch": 3, "zero": 16, "zero, keep size": 17}
 

@@ -3,11 +3,11 @@
 import os
 from dataclasses import dataclass, field
 
-from .steps import REMOTE
+from .steps import REMOTE, REMOTE_USER
 
 
 def mount_of(process: str) -> str:
-    return "second" if process == REMOTE else "first"
+    return "second" if process in (REMOTE, REMOTE_USER) else "first"
 
 
 @dataclass(eq=False)

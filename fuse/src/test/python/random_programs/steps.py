@@ -6,7 +6,9 @@ from typing import Any, NamedTuple
 # The processes of a program. "user" has no privileges. "remote" uses the second mount, and the others the first.
 LOCAL_PROCESSES = ("root1", "root2", "user")
 REMOTE = "remote"
-PROCESSES = (*LOCAL_PROCESSES, REMOTE)
+# The same account as "user", on the second mount. It takes part only in racing creations.
+REMOTE_USER = "remote_user"
+PROCESSES = (*LOCAL_PROCESSES, REMOTE, REMOTE_USER)
 USER_ID, USER_GROUP, USER_SECOND_GROUP = 1234, 5678, 5679
 
 

@@ -3,6 +3,7 @@
 import errno
 import os
 import signal
+import subprocess
 import time
 import traceback
 from multiprocessing import Pipe
@@ -10,7 +11,8 @@ from multiprocessing.connection import Connection
 from typing import Any, NamedTuple
 
 from .calls import Calls
-from .steps import PROCESSES, REMOTE, USER_GROUP, USER_ID, USER_SECOND_GROUP, Step
+from .state import mount_of
+from .steps import PROCESSES, REMOTE_USER, USER_GROUP, USER_ID, USER_SECOND_GROUP, Step
 
 # How long a call is repeated if the manual lets its result lag.
 LAG_SECONDS = 5
@@ -49,6 +51,8 @@ class Crew:
 
     def __init__(self, places: Places, hang_seconds: float) -> None:
         self.hang_seconds = hang_seconds
+        options = subprocess.check_output(["findmnt", "-no", "OPTIONS", "-T", places.second], text=True)
+        self.second_admits_users = "user_id=" not in options or "allow_other" in options
         self.pids: dict[str, int] = {}
         self.pipes: dict[str, Connection] = {}
         for process in PROCESSES:
@@ -118,9 +122,9 @@ class _Worker:
         os.closerange(3, pipe.fileno())
         os.closerange(pipe.fileno() + 1, 1024)
         self.local = _Side(places.local, is_reference=True)
-        self.mount = _Side(places.second if process == REMOTE else places.first, is_reference=False)
+        self.mount = _Side(getattr(places, mount_of(process)), is_reference=False)
         os.umask(0o022 if process == "root2" else 0)
-        if process == "user":
+        if process in ("user", REMOTE_USER):
             os.setgroups([USER_SECOND_GROUP])
             os.setgid(USER_GROUP)
             os.setuid(USER_ID)

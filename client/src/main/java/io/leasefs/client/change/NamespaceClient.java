@@ -156,20 +156,54 @@ public final class NamespaceClient {
       boolean replace,
       Optional<FileStatus> replaced) {
     FilePath target = address(to, newName);
-    PathChange rename =
-        replaced.isPresent()
-            ? DelegationClient.replacing(target, replaced.get().isDirectory())
-            : new PathChange.Rename(target, replace);
-    return route(
+    PathChange move = move(target, replace, replaced);
+    return existsUnless(
+        replace,
+        target,
+        route(
             holder -> holder.rename(from, name, to, newName, replace),
-            () -> atMaster(address(from, name), List.of(rename)))
-        .exceptionally(
-            thrown -> {
-              LeaseFsException failure = Futures.failureOf(thrown);
-              throw !replace && failure.code() == ErrorCode.IS_A_DIRECTORY
-                  ? LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already")
-                  : failure;
-            });
+            () -> atMaster(address(from, name), List.of(move))));
+  }
+
+  /**
+   * Like {@link #rename}, and leaves a whiteout in the same step. Only the master can do that.
+   *
+   * @param moved what the caller has found at the source
+   * @param owner that of the whiteout, as in {@link NewEntry#assignment}
+   */
+  public CompletableFuture<FileStatus> renameWithWhiteout(
+      FileId moved,
+      FilePath source,
+      FileStatus to,
+      String newName,
+      boolean replace,
+      Optional<FileStatus> replaced,
+      Optional<PathChange.SetOwner> owner) {
+    FilePath target = address(to, newName);
+    PathChange change = new PathChange.Whiteout(move(target, replace, replaced), owner);
+    return existsUnless(
+        replace,
+        target,
+        ifDelegating(holder -> holder.beforePublishing(moved))
+            .thenCompose(done -> ifDelegating(holder -> holder.giveUp(to.id())))
+            .thenCompose(done -> atMaster(source, List.of(change))));
+  }
+
+  private static PathChange move(FilePath target, boolean replace, Optional<FileStatus> replaced) {
+    return replaced.isPresent()
+        ? DelegationClient.replacing(target, replaced.get().isDirectory())
+        : new PathChange.Rename(target, replace);
+  }
+
+  private static CompletableFuture<FileStatus> existsUnless(
+      boolean replace, FilePath target, CompletableFuture<FileStatus> rename) {
+    return rename.exceptionally(
+        thrown -> {
+          LeaseFsException failure = Futures.failureOf(thrown);
+          throw !replace && failure.code() == ErrorCode.IS_A_DIRECTORY
+              ? LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already")
+              : failure;
+        });
   }
 
   /** Gives a file, which was last seen at this path, another name. */

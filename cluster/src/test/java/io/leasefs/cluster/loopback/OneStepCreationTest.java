@@ -14,6 +14,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.master.log.ratis.LogDirectory;
 import io.leasefs.master.log.ratis.OfflineReplay;
@@ -26,6 +27,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -106,14 +109,49 @@ class OneStepCreationTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void whiteoutAppearsAsItsEntryLeaves(Route route) throws IOException {
+    client.mkdir(at("to"));
+    try (KernelStandIn mount = new KernelStandIn(cluster, route == Route.WRITE_BACK)) {
+      long dir = mount.fs.lookUp(mount.fs.lookUp(ROOT, top.name()).inode(), "to").inode();
+      takeRoute(mount, dir, at("to"), route);
+      mount.put(dir, "first", "moved");
+      mount.put(dir, "third", "replaced");
+      mount.fs.makeDirectory(KernelStandIn.ME, dir, "directory", 0755);
+      assertThat(
+              mount.errno(
+                  () -> mount.fs.renameWithWhiteout(USER, dir, "first", dir, "third", false)))
+          .isEqualTo(Errno.EEXIST);
+      mount.fs.renameWithWhiteout(USER, dir, "first", dir, "second", false);
+      KernelStandIn.OpenFile replaced = mount.open(dir, "third", KernelStandIn.READ);
+      mount.fs.renameWithWhiteout(USER, dir, "second", dir, "third", true);
+      mount.fs.renameWithWhiteout(USER, dir, "directory", dir, "elsewhere", true);
+
+      assertThat(mount.read(replaced)).isEqualTo("replaced");
+      mount.close(replaced);
+      assertThat(mount.get(dir, "third")).isEqualTo("moved");
+      assertThat(mount.fs.lookUp(dir, "second").mode()).isEqualTo(0020000);
+    }
+    String whiteout = "54321:54322 0" + NODE;
+    assertThat(history("to"))
+        .containsEntry("second", Set.of(": 644", whiteout))
+        .containsEntry("directory", Set.of(": 755", whiteout));
+    FilePath second = FilePath.parse(at("to/second"));
+    List<Boolean> exists = new ArrayList<>();
+    replay(view -> exists.add(view.exists(second)));
+    assertThat(exists.subList(exists.indexOf(true), exists.size())).containsOnly(true);
+    assertThat(client.restore(deleted("to/third")).lengthBytes()).isEqualTo("replaced".length());
+  }
+
   private void takeRoute(KernelStandIn mount, long dir, String path, Route route) {
     if (route == Route.MASTER) {
       Waits.change(mount.delegations.close());
     }
     FileStatus directory = client.stat(path);
     while (route != Route.MASTER && !Waits.join(mount.delegations.settle(directory.id()))) {
-      mount.fs.makeDirectory(USER, dir, "first", 0755);
-      mount.fs.remove(dir, "first").join();
+      mount.fs.makeDirectory(USER, dir, "early", 0755);
+      mount.fs.remove(dir, "early").join();
     }
   }
 
@@ -214,14 +252,17 @@ class OneStepCreationTest {
   private Map<String, Set<String>> history(String name) throws IOException {
     FilePath directory = FilePath.parse(at(name));
     Map<String, Set<String>> states = new TreeMap<>();
-    OfflineReplay.of(
-        LogDirectory.in(cluster.masterFolder()),
+    replay(
         view -> {
           if (view.exists(directory)) {
             addStates(view, directory, "", states);
           }
         });
     return states;
+  }
+
+  private static void replay(Consumer<StateView> observer) throws IOException {
+    OfflineReplay.of(LogDirectory.in(cluster.masterFolder()), observer);
   }
 
   private static void addStates(

@@ -13,6 +13,7 @@ import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.model.Xattrs;
 import java.util.List;
 import java.util.Optional;
@@ -265,6 +266,32 @@ public sealed interface PathChange {
     @Override
     public int pathChars() {
       return other.text().length();
+    }
+  }
+
+  /**
+   * Moves an entry, and leaves a {@link SpecialFile#WHITEOUT} with mode 0 at its path. Needs
+   * feature level 4.
+   *
+   * @param move a {@link Rename} to an exact path, or a {@link Publish}
+   * @param owner that of the whiteout, which only an administrator may choose
+   */
+  @Internal
+  record Whiteout(PathChange move, Optional<SetOwner> owner) implements PathChange {
+    public Whiteout {
+      if (!(move instanceof Publish
+          || (move instanceof Rename rename && rename.mode() != Rename.Mode.INTO_DIRECTORY))) {
+        throw new IllegalArgumentException("not a rename to an exact path: " + move);
+      }
+    }
+
+    public FilePath target() {
+      return move instanceof Rename rename ? rename.target() : ((Publish) move).target();
+    }
+
+    @Override
+    public int pathChars() {
+      return move.pathChars();
     }
   }
 

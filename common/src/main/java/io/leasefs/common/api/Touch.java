@@ -77,6 +77,8 @@ public sealed interface Touch {
       return List.of(new Creates(path), new Modifies(c.existing()));
     } else if (change instanceof PathChange.Exchange c) {
       return List.of(new Replaces(path), new Replaces(c.other()));
+    } else if (change instanceof PathChange.Whiteout c) {
+      return List.of(new Replaces(path), new Replaces(c.target()));
     } else if (change instanceof PathChange.Rename c) {
       return List.of(new Removes(path), new Replaces(c.target()));
     } else if (change instanceof PathChange.Publish c) {

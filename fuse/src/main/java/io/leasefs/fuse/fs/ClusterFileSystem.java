@@ -218,6 +218,13 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
+  public void renameWithWhiteout(
+      Caller caller, long parent, String name, long newParent, String newName, boolean replace) {
+    entries.renameWithWhiteout(
+        caller, inodes.get(parent), name, inodes.get(newParent), newName, replace);
+  }
+
+  @Override
   public void exchange(long parent, String name, long otherParent, String otherName) {
     entries.exchange(inodes.get(parent), name, inodes.get(otherParent), otherName);
   }

@@ -24,6 +24,7 @@ import io.leasefs.fuse.kernel.Stat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Looks up, creates, moves and removes the entries of directories. */
@@ -270,14 +271,42 @@ final class DirectoryEntries {
   void rename(Inode from, String name, Inode to, String newName, boolean replace) {
     FileStatus source = parentOf(from, name);
     FileStatus target = parentOf(to, newName);
+    moveOnto(
+        to,
+        newName,
+        replace,
+        replaced -> namespace.rename(source, name, target, newName, replace, replaced));
+  }
+
+  void renameWithWhiteout(
+      Operations.Caller caller,
+      Inode from,
+      String name,
+      Inode to,
+      String newName,
+      boolean replace) {
+    FileStatus moved = find(from, name).orElseThrow(Errno.ENOENT::exception);
+    FilePath source = FilePath.parse(from.addressOf(name));
+    FileStatus target = parentOf(to, newName);
+    var owner = owners.assignment(lookups.status(from), caller);
+    moveOnto(
+        to,
+        newName,
+        replace,
+        replaced ->
+            namespace.renameWithWhiteout(
+                moved.id(), source, target, newName, replace, replaced, owner));
+  }
+
+  /** The rename is given the entry that it replaces. */
+  private void moveOnto(
+      Inode to,
+      String newName,
+      boolean replace,
+      Function<Optional<FileStatus>, CompletableFuture<FileStatus>> rename) {
     Optional<FileStatus> replaced = replace ? find(to, newName) : Optional.empty();
-    Supplier<FileStatus> rename =
-        () -> Waits.change(namespace.rename(source, name, target, newName, replace, replaced));
-    if (replaced.isEmpty()) {
-      move(to, rename);
-    } else {
-      unlink(replaced.get(), () -> move(to, rename));
-    }
+    Runnable move = () -> move(to, () -> Waits.change(rename.apply(replaced)));
+    replaced.ifPresentOrElse(old -> unlink(old, move), move);
   }
 
   void exchange(Inode directory, String name, Inode otherDirectory, String otherName) {

@@ -63,7 +63,12 @@ final class Owners {
    * keeps the group of a directory that has the setgid bit.
    */
   NewEntry owned(NewEntry entry, FileStatus directory, Operations.Caller caller) {
-    return entry.with(assignment(ownName, directory.group(), caller, directory));
+    return entry.with(assignment(directory, caller));
+  }
+
+  /** The change that {@link #owned} adds to an entry. */
+  Optional<PathChange.SetOwner> assignment(FileStatus directory, Operations.Caller caller) {
+    return assignment(ownName, directory.group(), caller, directory);
   }
 
   /**

@@ -30,6 +30,7 @@ final class Dispatcher {
 
   private static final int RENAME_NOREPLACE = 1;
   private static final int RENAME_EXCHANGE = 2;
+  private static final int RENAME_WHITEOUT = 4;
   private static final int XATTR_CREATE = 1;
   private static final int XATTR_REPLACE = 2;
 
@@ -206,14 +207,18 @@ final class Dispatcher {
 
   private void rename(Request request) {
     int flags = request.intAt(5);
-    if (flags == RENAME_EXCHANGE) {
-      fs.exchange(request.inode(), request.textAt(2), request.longAt(3), request.textAt(4));
-      return;
+    long parent = request.inode();
+    String name = request.textAt(2);
+    long newParent = request.longAt(3);
+    String newName = request.textAt(4);
+    boolean replace = (flags & RENAME_NOREPLACE) == 0;
+    switch (flags & ~RENAME_NOREPLACE) {
+      case 0 -> fs.rename(parent, name, newParent, newName, replace);
+      case RENAME_EXCHANGE -> fs.exchange(parent, name, newParent, newName);
+      case RENAME_WHITEOUT ->
+          fs.renameWithWhiteout(request.caller(), parent, name, newParent, newName, replace);
+      default -> throw Errno.EINVAL.exception();
     }
-    if ((flags & ~RENAME_NOREPLACE) != 0) {
-      throw Errno.EINVAL.exception();
-    }
-    fs.rename(request.inode(), request.textAt(2), request.longAt(3), request.textAt(4), flags == 0);
   }
 
   private void openDirectory(Request request) {

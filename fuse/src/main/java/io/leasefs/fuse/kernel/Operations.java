@@ -164,6 +164,10 @@ public interface Operations {
 
   void rename(long parent, String name, long newParent, String newName, boolean replace);
 
+  /** Like {@link #rename}, and leaves the character device 0:0 at the old name. */
+  void renameWithWhiteout(
+      Caller caller, long parent, String name, long newParent, String newName, boolean replace);
+
   void exchange(long parent, String name, long otherParent, String otherName);
 
   Stat link(long inode, long parent, String name);

@@ -189,6 +189,12 @@ final class ChangeService {
           leader.heap.requireRoomForAcl();
         }
       }
+      case PathChange.Whiteout whiteout -> {
+        leader.features.require(Feature.WHITEOUTS);
+        leader.heap.requireRoom();
+        whiteout.owner().ifPresent(owner -> admit(leader, owner.at(at.path())));
+        return admit(leader, whiteout.move().at(at.path()));
+      }
       case PathChange.RequireUnused _ -> leader.features.require(Feature.UNUSED_CONDITION);
       case PathChange.SetOwner set -> {
         set.owner().ifPresent(name -> checkOwner(leader, name));

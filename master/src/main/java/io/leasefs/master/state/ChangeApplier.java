@@ -7,6 +7,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.FileOperation;
@@ -76,8 +77,7 @@ final class ChangeApplier {
     mirrors.checkWritable(touches, single.call());
     names.checkNew(touches);
     if (single instanceof Operation.ChangePath one) {
-      mirrors.checkStays(one.path(), one.change());
-      names.checkMove(one.path(), one.change());
+      checkMove(one.path(), one.change());
     }
     var in =
         new ChangeContext(
@@ -162,9 +162,14 @@ final class ChangeApplier {
     mirrors.checkWritable(touches, in.call());
     names.checkNew(touches);
     if (member instanceof PathChange.At at) {
-      mirrors.checkStays(at.path(), at.change());
-      names.checkMove(at.path(), at.change());
+      checkMove(at.path(), at.change());
     }
+  }
+
+  private void checkMove(FilePath path, PathChange change) {
+    PathChange move = change instanceof PathChange.Whiteout whiteout ? whiteout.move() : change;
+    mirrors.checkStays(path, move);
+    names.checkMove(path, move);
   }
 
   private void check(Rule<?> rule, List<Touch> touches, FileAccess access) {

@@ -122,6 +122,7 @@ public final class ChangeRules {
           rule(
               may -> may.checkExchange(path, c.other()),
               (to, in) -> to.paths.exchange(path, c, in));
+      case PathChange.Whiteout c -> whiteout(path, c, of(path, c.move()));
       case PathChange.Rename c ->
           rule(may -> may.checkRename(path, c), (to, in) -> to.paths.rename(path, c, in));
       case PathChange.Publish c ->
@@ -171,6 +172,12 @@ public final class ChangeRules {
               c.held() ? may -> may.checkHold(path) : _ -> {},
               (to, in) -> to.paths.hold(path, c.held(), in.session()));
     };
+  }
+
+  private static Rule<Inode> whiteout(FilePath path, PathChange.Whiteout change, Rule<Inode> move) {
+    return rule(
+        move.permission().andThen(may -> may.checkWhiteout(path, change)),
+        (to, in) -> to.paths.whiteout(path, change, in, () -> move.effect().apply(to, in)));
   }
 
   /** The operations that are not in a batch, with the results that their RPCs return. */

@@ -1,10 +1,13 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDetails;
@@ -13,6 +16,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.EntryExchange;
@@ -24,6 +28,7 @@ import io.leasefs.master.state.namespace.Namespace.IfExists;
 import io.leasefs.master.state.namespace.Recoveries;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** The effects of {@link PathChange}s. Each returns its inode. A rejection has changed nothing. */
 final class PathChangeApplier {
@@ -108,6 +113,35 @@ final class PathChangeApplier {
         };
     FilePath to = namespace.renameTarget(from, rename);
     return namespace.rename(from, to, ifExists, in.user(), in.trashOrdinal(), in.wallMillis());
+  }
+
+  /** Returns the moved entry. Nothing may fail after the move. */
+  Inode whiteout(
+      FilePath path, PathChange.Whiteout whiteout, ChangeContext in, Supplier<Inode> move) {
+    FilePath from = namespace.entryPath(path);
+    FilePath to = namespace.entryPath(whiteout.target());
+    Namespace.checkNotReserved(from.name());
+    if (namespace.entryOrNull(from) != null && namespace.entryOrNull(to) == null) {
+      // The move checks the directories that only the target is in. The source's own gain nothing.
+      FilePath common = from.parent();
+      while (!to.isWithin(common)) {
+        common = common.parent();
+      }
+      namespace.quotas().checkAdd(namespace.requireDirectory(common), 0, 1, null);
+    }
+    Inode moved = move.get();
+    // A move onto another name of the same file changes nothing.
+    if (namespace.entryOrNull(from) == null) {
+      var create =
+          new SmallFiles.Create(from, false, 1, ChunkSpec.MIN_CAPACITY, Durability.REPLICATED, 0);
+      Namespace.Slot slot = namespace.slotFor(from, false);
+      Inode left =
+          namespace.createFile(
+              slot, create, in.session(), in.user(), in.ids(namespace), in.wallMillis());
+      namespace.setXattrs(left, SpecialFile.WHITEOUT.toXattrs());
+      whiteout.owner().ifPresent(owner -> setOwner(from, owner, in));
+    }
+    return moved;
   }
 
   Inode delete(FilePath path, PathChange.Delete delete, ChangeContext in) {

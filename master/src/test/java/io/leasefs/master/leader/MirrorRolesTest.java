@@ -125,6 +125,8 @@ class MirrorRolesTest {
     assertInUse(other.change("/a", new PathChange.Rename(new FilePath("/z"), false)));
     assertInUse(other.change("/a/b", new PathChange.Delete(true, true, false)));
     assertInUse(other.change("/x", new PathChange.Exchange(parent)));
+    var move = new PathChange.Rename(new FilePath("/z"), false);
+    assertInUse(other.change("/a", new PathChange.Whiteout(move, Optional.empty())));
     assertInUse(world.client.restoreSnapshot(other.request(), parent, "s"));
     for (String path : List.of("/a", "/a/b", "/a/b/c")) {
       assertThat(world.refusal(mirror.tryPair(new FilePath(path), Role.SOURCE, UNLEASED)))

@@ -695,6 +695,7 @@ public final class RandomOperations {
               .at(existingEntry().parent().child("link" + random.nextInt(3)));
       case 13 -> new PathChange.Exchange(existingEntry()).at(existingEntry());
       case 14 -> new PathChange.SetTimes(new ExactTimes(anyTime(), anyTime())).at(existingEntry());
+      case 26 -> whiteout().at(existingEntry());
       case 15 -> new PathChange.HoldOpen().at(byId());
       case 16 -> new PathChange.Delete(true, random.nextBoolean(), false).at(existingEntry());
       default -> smallChange();
@@ -716,6 +717,17 @@ public final class RandomOperations {
       case 2 -> Optional.of(Acl.entriesOf(random.nextInt(01000)));
       default -> Optional.of(AclSpec.parse(named).addTo(Acl.NONE, random.nextInt(01000)).access());
     };
+  }
+
+  private PathChange whiteout() {
+    FilePath target = random.nextBoolean() ? existingEntry() : path();
+    PathChange move =
+        random.nextBoolean()
+            ? new PathChange.Rename(
+                target, List.of(PathChange.Rename.Mode.values()).get(random.nextInt(3)))
+            : new PathChange.Publish(target, true, PublishOptions.NONE.withExpendable(true));
+    var owner = new PathChange.SetOwner(Optional.of("ann"), Optional.of("staff"));
+    return new PathChange.Whiteout(move, Optional.of(owner).filter(_ -> random.nextBoolean()));
   }
 
   /** Restores, purges or copies a trash entry, or copies what is in the tree. */

@@ -73,7 +73,8 @@ public final class TreeChurn {
       case 0 -> change(any, new PathChange.Delete(true, random.nextBoolean(), false));
       case 1, 2 -> change(anyName(), new PathChange.Mkdir(false, 0750));
       case 3, 4 -> client.put(anyName(), newBytes());
-      case 5, 6, 7 -> change(any, new PathChange.Rename(anyName(), RenameMode.OVERWRITE));
+      case 5, 6 -> change(any, anyRename());
+      case 7 -> change(any, new PathChange.Whiteout(anyRename(), Optional.empty()));
       case 8 -> change(any, new PathChange.Exchange(pick(entries).path()));
       case 9, 10 -> change(anyName(), new PathChange.CreateLink(file.path()));
       case 11 -> change(anyName(), new PathChange.CreateSymlink(pick(NAMES)));
@@ -94,6 +95,10 @@ public final class TreeChurn {
     return client.stack.router.change(
         "clone",
         (master, id) -> master.cloneTree(id, source, target, SnapshotApi.CloneMode.PRESERVE));
+  }
+
+  private PathChange anyRename() {
+    return new PathChange.Rename(anyName(), RenameMode.OVERWRITE);
   }
 
   private PathChange anyAttribute() {

@@ -31,6 +31,9 @@ public final class PathChangeCodec {
       to.setCreateLink(link.existing().text());
     } else if (value instanceof PathChange.Exchange exchange) {
       to.setExchange(exchange.other().text());
+    } else if (value instanceof PathChange.Whiteout whiteout) {
+      var proto = to.getWhiteoutBuilder().setMove(toProto(whiteout.move()));
+      whiteout.owner().ifPresent(owner -> proto.setOwner(toProto(owner).getSetOwner()));
     } else if (value instanceof PathChange.SetTimes set) {
       to.setSetTimes(DetailsCodec.toProto(set.times()));
     } else if (value instanceof PathChange.Publish publish) {
@@ -101,6 +104,7 @@ public final class PathChangeCodec {
       case HOLD_OPEN -> new PathChange.HoldOpen();
       case CREATE_LINK -> new PathChange.CreateLink(new FilePath(from.getCreateLink()));
       case EXCHANGE -> new PathChange.Exchange(new FilePath(from.getExchange()));
+      case WHITEOUT -> toModel(from.getWhiteout());
       case SET_TIMES -> new PathChange.SetTimes(DetailsCodec.toModel(from.getSetTimes()));
       case PUBLISH ->
           new PathChange.Publish(
@@ -174,7 +178,13 @@ public final class PathChangeCodec {
         from.hasDefaults() ? Optional.of(AclCodec.toModel(from.getDefaults())) : Optional.empty());
   }
 
-  private static PathChange toModel(PathChangeProto.SetOwner from) {
+  private static PathChange toModel(PathChangeProto.Whiteout from) {
+    return new PathChange.Whiteout(
+        toModel(from.getMove()),
+        from.hasOwner() ? Optional.of(toModel(from.getOwner())) : Optional.empty());
+  }
+
+  private static PathChange.SetOwner toModel(PathChangeProto.SetOwner from) {
     return new PathChange.SetOwner(
         from.hasOwner() ? Optional.of(from.getOwner()) : Optional.empty(),
         from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty());

@@ -11,6 +11,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import java.util.ArrayDeque;
@@ -150,6 +151,7 @@ public final class FileAccess {
 
   /**
    * Adds the extended attributes to a status that the caller has looked up, if it may read them.
+   * The type of a special file needs no such permission.
    */
   public FileStatus withXattrs(FileStatus status) {
     Inode inode = namespace.find(status.id());
@@ -160,7 +162,12 @@ public final class FileAccess {
       return status.withDetails(
           status.details().withXattrs(namespace.privileged.visible(inode, unrestricted)));
     }
-    return status.isDirectory() ? status.withDetails(status.details().withHiddenXattrs()) : status;
+    if (status.isDirectory()) {
+      return status.withDetails(status.details().withHiddenXattrs());
+    }
+    return SpecialFile.of(inode.xattrs())
+        .map(special -> status.withDetails(status.details().withXattrs(special.toXattrs())))
+        .orElse(status);
   }
 
   public FileLayout withXattrs(FileLayout layout) {

@@ -96,6 +96,13 @@ public final class OperationPermissions {
     checkDelete(other, false);
   }
 
+  /** The permission for the move includes that to create an entry in its place. */
+  public void checkWhiteout(FilePath path, PathChange.Whiteout change) {
+    if (change.owner().isPresent() && !access.isUnrestricted()) {
+      throw access.denied(path, "must be an administrator to choose the owner");
+    }
+  }
+
   public void checkSetTimes(FilePath path) {
     Inode inode = access.resolve(path).inode();
     if (inode != null && !access.owns(inode)) {
