@@ -12,6 +12,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.RequestId;
@@ -181,6 +182,12 @@ public final class MasterRouter {
     }
     Futures.pass(ask("the cluster", master -> master.greet(client, edges.locality())), asked);
     return asked;
+  }
+
+  /** Asks for the feature level, which may have risen since the cached greeting. */
+  public CompletableFuture<FeatureLevel> featureLevel() {
+    return ask("the cluster", master -> master.greet(client, edges.locality()))
+        .thenApply(Greeting::featureLevel);
   }
 
   /**

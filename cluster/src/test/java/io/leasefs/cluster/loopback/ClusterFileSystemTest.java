@@ -585,7 +585,7 @@ class ClusterFileSystemTest {
   }
 
   @Test
-  void onlyUserAttributesAreServed() {
+  void userAttributesAreServed() {
     long inode = mount.put(dir, "f", "x");
     byte[] value = "v".getBytes(UTF_8);
     assertThat(mount.errno(() -> fs.setXattr(inode, "user.a", value, XattrMode.REPLACE)))
@@ -593,9 +593,9 @@ class ClusterFileSystemTest {
     fs.setXattr(inode, "user.a", value, XattrMode.CREATE);
     assertThat(mount.errno(() -> fs.setXattr(inode, "user.a", value, XattrMode.CREATE)))
         .isEqualTo(Errno.EEXIST);
-    assertThat(mount.errno(() -> fs.getXattr(inode, "security.capability")))
+    assertThat(mount.errno(() -> fs.getXattr(inode, "system.leasefs.node")))
         .isEqualTo(Errno.EOPNOTSUPP);
-    assertThat(fs.listXattrs(inode)).containsExactly("user.a");
+    assertThat(fs.listXattrs(inode, ME)).containsExactly("user.a");
     assertThat(fs.getXattr(inode, "user.a")).isEqualTo(value);
 
     fs.removeXattr(inode, "user.a");

@@ -93,7 +93,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.entries =
         new DirectoryEntries(fs, delegations, inodes, lookups, attributes, openFiles, owners);
     this.exported = new ExportedInodes(fs, delegations, inodes, lookups, attributes);
-    this.xattrs = new ExtendedAttributes(fs, lookups);
+    ClusterFeatures features = new ClusterFeatures(InternalAccess.files(fs).router());
+    this.xattrs = new ExtendedAttributes(fs, lookups, owners, features);
     this.locks = new FileLocks(fs, delegations);
     this.pageWaits = new OpenFileWaits(inodes, openFiles, pages);
     this.clones = new FileClones(fs, delegations, lookups);
@@ -149,6 +150,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public Stat setAttributes(long number, Changes changes, int thread) {
     Inode inode = inodes.get(number);
+    if (changes.lengthBytes().isPresent() || changes.uid().isPresent()) {
+      xattrs.removeCapabilities(inode);
+    }
     Stat stat = attributes.set(inode, privileges.beforeChange(inode, changes, thread));
     PageCache cache = inode.pages;
     if (cache != null && changes.lengthBytes().isPresent()) {
@@ -289,6 +293,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public void write(long number, long offset, ByteBuffer source, WriteCall call) {
     OpenHandle handle = openFiles.get(number);
+    xattrs.removeCapabilities(handle.file.inode);
     if (call.unprivileged()) {
       privileges.beforeWrite(handle.file.inode, call.thread());
     }
@@ -393,8 +398,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public List<String> listXattrs(long inode) {
-    return xattrs.list(inodes.get(inode));
+  public List<String> listXattrs(long inode, Caller caller) {
+    return xattrs.list(inodes.get(inode), caller);
   }
 
   @Override

@@ -46,6 +46,9 @@ final class Inode {
   /** The mode that the kernel was last told. */
   volatile int shownMode;
 
+  /** Whether this mount has seen or set file capabilities, and has not removed them since. */
+  volatile boolean mayHaveCapabilities;
+
   /** Whether the last write had O_DIRECT, would have made the file longer, and has failed. */
   volatile boolean failedToGrowDirectly;
 

@@ -10,6 +10,7 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
@@ -124,6 +125,9 @@ final class InodeAttributes {
     long length = Math.max(status.lengthBytes(), pendingEnd);
     inode.shownLength = length;
     inode.shownMode = status.mode();
+    if (status.details().xattrs().isApproved(Xattrs.CAPABILITY)) {
+      inode.mayHaveCapabilities = true;
+    }
     if (pending.isPresent()) {
       InternalAccess.timeShown(fs, status);
     }

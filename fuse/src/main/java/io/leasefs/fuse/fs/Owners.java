@@ -27,8 +27,11 @@ final class Owners {
 
   final AccountMap users;
   final AccountMap groups;
+
+  /** Whether the mount acts as an administrator. */
+  final boolean mayAssign;
+
   private final LeaseFs fs;
-  private final boolean mayAssign;
   private final String ownName;
 
   Owners(LeaseFs fs, Optional<Identity> identity, LocalOwner local) {

@@ -242,7 +242,8 @@ final class Dispatcher {
 
   private void listXattrs(Request request) {
     StringBuilder names = new StringBuilder();
-    fs.listXattrs(request.inode()).forEach(name -> names.append(name).append('\0'));
+    fs.listXattrs(request.inode(), request.caller())
+        .forEach(name -> names.append(name).append('\0'));
     request.replyXattr(names.toString().getBytes(UTF_8), request.longAt(2));
   }
 

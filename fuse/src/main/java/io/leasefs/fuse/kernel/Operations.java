@@ -19,7 +19,7 @@ public interface Operations {
   /** The inode number of the mount's root. */
   long ROOT = 1;
 
-  /** The user and group of the process that creates a file. */
+  /** The user and group of the process that makes a call. */
   record Caller(int uid, int gid) {}
 
   /**
@@ -216,7 +216,7 @@ public interface Operations {
 
   byte[] getXattr(long inode, String name);
 
-  List<String> listXattrs(long inode);
+  List<String> listXattrs(long inode, Caller caller);
 
   void setXattr(long inode, String name, byte[] value, XattrMode mode);
 
