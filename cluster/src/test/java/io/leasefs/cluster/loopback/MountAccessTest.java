@@ -9,6 +9,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
@@ -18,6 +19,10 @@ import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations.Caller;
 import io.leasefs.fuse.kernel.Operations.XattrMode;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -38,6 +43,8 @@ import org.junit.jupiter.api.condition.OS;
 class MountAccessTest {
   private static final Caller AS_ROOT = new Caller(0, 0);
   private static final LocalOwner ROOT_OWNS = new LocalOwner(OptionalInt.of(0), OptionalInt.of(0));
+  private static final String ACCESS = "system.posix_acl_access";
+  private static final String DEFAULT = "system.posix_acl_default";
   private static final byte[] VALUE = {1, 2, 3};
 
   @AutoClose private static InProcessCluster cluster;
@@ -124,5 +131,113 @@ class MountAccessTest {
       other.close(file);
     }
     assertThat(client.stat(path).details().xattrs().names()).isEmpty();
+  }
+
+  @Test
+  void aclIsShownWithIdsInTheKernelsOrder() {
+    client.setAcl(path, Acl.parse("u::6,u:1000:4,u:999:2,g::0,g:root:1,o::0"));
+
+    assertThat(shownAcl())
+        .containsExactly("1::6", "2:999:2", "2:1000:4", "4::0", "8:0:1", "16::7", "32::0");
+    assertThat(fs.listXattrs(inode, AS_ROOT)).containsExactly(ACCESS);
+  }
+
+  @Test
+  void unknownNameGrantsNothingAndSurvivesAnEdit() {
+    client.setAcl(path, Acl.parse("u::6,u:no-such-user:6,g::4,o::0"));
+    byte[] value = aclValue();
+    assertThat(shownAcl().get(1)).matches("2:42[67]\\d{7}:6");
+
+    value[6] = 7; // The owner's permissions
+    fs.setXattr(inode, ACCESS, value, XattrMode.ANY);
+    assertThat(client.stat(path).acl()).isEqualTo(Acl.parse("u::7,u:no-such-user:6,g::4,o::0"));
+  }
+
+  @Test
+  void unknownNameNarrowsWhatItsProcessesCouldMatch() {
+    client.setAcl(path, Acl.parse("u::6,u:7:7,u:no-such-user:6,g::7,g:no-such-group:4,o::7"));
+
+    assertThat(shownAcl()).contains("2:7:7", "4::6", "16::7", "32::4");
+  }
+
+  @Test
+  void namesWithOneIdGrantWhatBothDo() {
+    client.setAcl(path, Acl.parse("u::6,u:root:6,u:0:5,g::0,o::0"));
+
+    assertThat(shownAcl()).containsExactly("1::6", "2:0:4", "4::0", "16::7", "32::0");
+  }
+
+  @Test
+  void badAclsAreRefused() {
+    client.setAcl(path, Acl.parse("u::6,u:7:7,g::0,o::0"));
+    byte[] value = aclValue();
+    byte[] foreignPlaceholder = value.clone();
+    foreignPlaceholder[19] = (byte) 0xfe;
+
+    for (byte[] bad : List.of(VALUE, Arrays.copyOf(value, 20), foreignPlaceholder)) {
+      assertThat(mount.errno(() -> fs.setXattr(inode, ACCESS, bad, XattrMode.ANY)))
+          .isEqualTo(Errno.EINVAL);
+    }
+    assertThat(mount.errno(() -> fs.setXattr(inode, DEFAULT, value, XattrMode.ANY)))
+        .isEqualTo(Errno.EACCES);
+    assertThat(aclValue()).isEqualTo(value);
+  }
+
+  /** A lookup of a new name refreshes the attributes, but leaves the kernel's copy of the ACL. */
+  @Test
+  void attributesAreNotCachedUntilTheKernelHasDroppedAChangedAcl() throws Exception {
+    awaitCachedAttributes();
+    client.setAcl(path, Acl.parse("u::6,u:7:0,g::4,o::4"));
+    assertThat(mount.invalidatedAttributes).contains(inode);
+
+    assertThat(fs.lookUp(ROOT, name).valid()).isZero();
+    long misses;
+    do {
+      Thread.sleep(250);
+      misses = mount.lookups();
+      assertThat(fs.lookUp(ROOT, name).valid()).isZero();
+    } while (mount.lookups() > misses); // Until the lookup has been answered under a lease
+    awaitCachedAttributes();
+  }
+
+  /** The master grants no lease just after a change. */
+  private void awaitCachedAttributes() throws InterruptedException {
+    while (fs.getAttributes(inode).valid().isZero()) {
+      Thread.sleep(10);
+    }
+  }
+
+  @Test
+  void checkingAccessToAnUncachedFileAsksTheMasterOnlyForItsAttributes() {
+    client.setAcl(path, Acl.parse("u::6,u:7:0,g::4,o::4"));
+    try (var _ = client.recordAppender(path);
+        KernelStandIn other = new KernelStandIn(cluster)) {
+      other.fs.lookUp(ROOT, name);
+      assertThat(other.fs.getAttributes(inode).valid()).isZero();
+      long before = other.lookups();
+
+      assertThat(other.fs.getXattr(inode, ACCESS)).isNotEmpty();
+      assertThat(other.errno(() -> other.fs.getXattr(inode, CAPABILITY))).isEqualTo(Errno.ENODATA);
+      assertThat(other.lookups()).isEqualTo(before);
+    }
+  }
+
+  /** The kernel looks the path up first. */
+  private byte[] aclValue() {
+    return fs.getXattr(fs.lookUp(ROOT, name).inode(), ACCESS);
+  }
+
+  /** Each entry is a tag, an id if it has one, and permissions. */
+  private List<String> shownAcl() {
+    ByteBuffer value = ByteBuffer.wrap(aclValue()).order(ByteOrder.LITTLE_ENDIAN);
+    assertThat(value.getInt()).isEqualTo(2);
+    List<String> entries = new ArrayList<>();
+    while (value.hasRemaining()) {
+      int tag = value.getShort();
+      int bits = value.getShort();
+      int id = value.getInt();
+      entries.add(tag + ":" + (id == -1 ? "" : Integer.toUnsignedString(id)) + ":" + bits);
+    }
+    return entries;
   }
 }

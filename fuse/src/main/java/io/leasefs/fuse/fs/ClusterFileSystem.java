@@ -56,6 +56,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final DirectoryEntries entries;
   private final ExportedInodes exported;
   private final ExtendedAttributes xattrs;
+  private final InodeAcls acls;
   private final FileLocks locks;
   private final FileClones clones;
   private final ReadOnlyMirrors mirrors;
@@ -95,6 +96,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.exported = new ExportedInodes(fs, delegations, inodes, lookups, attributes);
     ClusterFeatures features = new ClusterFeatures(InternalAccess.files(fs).router());
     this.xattrs = new ExtendedAttributes(fs, lookups, owners, features);
+    this.acls = new InodeAcls(InternalAccess.namespace(fs), lookups, leases, owners, features);
     this.locks = new FileLocks(fs, delegations);
     this.pageWaits = new OpenFileWaits(inodes, openFiles, pages);
     this.clones = new FileClones(fs, delegations, lookups);
@@ -143,8 +145,10 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public Stat getAttributes(long inode) {
-    return attributes.get(inodes.get(inode));
+  public Stat getAttributes(long number) {
+    Inode inode = inodes.get(number);
+    inode.acl.dropped(System.nanoTime());
+    return attributes.get(inode);
   }
 
   @Override
@@ -394,7 +398,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public byte[] getXattr(long inode, String name) {
-    return xattrs.get(inodes.get(inode), name);
+    return InodeAcls.isAcl(name)
+        ? acls.get(inodes.get(inode), name)
+        : xattrs.get(inodes.get(inode), name);
   }
 
   @Override
@@ -404,12 +410,20 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public void setXattr(long inode, String name, byte[] value, XattrMode mode) {
-    xattrs.set(inodes.get(inode), name, value, mode);
+    if (InodeAcls.isAcl(name)) {
+      acls.set(inodes.get(inode), name, value, mode == XattrMode.CLEARING_SETGID);
+    } else {
+      xattrs.set(inodes.get(inode), name, value, mode);
+    }
   }
 
   @Override
   public void removeXattr(long inode, String name) {
-    xattrs.remove(inodes.get(inode), name);
+    if (InodeAcls.isAcl(name)) {
+      acls.remove(inodes.get(inode), name);
+    } else {
+      xattrs.remove(inodes.get(inode), name);
+    }
   }
 
   @Override

@@ -111,7 +111,7 @@ final class DirectoryEntries {
 
   Stat makeNode(Operations.Caller caller, Inode directory, String name, int mode, long device) {
     Xattrs type = FileTypes.xattrsFor(mode & Stat.TYPE_MASK, device);
-    return add(caller, directory, name, NewEntry.emptyFile(mode & Stat.PERMISSION_MASK, type));
+    return add(caller, directory, name, NewEntry.emptyFile(mode & ~Stat.TYPE_MASK, type));
   }
 
   /** Programs take EPERM to mean that there are no hard links, which is so with older masters. */
@@ -215,7 +215,7 @@ final class DirectoryEntries {
    * groups are not known here, so the answer must hold whether or not it is in the file's group.
    */
   private boolean mayOpen(Operations.Caller caller, FileStatus file, Operations.OpenFlags flags) {
-    int mode = file.mode();
+    int mode = file.acl().narrow(file.mode());
     int allowed =
         caller.uid() == owners.users.idOf(file.owner())
             ? mode >> 6

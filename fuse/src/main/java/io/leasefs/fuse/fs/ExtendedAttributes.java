@@ -15,6 +15,7 @@ import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The extended attributes that programs see: those named {@code user.*} and, if the mount acts as
@@ -63,9 +64,10 @@ final class ExtendedAttributes {
 
   List<String> list(Inode inode, Operations.Caller caller) {
     FileStatus status = lookups.status(inode);
-    return status.details().xattrs().names().stream()
-        .filter(name -> isShown(status, name) && (caller.uid() == 0 || !Xattrs.isSecret(name)))
-        .toList();
+    Stream<String> names =
+        status.details().xattrs().names().stream()
+            .filter(name -> isShown(status, name) && (caller.uid() == 0 || !Xattrs.isSecret(name)));
+    return Stream.concat(InodeAcls.namesIn(status.acl()), names).toList();
   }
 
   void set(Inode inode, String name, byte[] value, Operations.XattrMode mode) {
@@ -119,7 +121,10 @@ final class ExtendedAttributes {
         && (!name.equals(Xattrs.CAPABILITY) || onlyRootMayWrite(status));
   }
 
-  /** Another user could change the program through a client that leaves its capabilities. */
+  /**
+   * The master removes the capabilities when an ordinary user writes, but not when a client with an
+   * administrator's rights writes for such a user.
+   */
   private boolean onlyRootMayWrite(FileStatus status) {
     return owners.users.idOf(status.owner()) == 0
         && (status.mode() & WRITE_BY_GROUP_OR_OTHERS) == 0;

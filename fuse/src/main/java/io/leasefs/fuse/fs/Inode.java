@@ -15,6 +15,7 @@ final class Inode {
   final long number;
   final FileId id;
   final boolean isDirectory;
+  final KernelAcl acl;
 
   /** The kernel's references. Guarded by {@link InodeTable}. */
   long references;
@@ -59,6 +60,7 @@ final class Inode {
     this.number = number;
     this.id = status.id();
     this.isDirectory = status.isDirectory();
+    this.acl = new KernelAcl(status.acl());
     this.path = status.path();
   }
 

@@ -131,6 +131,9 @@ final class InodeAttributes {
     if (pending.isPresent()) {
       InternalAccess.timeShown(fs, status);
     }
+    Duration valid = cacheable ? leases.grant(inode, status, nameValid) : Duration.ZERO;
+    boolean leased = valid.isPositive() || lookups.isCurrent(status);
+    boolean hasCurrentAcl = inode.acl.shown(status.acl(), leased, System.nanoTime());
     return new Stat(
         inode.number,
         FileTypes.of(status) | (status.mode() & Stat.PERMISSION_MASK),
@@ -143,7 +146,7 @@ final class InodeAttributes {
         status.accessedTime(),
         pending.isPresent() ? pending.get().modifiedTime(status) : status.modifiedTime(),
         Math.max(status.details().changedMillis(), writtenMillis),
-        cacheable ? leases.grant(inode, status, nameValid) : Duration.ZERO,
+        hasCurrentAcl ? valid : Duration.ZERO,
         nameValid);
   }
 

@@ -3,6 +3,7 @@ package io.leasefs.fuse.kernel;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.common.model.FileMode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -27,6 +28,9 @@ final class Dispatcher {
 
   /** The bit of a change of attributes that says that it removes the setuid and setgid bits. */
   static final int REMOVES_PRIVILEGES = 1 << 10;
+
+  /** The flag with which an ACL must also remove the setgid bit. Programs cannot set it. */
+  static final int XATTR_CLEARS_SETGID = 1 << 30;
 
   private static final int RENAME_NOREPLACE = 1;
   private static final int RENAME_EXCHANGE = 2;
@@ -81,7 +85,10 @@ final class Dispatcher {
     add(Slot.READLINK, r -> r.replyBytes(fs.readLink(r.inode()).getBytes(UTF_8)));
     add(
         Slot.MKNOD,
-        r -> entry(r, fs.makeNode(r.caller(), r.inode(), r.textAt(2), r.intAt(3), r.longAt(4))));
+        r ->
+            entry(
+                r,
+                fs.makeNode(r.caller(), r.inode(), r.textAt(2), mode(r) | type(r), r.longAt(4))));
     add(Slot.MKDIR, r -> entry(r, fs.makeDirectory(r.caller(), r.inode(), r.textAt(2), mode(r))));
     add(
         Slot.SYMLINK,
@@ -155,7 +162,11 @@ final class Dispatcher {
   }
 
   private static int mode(Request request) {
-    return request.intAt(3) & Stat.PERMISSION_MASK;
+    return FileMode.withUmask(request.intAt(3) & Stat.PERMISSION_MASK, request.umask());
+  }
+
+  private static int type(Request request) {
+    return request.intAt(3) & Stat.TYPE_MASK;
   }
 
   /** The kernel starts a timeout when it gets the reply, so a delayed one must have none. */
@@ -234,6 +245,7 @@ final class Dispatcher {
           case 0 -> Operations.XattrMode.ANY;
           case XATTR_CREATE -> Operations.XattrMode.CREATE;
           case XATTR_REPLACE -> Operations.XattrMode.REPLACE;
+          case XATTR_CLEARS_SETGID -> Operations.XattrMode.CLEARING_SETGID;
           default -> throw Errno.EINVAL.exception();
         };
     byte[] value = request.bytesAt(3).toArray(ValueLayout.JAVA_BYTE);

@@ -46,9 +46,14 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private static final int HEADER_THREAD = 32;
   private static final int HEADER_BYTES = 40;
   private static final int SETATTR_KILL_SUIDGID = 1 << 11;
+  private static final int SETXATTR_FLAGS = HEADER_BYTES + 4;
+  private static final int SETXATTR_EXTENSION = HEADER_BYTES + 8;
+  private static final int SETXATTR_NAME = HEADER_BYTES + 16;
+  private static final int SETXATTR_KILL_SGID = 1;
   private static final int OPCODE_FORGET = 2;
   private static final int OPCODE_SETATTR = 4;
   private static final int OPCODE_RELEASE = 18;
+  private static final int OPCODE_SETXATTR = 21;
   private static final int OPCODE_INIT = 26;
   private static final int OPCODE_RELEASEDIR = 29;
   private static final int OPCODE_CREATE = 35;
@@ -89,6 +94,8 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   private volatile boolean stopping;
   private volatile boolean mapsDirectOpenings;
+  private volatile boolean checksAccess;
+  private volatile boolean hasLongSetxattr;
 
   /** Whether the kernel has ended the connection. */
   private volatile boolean disconnected;
@@ -120,6 +127,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   /** Mounts the file system with these options of mount.fuse3, and starts to serve it. */
   public void mount(Path mountPoint, List<String> options, Operations fs) {
+    checksAccess = options.contains("default_permissions");
     List<String> words = List.of("leasefs", "-o", String.join(",", options));
     MemorySegment vector = memory.allocate(JAVA_LONG, words.size() + 1L);
     for (int i = 0; i < words.size(); i++) {
@@ -382,7 +390,8 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     long header = NativeMemory.getLong(buffer + BUFFER_MEMORY);
     if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_INIT) {
       mapsDirectOpenings = Handshake.offersDirectMappings(header);
-      ByteBuffer reply = Handshake.takeOver(header);
+      hasLongSetxattr = Handshake.offersLongSetxattr(header);
+      ByteBuffer reply = Handshake.takeOver(header, checksAccess);
       fuse.process.call(session, buffer);
       var _ = send(reply);
       return;
@@ -390,6 +399,9 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     refuseStatx(header);
     passTmpfileAsCreate(header);
     passRemovalOfPrivileges(header);
+    if (hasLongSetxattr) {
+      shortenSetxattr(header);
+    }
     fuse.process.call(session, buffer);
   }
 
@@ -402,6 +414,20 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       int bits = NativeMemory.getInt(header + HEADER_BYTES) & ~Dispatcher.REMOVES_PRIVILEGES;
       int mark = (bits & SETATTR_KILL_SUIDGID) == 0 ? 0 : Dispatcher.REMOVES_PRIVILEGES;
       NativeMemory.putInt(header + HEADER_BYTES, bits | mark);
+    }
+  }
+
+  /**
+   * libfuse expects the short {@code fuse_setxattr_in}. So the name and the value move forward, and
+   * the long form's only flag joins the others.
+   */
+  private static void shortenSetxattr(long header) {
+    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_SETXATTR) {
+      if ((NativeMemory.getInt(header + SETXATTR_EXTENSION) & SETXATTR_KILL_SGID) != 0) {
+        NativeMemory.putInt(header + SETXATTR_FLAGS, Dispatcher.XATTR_CLEARS_SETGID);
+      }
+      MemorySegment request = NativeMemory.slice(header, NativeMemory.getInt(header));
+      request.asSlice(SETXATTR_EXTENSION).copyFrom(request.asSlice(SETXATTR_NAME));
     }
   }
 

@@ -13,18 +13,22 @@ final class Handshake {
   private static final int POSIX_LOCKS = 1 << 1;
   private static final int EXPORT_SUPPORT = 1 << 4;
   private static final int BIG_WRITES = 1 << 5;
+  private static final int DONT_MASK = 1 << 6;
   private static final int FLOCK_LOCKS = 1 << 10;
   private static final int DO_READDIRPLUS = 1 << 13;
   private static final int READDIRPLUS_AUTO = 1 << 14;
   private static final int PARALLEL_DIROPS = 1 << 18;
+  private static final int POSIX_ACL = 1 << 20;
   private static final int MAX_PAGES = 1 << 22;
   private static final int CACHE_SYMLINKS = 1 << 23;
   private static final int HANDLE_KILLPRIV_V2 = 1 << 28;
+  private static final int SETXATTR_EXT = 1 << 29;
   private static final int INIT_EXT = 1 << 30;
   private static final int WANTED =
       POSIX_LOCKS
           | EXPORT_SUPPORT
           | BIG_WRITES
+          | DONT_MASK
           | FLOCK_LOCKS
           | DO_READDIRPLUS
           | READDIRPLUS_AUTO
@@ -32,6 +36,7 @@ final class Handshake {
           | MAX_PAGES
           | CACHE_SYMLINKS
           | HANDLE_KILLPRIV_V2
+          | SETXATTR_EXT
           | INIT_EXT;
 
   /** In the second word of features, which exists only with {@link #INIT_EXT}. */
@@ -56,8 +61,11 @@ final class Handshake {
   /**
    * Returns the {@code fuse_out_header} and {@code fuse_init_out} to send once libfuse has
    * processed this request, and changes the request so that libfuse's reply has no effect.
+   *
+   * @param kernelChecksAccess whether the kernel checks modes. Enforcing ACLs would turn that on.
    */
-  static ByteBuffer takeOver(long request) {
+  static ByteBuffer takeOver(long request, boolean kernelChecksAccess) {
+    int wanted = kernelChecksAccess ? WANTED | POSIX_ACL : WANTED;
     long id = NativeMemory.getLong(request + REQUEST_ID);
     NativeMemory.putLong(request + REQUEST_ID, UNUSED_ID);
     int pageBytes = Libc.function("getpagesize", 0).callForInt();
@@ -69,13 +77,18 @@ final class Handshake {
         .putInt(PROTOCOL_MAJOR)
         .putInt(PROTOCOL_MINOR)
         .putInt(NativeMemory.getInt(request + REQUEST_READ_AHEAD))
-        .putInt(NativeMemory.getInt(request + REQUEST_FEATURES) & WANTED)
+        .putInt(NativeMemory.getInt(request + REQUEST_FEATURES) & wanted)
         .putInt(0) // max_background and congestion_threshold: the kernel's defaults
         .putInt(Dispatcher.MAX_IO_BYTES) // max_write
         .putInt(1) // time_gran
         .putShort((short) (Dispatcher.MAX_IO_BYTES / pageBytes)) // max_pages
         .putShort((short) 0) // map_alignment
         .putInt(offersDirectMappings(request) ? DIRECT_IO_ALLOW_MMAP : 0);
+  }
+
+  /** Whether requests to set an extended attribute will have a second word of flags. */
+  static boolean offersLongSetxattr(long request) {
+    return (NativeMemory.getInt(request + REQUEST_FEATURES) & SETXATTR_EXT) != 0;
   }
 
   /** See {@link KernelCache#mapsDirectOpenings}. */

@@ -14,6 +14,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>The most frequent changes return futures, so that the thread which gets the cluster's answer
  * can reply without waking another. Their dependent actions must not block.
+ *
+ * <p>The mode of a new entry is a result of {@link io.leasefs.common.model.FileMode#withUmask}.
  */
 public interface Operations {
   /** The inode number of the mount's root. */
@@ -107,7 +109,9 @@ public interface Operations {
   enum XattrMode {
     ANY,
     CREATE,
-    REPLACE
+    REPLACE,
+    /** Like ANY, for an ACL whose setter may not keep the setgid bit. */
+    CLEARING_SETGID
   }
 
   /** Receives directory entries. */

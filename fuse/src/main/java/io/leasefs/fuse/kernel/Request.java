@@ -26,6 +26,7 @@ final class Request implements Operations.Waiter {
   private final long id;
   private final Operations.Caller caller;
   private final int thread;
+  private final int umask;
 
   // Guarded by this.
   private boolean answered;
@@ -37,6 +38,7 @@ final class Request implements Operations.Waiter {
     long context = fuse.context.call(id);
     this.caller = Structs.getCaller(context);
     this.thread = Structs.getThread(context);
+    this.umask = Structs.getUmask(context);
   }
 
   /** The inode or parent directory, which every request names first. */
@@ -68,6 +70,11 @@ final class Request implements Operations.Waiter {
 
   Operations.Caller caller() {
     return caller;
+  }
+
+  /** Only requests that create something have it. */
+  int umask() {
+    return umask;
   }
 
   int thread() {

@@ -230,6 +230,11 @@ final class Structs {
     return getInt(at + 8);
   }
 
+  /** Reads the umask in a {@code struct fuse_ctx}. */
+  static int getUmask(long at) {
+    return getInt(at + 12);
+  }
+
   /** Reads a {@code struct flock}, whose range libfuse has made absolute. */
   static FileLock getLock(long at, long owner) {
     long first = getLong(at + LOCK_START);
