@@ -15,6 +15,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.io.ByteArrayInputStream;
@@ -342,7 +343,12 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public void setAttributes(FilePath path, TreeEntry<?> source) {
-    setIfPermitted(path, source.mode(), time.apply(source.modifiedMillis()));
+    // A directory that keeps its group also keeps the bit that passes the group on.
+    int setgid =
+        source.isDirectory() && owners == null
+            ? client.stat(path.text()).mode() & FileMode.SETGID
+            : 0;
+    setIfPermitted(path, source.mode() | setgid, time.apply(source.modifiedMillis()));
     if (owners != null && source.owner() != null) {
       FileStatus copy = client.stat(path.text());
       for (PathChange change : CopiedOwners.changes(TreeEntry.Owner.of(copy), source.owner())) {

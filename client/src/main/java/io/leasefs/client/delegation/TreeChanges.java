@@ -107,8 +107,10 @@ final class TreeChanges {
             .filter(PathChange.CreateSymlink.class::isInstance)
             .map(creation -> ((PathChange.CreateSymlink) creation).target());
     boolean file = entry.creation().isEmpty();
+    boolean setgid = directory && defaults.featureLevel().has(Feature.INHERITED_SETGID);
+    int mode = entry.mode() | (setgid ? parent.mode & FileMode.SETGID : 0);
     Acl.Inherited inherited =
-        link.isPresent() ? LINK_PERMISSIONS : parent.acl.inherit(entry.mode(), directory);
+        link.isPresent() ? LINK_PERMISSIONS : parent.acl.inherit(mode, directory);
     return new FileStatus(
         checkedPath(parent, name),
         new FileId(nextId),

@@ -11,14 +11,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.blocking.Waits;
+import io.leasefs.cluster.SigningClient;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
+import io.leasefs.hadoop.LeaseFileSystem;
 import io.leasefs.master.log.ratis.LogDirectory;
 import io.leasefs.master.log.ratis.OfflineReplay;
 import io.leasefs.master.state.StateView;
+import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.GatewayConfig;
+import io.leasefs.s3.S3Gateway;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -26,6 +33,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -36,12 +44,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.permission.FsPermission;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,6 +62,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * An entry appears with its final owner, group, mode and type. The tests replay the master's log,
  * and so see every state that any client could have seen.
  */
+@Tag("slow")
 @Timeout(120)
 @EnabledOnOs(OS.LINUX)
 class OneStepCreationTest {
@@ -215,6 +228,49 @@ class OneStepCreationTest {
     assertThat(client.stat(at("to/file")).lengthBytes()).isEqualTo(3);
   }
 
+  @Test
+  void everyNewDirectoryInheritsTheSetgidBit(@TempDir Path local) throws IOException {
+    client.setOwner(client.mkdir(at("to"), false, 02775).path().text(), null, "staff");
+    client.mkdirs(at("from/below"));
+    var mode = PosixFilePermissions.fromString("rwxr-xr-x");
+    Files.setPosixFilePermissions(Files.createDirectory(local.resolve("below")), mode);
+    Files.setPosixFilePermissions(local, mode);
+
+    client.mkdirs(at("to/java/below"));
+    client.clone(at("from"), at("to/clone"));
+    run("cp", "-r", at("from"), at("to/cp"));
+    run("put", "-r", local.toString(), at("to/put"));
+    run("sync", local.toString(), at("to/sync"));
+
+    assertThat(history("to").values()).hasSize(10).containsOnly(Set.of(":staff 2755"));
+  }
+
+  @Test
+  void hadoopAndS3() throws Exception {
+    client.setOwner(client.mkdir(at("to"), false, 02770).path().text(), null, "staff");
+    try (LeaseFileSystem hadoop = new LeaseFileSystem()) {
+      hadoop.initialize(uri(), new Configuration(false));
+      var file = new org.apache.hadoop.fs.Path(at("to/hadoop/file"));
+      hadoop.mkdirs(file.getParent(), new FsPermission("750"));
+      hadoop.createFile(file).permission(new FsPermission("400")).build().close();
+    }
+    AccessKey key = AccessKey.random();
+    LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress()));
+    try (S3Gateway gateway = S3Gateway.start(GatewayConfig.onLoopback(config, key))) {
+      SigningClient s3 = new SigningClient(gateway.endpoint(), key);
+      s3.send("PUT", at("to/s3/object"), Map.of(), "content");
+      s3.send("PUT", at("to/copy"), Map.of("x-amz-copy-source", at("to/s3/object")), "");
+    }
+    Map<String, Set<String>> states = history("to");
+    assertThat(states)
+        .containsEntry("hadoop", Set.of(":staff 2750"))
+        .containsEntry("hadoop/file", Set.of(":staff 400"));
+    for (String name : List.of("s3", "s3/object", "copy")) {
+      assertThat(states.get(name)).as(name).singleElement().asString().startsWith(":staff ");
+    }
+    assertThat(client.stat(at("to/s3")).mode() & FileMode.SETGID).isNotZero();
+  }
+
   private void makeSources() {
     client.mkdirs(at("from/directory"));
     client.createSymlink(at("from/link"), "small");
@@ -287,8 +343,11 @@ class OneStepCreationTest {
   }
 
   private FileSystem nio() throws IOException {
-    return FileSystems.newFileSystem(
-        URI.create("leasefs://" + cluster.masterAddress() + "/"), Map.of());
+    return FileSystems.newFileSystem(uri(), Map.of());
+  }
+
+  private static URI uri() {
+    return URI.create("leasefs://" + cluster.masterAddress() + "/");
   }
 
   private static void run(String... arguments) {

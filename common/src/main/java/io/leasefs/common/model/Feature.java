@@ -41,6 +41,7 @@ public enum Feature {
   CONTENT_CHECKSUMS(4, "ETags that follow from the content"),
   ACLS(4, "access control lists"),
   PRIVILEGED_XATTRS(4, "extended attributes that only administrators may set"),
+  INHERITED_SETGID(4, "passing the setgid bit on to new directories"),
   WHITEOUTS(4, "renames that leave a whiteout"),
   MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files");
 

@@ -10,6 +10,9 @@ public final class FileMode {
   /** On a directory: only its owner or an entry's owner may delete or rename that entry. */
   public static final int STICKY = 01000;
 
+  /** On a directory: new directories inherit the bit, and a mount's new entries its group. */
+  public static final int SETGID = 02000;
+
   /** The umask of what is created without a mode. */
   public static final int DEFAULT_UMASK = 022;
 

@@ -5,6 +5,7 @@ import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
@@ -22,7 +23,7 @@ import java.util.OptionalInt;
  * LocalOwner}. So do the administrators, unless that identity is an ordinary user.
  */
 final class Owners {
-  static final int SETGID = 02000;
+  static final int SETGID = FileMode.SETGID;
   private static final int ROOT = 0;
 
   final AccountMap users;

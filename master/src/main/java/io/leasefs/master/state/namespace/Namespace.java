@@ -580,6 +580,11 @@ public final class Namespace {
     return inodes.share(attributes.withOwner(user, parent.attributes.group()));
   }
 
+  /** The bits of a directory's mode that a new directory in it gets. */
+  public int inheritedBits(InodeAttributes parent) {
+    return has(Feature.INHERITED_SETGID) ? parent.mode() & FileMode.SETGID : 0;
+  }
+
   private Inode.Directory addDirectory(
       Inode.Directory parent,
       String name,
@@ -587,7 +592,9 @@ public final class Namespace {
       String user,
       LongSupplier ids,
       long wallMillis) {
-    InodeAttributes attributes = owned(InodeAttributes.ofDirectory(mode, parent), user, parent);
+    int withSetgid = mode | inheritedBits(parent.attributes);
+    InodeAttributes attributes =
+        owned(InodeAttributes.ofDirectory(withSetgid, parent), user, parent);
     Inode.Directory directory =
         new Inode.Directory(ids.getAsLong(), bytes(name), attributes, wallMillis);
     inodes.add(directory);

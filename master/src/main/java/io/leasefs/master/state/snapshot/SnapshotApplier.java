@@ -270,8 +270,13 @@ public final class SnapshotApplier {
    * Like any new inode, a clone belongs to its creator and to the group of its directory, and
    * inherits that directory's default ACL. Without one, it keeps the ACL of its source.
    */
-  private static InodeAttributes asNew(Inode source, String user, InodeAttributes parent) {
-    InodeAttributes owned = source.attributes.withOwner(user, parent.group());
+  private InodeAttributes asNew(Inode source, String user, InodeAttributes parent) {
+    int setgid = source instanceof Inode.Directory ? namespace.inheritedBits(parent) : 0;
+    InodeAttributes owned =
+        source
+            .attributes
+            .withOwner(user, parent.group())
+            .withMode(source.attributes.mode() | setgid);
     return parent.acl().defaults().isEmpty() || source.linkTarget().isPresent()
         ? owned
         : owned.inheriting(parent.acl(), owned.narrowedMode(), source instanceof Inode.Directory);
