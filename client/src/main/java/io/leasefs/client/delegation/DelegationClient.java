@@ -65,6 +65,7 @@ public final class DelegationClient {
     this.sessions = new Sessions(holder);
     this.content = new DelegatedContent(holder, sessions, files.openings());
     openFiles.use(content);
+    files.router().reserveIdsForUrgentChanges();
   }
 
   /** The listener learns of inodes that are no longer delegated, before anyone can change them. */

@@ -18,6 +18,9 @@ final class WriterOpener {
   /** Outlasts the session of an exclusive writer that has died. */
   private static final long MAX_WAIT_NANOS = 70_000_000_000L;
 
+  /** A longer attempt has waited for a master, while the other writer could not close the file. */
+  private static final long MAX_ATTEMPT_NANOS = 5_000_000_000L;
+
   private static final long MIN_PAUSE_NANOS = 20_000_000L;
   private static final long MAX_PAUSE_NANOS = 500_000_000L;
   private static final int OWNER_WRITE = 0200;
@@ -72,11 +75,13 @@ final class WriterOpener {
       long startNanos,
       long waitNanos,
       CompletableFuture<T> result) {
+    long attemptNanos = context.now();
     Futures.onDone(
         endOwnStream.get().thenCompose(ended -> opening.get()),
         result::complete,
         failure -> {
-          long waited = context.now() - startNanos;
+          long excused = Math.max(0, context.now() - attemptNanos - MAX_ATTEMPT_NANOS);
+          long waited = context.now() - startNanos - excused;
           if (failure.code() != ErrorCode.FILE_IN_USE || waited > waitNanos) {
             result.completeExceptionally(failure);
             return;
@@ -84,7 +89,7 @@ final class WriterOpener {
           long pause = Math.min(MAX_PAUSE_NANOS, Math.max(MIN_PAUSE_NANOS, waited / 20));
           Futures.onDone(
               Steps.start(() -> context.pause(pause)),
-              over -> attempt(opening, startNanos, waitNanos, result),
+              over -> attempt(opening, startNanos + excused, waitNanos, result),
               result::completeExceptionally);
         });
   }

@@ -33,8 +33,8 @@ public final class LockClient {
 
   static final long RETRY_NANOS = 100_000_000;
 
-  /** How long a resumable session waits for a master after its TTL. */
-  private static final long MAX_DOUBT_NANOS = 300_000_000_000L;
+  /** How long a resumable session waits for a master after its TTL, unless calls wait longer. */
+  private static final long DOUBT_NANOS = 300_000_000_000L;
 
   /** Waiting requests must leave room for renewals among the calls of one connection. */
   private static final int MAX_WAITING = 500;
@@ -81,7 +81,7 @@ public final class LockClient {
 
   /** Like {@link #openRanges}, but a session that is not renewed in time is in doubt at first. */
   public CompletableFuture<RangeSession> openResumableRanges(Settings settings) {
-    return open(settings, MAX_DOUBT_NANOS);
+    return open(settings, Math.max(DOUBT_NANOS, router.timeoutNanos()));
   }
 
   private CompletableFuture<RangeSession> open(Settings settings, long maxDoubtNanos) {

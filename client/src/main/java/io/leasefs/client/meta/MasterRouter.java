@@ -17,12 +17,14 @@ import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
@@ -76,6 +78,9 @@ public final class MasterRouter {
   private volatile boolean closed;
   private volatile boolean everAnswered;
 
+  /** The limit on the requests that begin before any has succeeded. */
+  private volatile long firstTimeoutNanos;
+
   /** When the leading master last answered any request, if only with a refusal. */
   private volatile long heardNanos = Long.MIN_VALUE;
 
@@ -117,6 +122,7 @@ public final class MasterRouter {
     this.edges = edges;
     this.policy = policy;
     this.timeoutNanos = timeoutNanos;
+    this.firstTimeoutNanos = timeoutNanos;
     this.ids = ids;
     this.current = masters.get(0);
   }
@@ -168,6 +174,19 @@ public final class MasterRouter {
   /** Returns the id by which the masters know this client. */
   public ClientId client() {
     return client;
+  }
+
+  /** Returns the limit on one request with all its attempts. */
+  public long timeoutNanos() {
+    return timeoutNanos;
+  }
+
+  /**
+   * Shortens the timeout until a request has succeeded, so that a client that waits long in an
+   * outage still notices a wrong address soon.
+   */
+  public void limitFirstContact(Duration limit) {
+    firstTimeoutNanos = Math.min(timeoutNanos, TimeUnit.NANOSECONDS.convert(limit));
   }
 
   /** Returns the cluster's id and defaults, which are cached. */
@@ -331,12 +350,32 @@ public final class MasterRouter {
       QueueTime queueTime,
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    enqueue(what, queueTime, change, result, true);
+    enqueue(what, false, queueTime, change, result, true);
+    return result;
+  }
+
+  /**
+   * Keeps some request ids for {@link #urgentChange}. The holder of a delegation needs that: the
+   * master may hold its oldest change back until the delayed ones have arrived, and other changes
+   * could meanwhile use up the ids that may follow it.
+   */
+  public void reserveIdsForUrgentChanges() {
+    ids.reserveForUrgent();
+  }
+
+  /** Like {@link #change}, for a step in sending delayed changes. */
+  public <T> CompletableFuture<T> urgentChange(
+      String what,
+      QueueTime queueTime,
+      BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    enqueue(what, true, queueTime, change, result, true);
     return result;
   }
 
   private <T> void enqueue(
       String what,
+      boolean urgent,
       QueueTime queueTime,
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change,
       CompletableFuture<T> result,
@@ -349,10 +388,11 @@ public final class MasterRouter {
           long entered = edges.clock().nanos();
           queueTime.entered(entered, () -> changeAnsweredNanos);
           ids.take(
+              urgent,
               id -> {
                 queueTime.left();
                 if (edges.clock().nanos() - Math.max(entered, heardNanos) < timeoutNanos) {
-                  send(what, queueTime, change, id, result, greetAnew ? greeted : null);
+                  send(what, urgent, queueTime, change, id, result, greetAnew ? greeted : null);
                 } else {
                   ids.done(id);
                   result.completeExceptionally(neverSent(what));
@@ -367,15 +407,15 @@ public final class MasterRouter {
     return new LeaseFsException(
         ErrorCode.TIMED_OUT,
         ErrorReason.MASTER_UNANSWERED,
-        what + ": not sent, because no master answered earlier requests within " + timeoutText(),
+        what
+            + ": not sent, because no master answered earlier requests within "
+            + text(timeoutNanos),
         "is a master running? try again, or give another address",
         null);
   }
 
-  private String timeoutText() {
-    return timeoutNanos % 1_000_000_000 == 0
-        ? timeoutNanos / 1_000_000_000 + " s"
-        : timeoutNanos / 1_000_000 + " ms";
+  private static String text(long nanos) {
+    return nanos % 1_000_000_000 == 0 ? nanos / 1_000_000_000 + " s" : nanos / 1_000_000 + " ms";
   }
 
   /**
@@ -387,6 +427,7 @@ public final class MasterRouter {
    */
   private <T> void send(
       String what,
+      boolean urgent,
       QueueTime queueTime,
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change,
       RequestId id,
@@ -416,7 +457,7 @@ public final class MasterRouter {
               && request.failures == 1
               && failure.code() == ErrorCode.UNKNOWN_SESSION) {
             forget(greeted);
-            enqueue(what, queueTime, change, result, false);
+            enqueue(what, urgent, queueTime, change, result, false);
           } else {
             result.completeExceptionally(failure.ofRequest(id.toString()));
           }
@@ -484,6 +525,7 @@ public final class MasterRouter {
     private final CompletableFuture<T> result = new CompletableFuture<>();
     private final AtomicBoolean left = new AtomicBoolean();
     private final long begun = edges.clock().nanos();
+    private final long limitNanos = everAnswered ? timeoutNanos : firstTimeoutNanos;
     private long deadline;
     private long attemptBegun;
     private int failures;
@@ -524,7 +566,7 @@ public final class MasterRouter {
       this.what = what;
       this.waitNanos = waitNanos;
       this.attempt = attempt;
-      this.deadline = begun + waitNanos + timeoutNanos;
+      this.deadline = begun + waitNanos + limitNanos;
       underWay.incrementAndGet();
       queueTime.entered(begun + waitNanos, () -> hasManyRequests() ? heardNanos : Long.MIN_VALUE);
     }
@@ -633,7 +675,7 @@ public final class MasterRouter {
       }
       long now = edges.clock().nanos();
       return (masters.size() == 1 || heardNanos > now - LATE_NANOS)
-          && waitedNanos - waitNanos + LATE_NANOS <= timeoutNanos / 2
+          && waitedNanos - waitNanos + LATE_NANOS <= limitNanos / 2
           && now + LATE_NANOS <= deadline;
     }
 
@@ -724,7 +766,7 @@ public final class MasterRouter {
       if (!inconclusive.isEmpty()) {
         changeAnsweredNanos = now;
       }
-      deadline = now + waitNanos + timeoutNanos;
+      deadline = now + waitNanos + limitNanos;
       patience
           .after(leader, answer, now - begun, deadline - now)
           .ifPresentOrElse(
@@ -802,7 +844,7 @@ public final class MasterRouter {
               + ": no answer from master "
               + asked
               + " within "
-              + timeoutText()
+              + text(limitNanos)
               + " ("
               + failures
               + " attempts; last: "
@@ -813,7 +855,8 @@ public final class MasterRouter {
     }
   }
 
-  private static boolean isWaitingAtLeader(LeaseFsException failure) {
+  /** Whether the leader has answered that the request waits for something else. */
+  public static boolean isWaitingAtLeader(LeaseFsException failure) {
     return failure.reason() == ErrorReason.WAITING_FOR_DELEGATION
         || failure.reason() == ErrorReason.WAITING_FOR_COPY
         || failure.reason() == ErrorReason.WAITING_FOR_CHUNK;

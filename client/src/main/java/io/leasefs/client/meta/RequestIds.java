@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Numbers a client's changes and tracks the floor: the lowest number that still awaits an answer.
  * The master keeps results for at most {@value #WINDOW} numbers from the floor, so later changes
- * wait here.
+ * wait here. The last numbers of that window can be reserved for urgent changes.
  *
  * <p>Thread-safe; waiters are called outside the lock.
  */
@@ -19,9 +19,14 @@ final class RequestIds {
   /** The number of results that the master keeps from a client's floor. */
   static final int WINDOW = 64;
 
+  /** About twice what a full journal of delayed changes needs, with its reservations of chunks. */
+  static final int RESERVED = 24;
+
   private final ClientId client;
   private final TreeSet<Long> awaited = new TreeSet<>();
   private final Queue<Consumer<RequestId>> waiting = new ArrayDeque<>();
+  private final Queue<Consumer<RequestId>> waitingUrgently = new ArrayDeque<>();
+  private boolean reserves;
   private long next = 1;
   private long newestForgetting;
 
@@ -37,7 +42,12 @@ final class RequestIds {
   }
 
   synchronized boolean isIdle() {
-    return awaited.isEmpty() && waiting.isEmpty();
+    return awaited.isEmpty() && waiting.isEmpty() && waitingUrgently.isEmpty();
+  }
+
+  /** Until this is called, urgent changes are treated like the others. */
+  synchronized void reserveForUrgent() {
+    reserves = true;
   }
 
   /** Raises the {@code newestForgetting} that later ids carry. It never decreases. */
@@ -46,11 +56,13 @@ final class RequestIds {
   }
 
   /** Passes the next id to the callback, as soon as the window has room. */
-  void take(Consumer<RequestId> taker) {
+  void take(boolean urgent, Consumer<RequestId> taker) {
     RequestId id;
     synchronized (this) {
-      if (!waiting.isEmpty() || !hasRoom()) {
-        waiting.add(taker);
+      boolean first = urgent && reserves;
+      Queue<Consumer<RequestId>> queue = first ? waitingUrgently : waiting;
+      if (!queue.isEmpty() || !hasRoom(first)) {
+        queue.add(taker);
         return;
       }
       id = draw();
@@ -85,17 +97,20 @@ final class RequestIds {
 
   /** Draws the id of the first waiter. Returns null, and ends the handing out, if there is none. */
   private synchronized @Nullable Runnable nextWaiter() {
-    handingOut = !waiting.isEmpty() && hasRoom();
+    boolean urgent = !waitingUrgently.isEmpty();
+    Queue<Consumer<RequestId>> queue = urgent ? waitingUrgently : waiting;
+    handingOut = !queue.isEmpty() && hasRoom(urgent);
     if (!handingOut) {
       return null;
     }
-    Consumer<RequestId> taker = waiting.remove();
+    Consumer<RequestId> taker = queue.remove();
     RequestId drawn = draw();
     return () -> taker.accept(drawn);
   }
 
-  private boolean hasRoom() {
-    return awaited.isEmpty() || next < awaited.first() + WINDOW;
+  private boolean hasRoom(boolean urgent) {
+    int window = reserves && !urgent ? WINDOW - RESERVED : WINDOW;
+    return awaited.isEmpty() || next < awaited.first() + window;
   }
 
   private RequestId draw() {

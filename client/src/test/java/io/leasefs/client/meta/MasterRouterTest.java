@@ -20,6 +20,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -119,6 +120,23 @@ class MasterRouterTest {
     assertThat(failure.code()).isEqualTo(ErrorCode.TIMED_OUT);
     assertThat(failure).hasMessageContaining("is being copied");
     assertThat(MasterRouter.isUnanswered(failure)).isFalse();
+  }
+
+  @Test
+  void aShorterLimitAppliesOnlyUntilTheFirstAnswer() {
+    router.limitFirstContact(Duration.ofSeconds(2));
+    first.silent = second.silent = true;
+    CompletableFuture<FileStatus> early = stat();
+    time.pass(3 * SECOND);
+    assertThat(early.handle((done, thrown) -> thrown).getNow(null))
+        .hasMessageContaining("within 2 s");
+
+    first.silent = second.silent = false;
+    assertThat(stat()).isCompleted();
+    first.silent = second.silent = true;
+    CompletableFuture<FileStatus> later = stat();
+    time.pass(9 * SECOND);
+    assertThat(later).isNotDone();
   }
 
   @Test

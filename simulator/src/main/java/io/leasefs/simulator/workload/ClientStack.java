@@ -74,6 +74,16 @@ public final class ClientStack {
 
   ClientStack(
       SimulatedWorld world, SimulatedProcess process, Swarm swarm, Network network, Clock clock) {
+    this(world, process, swarm, network, clock, TIMEOUT_NANOS);
+  }
+
+  ClientStack(
+      SimulatedWorld world,
+      SimulatedProcess process,
+      Swarm swarm,
+      Network network,
+      Clock clock,
+      long timeoutNanos) {
     this.process = process;
     this.swarm = swarm;
     EventLoop loop = process.host().loop();
@@ -88,15 +98,14 @@ public final class ClientStack {
             world.locality(process.host()));
     ClientId id = new ClientId(random.nextLong(), random.nextLong());
     router =
-        new MasterRouter(
-            world.masters().addresses(), id, edges, RetryPolicy.DEFAULT, TIMEOUT_NANOS);
+        new MasterRouter(world.masters().addresses(), id, edges, RetryPolicy.DEFAULT, timeoutNanos);
     session = new ClientSession(edges, router);
     limits =
         new WriteLimits(
             WriteLimits.DEFAULT.inFlightBytes(),
             WriteLimits.DEFAULT.silentNanos(),
             swarm.writesOn(),
-            TIMEOUT_NANOS);
+            timeoutNanos);
     openFiles = new OpenFiles(edges, router, session, limits, new SendRate());
     source =
         new AsyncReader.Source(
@@ -106,7 +115,7 @@ public final class ClientStack {
             new ChunkReads(edges, router),
             RetryPolicy.DEFAULT,
             swarm.ttlNanos(),
-            TIMEOUT_NANOS,
+            timeoutNanos,
             /* metadata= */ null);
   }
 
@@ -153,7 +162,7 @@ public final class ClientStack {
         buffers,
         2,
         100,
-        TIMEOUT_NANOS);
+        router.timeoutNanos());
   }
 
   OpenFileTable newOpenFileTable(FileContext context) {
@@ -245,7 +254,7 @@ public final class ClientStack {
 
   /** Opens an editor, runs the change, and closes the editor even if the change fails. */
   CompletableFuture<?> edit(FilePath path, Function<AsyncEditor, CompletableFuture<?>> change) {
-    return AsyncEditor.open(edges, router.forSpareClient(), path, 0, TIMEOUT_NANOS)
+    return AsyncEditor.open(edges, router.forSpareClient(), path, 0, router.timeoutNanos())
         .thenCompose(editor -> andFinally(change.apply(editor), _ -> editor.close()));
   }
 

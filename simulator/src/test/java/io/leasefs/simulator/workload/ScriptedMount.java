@@ -5,6 +5,7 @@ import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
+import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -18,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** A write-back mount that does only what a test tells it to do. */
+/** A mount that does only what a test tells it to do. By default it has write-back. */
 public final class ScriptedMount {
   public final List<LeaseFsException> losses = new ArrayList<>();
 
@@ -30,10 +31,20 @@ public final class ScriptedMount {
   private final DelegatingClient client;
 
   public ScriptedMount(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
+    this(world, process, swarm, ClientStack.TIMEOUT_NANOS, true);
+  }
+
+  public ScriptedMount(
+      SimulatedWorld world,
+      SimulatedProcess process,
+      Swarm swarm,
+      long timeoutNanos,
+      boolean writeBack) {
     network = new FaultyNetwork(process, world.clientNetwork(process));
     network.observe((method, _, _) -> calls.add(method));
-    stack = new ClientStack(world, process, swarm, network, new HostClock(process));
-    client = new DelegatingClient(stack, DelegationWorkload.Mode.WRITE_BACK, losses::add);
+    stack = new ClientStack(world, process, swarm, network, new HostClock(process), timeoutNanos);
+    var mode = writeBack ? DelegationWorkload.Mode.WRITE_BACK : DelegationWorkload.Mode.DEFAULT;
+    client = new DelegatingClient(stack, mode, losses::add);
   }
 
   public void delayContent(long nanos) {
@@ -78,8 +89,29 @@ public final class ScriptedMount {
     return client.entry(directory, name).thenApply(Optional::orElseThrow);
   }
 
+  /** Like {@code --skip-trash}. */
+  public void skipTrash() {
+    client.namespace.setSkipTrash(true);
+  }
+
   public CompletableFuture<?> remove(FileStatus directory, String name) {
     return client.namespace.remove(directory, name);
+  }
+
+  /** Removes a file that this mount has open. */
+  public CompletableFuture<?> removeOpen(FileStatus directory, FileStatus file) {
+    return client
+        .namespace
+        .hold(file.id(), file.path())
+        .thenCompose(_ -> remove(directory, file.path().name()));
+  }
+
+  public CompletableFuture<Descriptor> open(FileStatus file) {
+    return client.openForWrite(file);
+  }
+
+  public CompletableFuture<ByteBuffer> read(Descriptor open) {
+    return client.read(open);
   }
 
   public MetadataCache newCache() {
@@ -92,6 +124,10 @@ public final class ScriptedMount {
 
   public CompletableFuture<ByteBuffer> read(FileStatus file) {
     return client.read(file);
+  }
+
+  public CompletableFuture<Descriptor> create(FileStatus directory, String name) {
+    return client.createFile(directory, name);
   }
 
   /** Creates a file of zeros, and leaves it open. */
@@ -126,6 +162,11 @@ public final class ScriptedMount {
               open.file().writeOnlyWhile(() -> !locks.isLost());
               return open;
             });
+  }
+
+  /** Becomes the exclusive writer of a file. */
+  public CompletableFuture<AsyncAppender> openExclusive(FileStatus file) {
+    return stack.openFiles.openExclusive(file.path());
   }
 
   public CompletableFuture<?> unmount() {

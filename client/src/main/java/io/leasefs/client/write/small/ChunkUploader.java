@@ -170,7 +170,7 @@ final class ChunkUploader {
     int count = Math.min(SmallFiles.MAX_RESERVED, Math.max(MIN_RESERVED, expected));
     List<ServerId> failed = List.copyOf(avoid);
     Futures.onDone(
-        router.change(
+        router.urgentChange(
             "write",
             queueTime,
             (master, id) -> master.reserveChunks(id, count, replication, failed, edges.locality())),

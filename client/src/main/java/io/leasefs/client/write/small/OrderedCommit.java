@@ -3,6 +3,7 @@ package io.leasefs.client.write.small;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.QueueTime;
 import io.leasefs.client.write.small.ChunkUploader.Stored;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi;
@@ -93,7 +94,7 @@ final class OrderedCommit {
     }
     Batch batch = new Batch(List.of(new Delegating.Changes(delegations, steps)), List.of(), false);
     Futures.onDone(
-        router.change("write", (master, id) -> master.writeFiles(id, batch)),
+        router.urgentChange("write", new QueueTime(), (master, id) -> master.writeFiles(id, batch)),
         answer -> serial.execute(() -> answered(answer, ranges, notStored)),
         failure -> serial.execute(() -> fail.accept(failure)));
   }
