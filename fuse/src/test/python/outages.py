@@ -19,18 +19,19 @@ from pathlib import Path
 FILES = 20
 LONGER_THAN_DELEGATION = 5
 LONGER_THAN_LOCK = 12
+MORE_THAN_THREADS = 80
+
+
+def send(kind, number):
+    for server in json.loads(CLUSTER.read_text())[kind]:
+        os.kill(server["pid"], number)
 
 
 @contextlib.contextmanager
 def stalled(kind, seconds):
     """The servers continue after this time, even if the body is waiting for them."""
-
-    def send(number):
-        for server in json.loads(CLUSTER.read_text())[kind]:
-            os.kill(server["pid"], number)
-
-    send(signal.SIGSTOP)
-    timer = threading.Timer(seconds, send, [signal.SIGCONT])
+    send(kind, signal.SIGSTOP)
+    timer = threading.Timer(seconds, send, [kind, signal.SIGCONT])
     timer.start()
     try:
         yield
@@ -68,6 +69,29 @@ def locks_in_doubt():
         assert db.execute("SELECT x FROM t").fetchall() == [(1,), (2,)]
 
 
+def killed_waiters():
+    """Each process needs an answer to its lookup, and then to the close of its file."""
+    (OTHER / "waiters").mkdir()
+    (OTHER / "waiters/open").touch()
+    script = 'exec 3<"$0/open"; echo; read; test -e "$0/missing$$"'
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    waiters = [subprocess.Popen(["bash", "-c", script, DELAYING / "waiters"], **pipes) for _ in range(MORE_THAN_THREADS)]
+    for waiter in waiters:
+        waiter.stdout.readline()
+    send("masters", signal.SIGSTOP)
+    try:
+        time.sleep(LONGER_THAN_DELEGATION)  # The mount's cache has expired too.
+        for waiter in waiters:
+            waiter.stdin.close()
+        time.sleep(1)
+        for waiter in waiters:
+            waiter.kill()
+        assert {waiter.wait(timeout=20) for waiter in waiters} == {-signal.SIGKILL}
+    finally:
+        send("masters", signal.SIGCONT)
+    subprocess.run([BIN / "leasefs", "wait", "--for", "healthy"], check=True)
+
+
 def shutdown():
     with unsent_files("shutdown"):
         subprocess.run(["fusermount3", "-u", DELAYING], check=True)
@@ -90,5 +114,6 @@ if __name__ == "__main__":
     PID = int(sys.argv[5])
     recall()
     locks_in_doubt()
+    killed_waiters()
     shutdown()
     kill_after_umount_helper()

@@ -47,7 +47,7 @@ final class MounterCommand extends DriverCommand {
         Mounter mounter =
             new Mounter(
                 table,
-                new LinuxMounts(settings().commandConfig(), directory.resolve("bind")),
+                new LinuxMounts(settings().mountConfig(), directory.resolve("bind")),
                 maxVolumes);
         var _ = DriverSocket.mounter(socket, mounter, layout, roots)) {
       announce();

@@ -38,6 +38,9 @@ public final class Mount implements AutoCloseable {
   private static final Duration SLOW_START = Duration.ofSeconds(20);
   private static final SharedMemory MEMORY = new SharedMemory(Runtime.getRuntime().maxMemory());
 
+  /** How a mount waits until a master first answers. */
+  record Start(Duration timeout, Patience patience) {}
+
   private final MountPoint point;
   private final FilePath root;
   private final FuseSession session;
@@ -52,7 +55,7 @@ public final class Mount implements AutoCloseable {
   private volatile boolean detached;
 
   private Mount(
-      LeaseFsConfig config, MountPoint point, MountOptions options, Patience atStart, Closer parts)
+      LeaseFsConfig config, MountPoint point, MountOptions options, Start start, Closer parts)
       throws IOException {
     this.point = point;
     this.parts = parts;
@@ -61,12 +64,14 @@ public final class Mount implements AutoCloseable {
     MEMORY.addClient();
     parts.register(MEMORY::removeClient);
     String name = "mount " + ProcessHandle.current().pid();
+    WaitLog waits = new WaitLog(point.path(), start.patience());
     LeaseFs fs =
         InternalAccess.connect(
             config.withShortLived(false).withCache(new CacheOptions(name, CACHED_PATHS)),
-            new ConnectionLog(point.path(), atStart),
+            waits,
             MEMORY);
     parts.register(fs::close);
+    InternalAccess.files(fs).router().limitFirstContact(start.timeout());
     connect(fs);
     FileStatus directory = rootDirectory(fs, options.root());
     this.root = directory.path();
@@ -87,6 +92,7 @@ public final class Mount implements AutoCloseable {
     point.detachDead();
     session.mount(point.path(), options.forKernel(identity.isPresent()), served);
     parts.register(session::refuseRequests);
+    session.watchWaits(oldest -> waits.check(oldest, served::lastPathOf));
     this.device = point.device();
     parts.register(this::unmount);
     ReadAhead.tryRaise(point.path());
@@ -100,14 +106,14 @@ public final class Mount implements AutoCloseable {
         config,
         MountPoint.check(mountPoint.toString(), mountPoint),
         options,
-        Patience.UNTIL_THE_LIMIT);
+        new Start(config.timeout(), Patience.UNTIL_THE_LIMIT));
   }
 
-  static Mount open(LeaseFsConfig config, MountPoint point, MountOptions options, Patience atStart)
+  static Mount open(LeaseFsConfig config, MountPoint point, MountOptions options, Start start)
       throws IOException {
     Closer parts = Closer.create();
     try {
-      return new Mount(config, point, options, atStart, parts);
+      return new Mount(config, point, options, start, parts);
     } catch (IOException | RuntimeException failure) {
       try (parts) {
         throw failure;

@@ -21,6 +21,7 @@ import picocli.CommandLine.Parameters;
         """
 
         Runs until it is interrupted or 'fusermount3 -u MOUNTPOINT' unmounts it.
+        In an outage, programs wait for --timeout, by default 5m, and then get EIO.
 
         Examples:
           leasefs mount ~/leasefs --daemon
@@ -81,9 +82,9 @@ final class MountCommand extends BaseCommand {
     if (daemon && !Daemon.isThisProcess()) {
       return Daemon.start(target.path(), streams());
     }
-    try (Mount mount =
-        Mount.open(
-            settings().commandConfig(), target, options, settings().masterWait(this::note))) {
+    Mount.Start start =
+        new Mount.Start(settings().commandConfig().timeout(), settings().masterWait(this::note));
+    try (Mount mount = Mount.open(settings().mountConfig(), target, options, start)) {
       try {
         announce(target.path(), mount.root().text());
         mount.awaitUnmount();

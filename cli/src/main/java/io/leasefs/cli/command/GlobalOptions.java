@@ -75,7 +75,7 @@ public final class GlobalOptions {
       names = "--timeout",
       paramLabel = "DURATION",
       scope = ScopeType.INHERIT,
-      description = "Longest wait without progress, 0 = none. Default: 30s.")
+      description = "Longest wait without progress, 0 = none. Default: 30s; mounts: 5m.")
   @Nullable String timeout;
 
   @Option(

@@ -49,6 +49,9 @@ public final class Settings {
   private static final Map<String, String> DEFAULTS =
       Map.of(TIMEOUT, "30s", DEADLINE, "0", OUTPUT, "table", CONTEXT, "", MASTER, "", RACK, "");
 
+  /** Outlasts a reboot of the only master. Programs rarely recover from a failed write. */
+  private static final Duration MOUNT_TIMEOUT = Duration.ofMinutes(5);
+
   private final GlobalOptions options;
   private final Map<String, String> environment;
   private final Path directory;
@@ -347,6 +350,12 @@ public final class Settings {
             .withTimeout(timeout == 0 ? Duration.ofDays(365) : Duration.ofNanos(timeout))
             .withShortLived(true);
     return cluster().map(config::withClusterId).orElse(config);
+  }
+
+  /** Like {@link #commandConfig}, with a longer timeout unless the user has chosen one. */
+  public LeaseFsConfig mountConfig() {
+    LeaseFsConfig config = commandConfig();
+    return value(TIMEOUT).source().equals("default") ? config.withTimeout(MOUNT_TIMEOUT) : config;
   }
 
   /** Gives notice of a wait for a master, and fails if no host name can be resolved. */

@@ -115,6 +115,11 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
         Printable.of(String.valueOf(cause.getMessage())));
   }
 
+  /** Where an inode was last seen, if the kernel still knows it. */
+  public Optional<FilePath> lastPathOf(long inode) {
+    return inodes.find(inode).map(known -> known.path);
+  }
+
   @Override
   public Errno errnoOf(Throwable failure) {
     return Errors.errnoOf(failure);

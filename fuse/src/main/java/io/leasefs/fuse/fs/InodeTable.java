@@ -51,7 +51,11 @@ final class InodeTable {
   }
 
   Optional<Inode> find(FileId id) {
-    return Optional.ofNullable(inodes.get(numberOf(id)));
+    return find(numberOf(id));
+  }
+
+  Optional<Inode> find(long number) {
+    return Optional.ofNullable(inodes.get(number));
   }
 
   /** Adds a reference to the inode with this status. */

@@ -144,9 +144,10 @@ final class Dispatcher {
   private void add(Slot slot, Handler handler) {
     NativeFunction.Callback callback =
         arguments -> {
-          Request request = new Request(fuse, arguments);
+          Request request = new Request(fuse, slot, arguments);
           running.count(slot);
-          running.serve(request, () -> handler.handle(request), fs);
+          running.serve(
+              request, () -> OverflowThreads.inTurn(request, () -> handler.handle(request)), fs);
         };
     table.setAtIndex(JAVA_LONG, slot.index, NativeFunction.pointerTo(callback, slot.arity, arena));
   }

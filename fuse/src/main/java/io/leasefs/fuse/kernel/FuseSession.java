@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -26,6 +27,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * One mount and the threads that serve it. Whatever calls libfuse holds a reference, and the last
@@ -36,6 +39,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private static final Semaphore SHARED_THREADS =
       new Semaphore((int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_THREAD));
   private static final long KILLED_CHECK_MILLIS = 500;
+  private static final long WAITS_CHECK_MILLIS = 1_000;
   private static final long SURPLUS_CHECK_MILLIS = 5_000;
   private static final Duration BLOCKED_CHECK = Duration.ofMillis(20);
   private static final long STOP_CHECK_MILLIS = 20;
@@ -71,6 +75,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   private final Libfuse fuse;
   private final ThreadPolicy policy = new ThreadPolicy(SHARED_THREADS);
+  private final OverflowThreads overflow = new OverflowThreads();
   private final ReceiverGate gate = new ReceiverGate(BLOCKED_CHECK);
   private final RunningRequests running = new RunningRequests();
   private final Arena memory = Arena.ofShared();
@@ -149,7 +154,13 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     session = created;
     addThreadIfNeeded();
     every(KILLED_CHECK_MILLIS, running::failKilled);
+    every(KILLED_CHECK_MILLIS, this::checkProgress);
     every(SURPLUS_CHECK_MILLIS, this::retireSurplus);
+  }
+
+  /** Tells the listener regularly which request has waited longest. Call it after mounting. */
+  public void watchWaits(Consumer<Optional<WaitingCall>> listener) {
+    every(WAITS_CHECK_MILLIS, () -> listener.accept(running.oldest()));
   }
 
   /** Waits until the file system has been unmounted. */
@@ -305,7 +316,20 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   private void addThreadIfNeeded() {
     if (policy.tryAdd()) {
-      start(Thread.ofPlatform().daemon().name("fuse-request"), this::serve);
+      start(Thread.ofPlatform().daemon().name("fuse-request"), () -> serve(this::receive));
+    }
+  }
+
+  private void checkProgress() {
+    policy.checkProgress();
+    addOverflowThreadIfNeeded();
+  }
+
+  private void addOverflowThreadIfNeeded() {
+    if (policy.isStalled() && !stopping && overflow.tryAdd()) {
+      start(
+          Thread.ofPlatform().daemon().name("fuse-overflow"),
+          () -> overflow.run(() -> serve(this::receiveOne)));
     }
   }
 
@@ -334,11 +358,11 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     }
   }
 
-  private void serve() {
+  private void serve(LongConsumer receiver) {
     try (Arena arena = Arena.ofConfined()) {
       long buffer = arena.allocate(BUFFER_STRUCT_BYTES, Long.BYTES).address();
       ScopedValue.where(Dispatcher.REPLY_BUFFER, Suppliers.memoize(() -> replyBuffer(arena)))
-          .run(() -> receive(buffer));
+          .run(() -> receiver.accept(buffer));
       Libc.free(NativeMemory.getLong(buffer + BUFFER_MEMORY));
     }
   }
@@ -352,11 +376,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private void receive(long buffer) {
     NativeThread self = NativeThread.current();
     while (!stopping) {
-      gate.enter();
-      receiving.add(self);
-      int received = fuse.receive.callForInt(session, buffer);
-      receiving.remove(self);
-      leaveGate(buffer, received > 0);
+      int received = next(self, buffer);
       if (received > 0) {
         policy.requestBegan();
         addThreadIfNeeded();
@@ -371,6 +391,26 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     }
     policy.remove();
     ended.countDown();
+  }
+
+  /** The ordinary threads notice the end of the connection. */
+  private void receiveOne(long buffer) {
+    int received = next(NativeThread.current(), buffer);
+    overflow.received();
+    if (received > 0) {
+      addOverflowThreadIfNeeded();
+      process(buffer);
+    }
+  }
+
+  /** Waits for a request. Returns its size, 0 if the connection has ended, or a negated errno. */
+  private int next(NativeThread self, long buffer) {
+    gate.enter();
+    receiving.add(self);
+    int received = fuse.receive.callForInt(session, buffer);
+    receiving.remove(self);
+    leaveGate(buffer, received > 0);
+    return received;
   }
 
   private void leaveGate(long buffer, boolean hasRequest) {

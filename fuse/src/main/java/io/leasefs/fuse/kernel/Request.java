@@ -20,7 +20,8 @@ final class Request implements Operations.Waiter {
    */
   private static final long MAX_CACHED_AGE_NANOS = 100_000_000L;
 
-  private final long receivedNanos = System.nanoTime();
+  final Slot slot;
+  final long receivedNanos = System.nanoTime();
   private final Libfuse fuse;
   private final long[] arguments;
   private final long id;
@@ -31,7 +32,8 @@ final class Request implements Operations.Waiter {
   // Guarded by this.
   private boolean answered;
 
-  Request(Libfuse fuse, long[] arguments) {
+  Request(Libfuse fuse, Slot slot, long[] arguments) {
+    this.slot = slot;
     this.fuse = fuse;
     this.arguments = arguments;
     this.id = arguments[0];

@@ -2,8 +2,10 @@ package io.leasefs.fuse.kernel;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -65,6 +67,18 @@ final class RunningRequests {
 
   void end(Request request) {
     running.remove(request);
+  }
+
+  /** Leaves out requests for locks, because programs wait for those on purpose. */
+  Optional<WaitingCall> oldest() {
+    return running.elementSet().stream()
+        .filter(request -> request.slot != Slot.SETLK && request.slot != Slot.FLOCK)
+        .filter(request -> !request.isGone())
+        .min(Comparator.comparingLong(request -> request.receivedNanos))
+        .map(
+            request ->
+                new WaitingCall(
+                    request.slot.name(), request.inode(), request.thread(), request.receivedNanos));
   }
 
   void failKilled() {

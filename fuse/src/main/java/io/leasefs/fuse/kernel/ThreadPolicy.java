@@ -20,6 +20,8 @@ final class ThreadPolicy {
   private int permits;
   private boolean saturated;
   private boolean used;
+  private boolean progressed = true;
+  private boolean stalled;
   private int kept = 1;
 
   ThreadPolicy(Semaphore shared) {
@@ -50,6 +52,18 @@ final class ThreadPolicy {
 
   synchronized void requestEnded() {
     idle++;
+    progressed = true;
+    stalled = false;
+  }
+
+  /** Begins a stall if all threads are busy, and no request has ended since the last call. */
+  synchronized void checkProgress() {
+    stalled = idle == 0 && !progressed;
+    progressed = false;
+  }
+
+  synchronized boolean isStalled() {
+    return stalled && idle == 0;
   }
 
   /**

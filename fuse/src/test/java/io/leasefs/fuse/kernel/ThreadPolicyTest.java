@@ -42,6 +42,20 @@ class ThreadPolicyTest {
     assertThat(one.hasHadSurplus()).as("after none").isTrue();
   }
 
+  @Test
+  void stallsOnlyWhileAllThreadsAreBusyAndNoRequestEnds() {
+    saturate(one);
+    one.checkProgress();
+    assertThat(one.isStalled()).as("at the first check").isFalse();
+    one.checkProgress();
+    assertThat(one.isStalled()).isTrue();
+    one.requestEnded();
+    one.requestBegan();
+    assertThat(one.isStalled()).as("after a request has ended").isFalse();
+    one.checkProgress();
+    assertThat(one.isStalled()).as("at the next check").isFalse();
+  }
+
   private static int saturate(ThreadPolicy policy) {
     int added = 0;
     while (policy.tryAdd()) {
