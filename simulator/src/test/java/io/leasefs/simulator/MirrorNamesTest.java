@@ -7,7 +7,9 @@ import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.mirror.MirrorEvent;
 import io.leasefs.simulator.workload.PlainClient;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +68,26 @@ class MirrorNamesTest extends MirrorFixture {
 
     script.await(new Program(OPTIONS).once());
     assertSidesAreEqual();
+  }
+
+  @Test
+  void oldEntryThatMeetsTheStandbysSnapshotsIsReportedUntilItIsRenamed() {
+    script.await(mainUser.deleteTree(SUB));
+    script.await(mainUser.change(DATA.child("old"), new PathChange.Rename(SUB, false)));
+    Program service = new Program(OPTIONS);
+    var _ = service.run();
+    service.await(1, MirrorEvent.Retrying.class);
+
+    for (int i = 0; i < 20; i++) {
+      script.main.pass(2 * SECOND);
+      assertThat(List.of(error(mainUser), error(drUser)))
+          .allMatch(text -> text.contains("sub/.snapshot"));
+    }
+
+    script.await(mainUser.change(RESERVED, new PathChange.Rename(SUB.child("free"), false)));
+    service.awaitRounds();
+    assertSidesAreEqual();
+    assertThat(names(drUser, RESERVED)).containsExactly("s");
   }
 
   private void snapshot(PlainClient user, FilePath directory) {

@@ -8,6 +8,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -45,7 +46,36 @@ final class BuildPhase {
     return walk.visit(
         wanted,
         Change::isDirectory,
-        change -> change.entry().isEmpty() ? done() : build(change, directory, created));
+        change ->
+            change.entry().isEmpty()
+                ? done()
+                : requireFreeName(change, directory)
+                    .thenCompose(_ -> build(change, directory, created)));
+  }
+
+  /** The target's own snapshots must never be taken for the copy of an ordinary entry. */
+  private CompletableFuture<Void> requireFreeName(Change change, FilePath directory) {
+    String name = change.entry().orElseThrow().status().path().name();
+    if (!name.equals(SnapshotApi.DIRECTORY_NAME)) {
+      return done();
+    }
+    return target
+        .call(
+            files ->
+                files
+                    .router()
+                    .ask(
+                        "snapshots of " + directory,
+                        master -> master.listSnapshots(directory, false, "", 1)))
+        .thenAccept(
+            snapshots -> {
+              if (!snapshots.isEmpty()) {
+                throw LeaseFsException.at(
+                    directory.child(name).text(),
+                    ErrorCode.INVALID_PATH,
+                    "holds snapshots, so the source's entry of this name cannot be copied; rename that entry");
+              }
+            });
   }
 
   private CompletableFuture<Void> build(Change change, FilePath directory, boolean created) {
