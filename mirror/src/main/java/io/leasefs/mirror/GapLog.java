@@ -1,7 +1,5 @@
 package io.leasefs.mirror;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorStep;
@@ -39,32 +37,51 @@ final class GapLog {
 
   /** The job that sends this snapshot. A file that both sides have lost must not stop it. */
   CompletableFuture<TreeTransfer.Job> job(String snapshot, List<String> lost) {
-    return (lost.isEmpty()
-            ? completedFuture(UnreadableFiles.NONE)
-            : UnreadableSearch.inSnapshot(source.site, snapshot))
+    return UnreadableSearch.inSnapshot(source.site, snapshot)
         .thenApply(
             atSource -> {
               Set<String> again = new TreeSet<>(lost);
               atSource.all().forEach(again::remove);
               again.addAll(standby.state().gaps());
+              // One round waits for a chunkserver that may only be restarting.
+              Set<String> unreadable = new TreeSet<>(atSource.waiting());
+              unreadable.retainAll(standby.state().gaps());
+              unreadable.addAll(atSource.lost());
               return new TreeTransfer.Job(
                   source.site.directory(),
-                  base(),
+                  equalSnapshot(),
                   snapshot,
                   standby.site.directory(),
                   List.copyOf(again),
                   standby.state().progress().pinned().stream().findFirst(),
-                  base().flatMap(_ -> standby.state().lastRound()).map(Round::snapshot));
+                  base(lost),
+                  unreadable);
             });
   }
 
   /** A source that was promoted with gaps has no snapshot that the other side equals. */
-  private Optional<String> base() {
+  private Optional<String> equalSnapshot() {
     return source
         .state()
         .lastRound()
         .map(Round::snapshot)
         .filter(_ -> source.state().gaps().isEmpty());
+  }
+
+  private Optional<TreeTransfer.Base> base(List<String> lost) {
+    Set<String> unusable = new TreeSet<>(lost);
+    unusable.addAll(source.state().gaps());
+    unusable.addAll(standby.state().gaps());
+    return source
+        .state()
+        .lastRound()
+        .flatMap(
+            sent ->
+                standby
+                    .state()
+                    .lastRound()
+                    .map(
+                        copy -> new TreeTransfer.Base(sent.snapshot(), copy.snapshot(), unusable)));
   }
 
   /** Call it before a round is logged. Fails if the standby's cluster cannot log gaps yet. */

@@ -182,6 +182,7 @@ final class Rounds {
         .thenCompose(_ -> new Rollback(attempt, standby).run())
         .thenCompose(_ -> Ancestors.exposure(source.site, standby.site))
         .thenAccept(this::warnIfNew)
+        .thenCompose(_ -> UnsealableFiles.requireNoneLost(source.site))
         .thenCompose(_ -> start())
         .thenCompose(this::snapshotAndSend);
   }

@@ -3,15 +3,21 @@ package io.leasefs.mirror;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.AdminApi.Finding;
+import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Takes the files out of a standby that were open when it lost their replicas. Their chunks can
@@ -20,6 +26,8 @@ import java.util.function.Supplier;
 final class UnsealableFiles {
   /** Leaves room for a prefix in a name of 255 bytes. */
   private static final int MAX_NAME_CODE_POINTS = 50;
+
+  private static final int MAX_FINDINGS = 1_000;
 
   private final Attempt attempt;
   private final Site site;
@@ -45,18 +53,48 @@ final class UnsealableFiles {
 
   /** Fails with TOO_FEW_SERVERS if such a file prevents snapshots, at a source or a standby. */
   static CompletableFuture<Void> requireNone(Site site) {
+    return forEach(site, UnreadableFiles::all, file -> refuse(site, file));
+  }
+
+  /**
+   * Like {@link #requireNone}, but before a snapshot is tried, which would pause the directory's
+   * writers in vain. It fails only if the open chunk itself is lost.
+   */
+  static CompletableFuture<Void> requireNoneLost(Site site) {
     return forEach(
         site,
-        UnreadableFiles::all,
-        file ->
-            failedFuture(
-                new LeaseFsException(
-                    ErrorCode.TOO_FEW_SERVERS,
-                    site
-                        + ": no snapshot can be taken, because no replica of the open file "
-                        + file
-                        + " can be reached",
-                    "start its chunkservers, or move that file out of the mirrored directory")));
+        UnreadableFiles::lost,
+        file -> Async.tolerate(refuseIfLost(site, file), ErrorCode.NOT_FOUND));
+  }
+
+  private static CompletableFuture<Void> refuseIfLost(Site site, FilePath file) {
+    return site.askAdmin(admin -> admin.check(file, "", MAX_FINDINGS))
+        .thenApply(UnsealableFiles::unavailableChunks)
+        .thenCompose(
+            lost -> site.hasChunk(file, chunk -> isOpen(chunk) && lost.contains(chunk.handle())))
+        .thenCompose(found -> found ? refuse(site, file) : Async.done());
+  }
+
+  private static Set<ChunkHandle> unavailableChunks(List<Finding> findings) {
+    return findings.stream()
+        .filter(finding -> finding.severity() == Severity.UNAVAILABLE)
+        .flatMap(finding -> finding.chunk().stream())
+        .collect(Collectors.toSet());
+  }
+
+  private static CompletableFuture<Void> refuse(Site site, FilePath file) {
+    return failedFuture(
+        new LeaseFsException(
+            ErrorCode.TOO_FEW_SERVERS,
+            site
+                + ": no snapshot can be taken, because no replica of the open file "
+                + file
+                + " can be reached",
+            "start its chunkservers, or move that file out of the mirrored directory"));
+  }
+
+  private static boolean isOpen(ChunkLayout chunk) {
+    return chunk.withoutPlaceholder().seal().isEmpty();
   }
 
   private CompletableFuture<Void> removeAll() {
@@ -78,7 +116,7 @@ final class UnsealableFiles {
                 Async.forEach(
                     files,
                     file ->
-                        site.hasChunk(file, chunk -> chunk.withoutPlaceholder().seal().isEmpty())
+                        site.hasChunk(file, UnsealableFiles::isOpen)
                             .thenCompose(open -> open ? task.apply(file) : Async.done())));
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
@@ -32,10 +33,20 @@ abstract class MirrorFixture {
   static final int FILE_BYTES = 10_000;
   static final MirrorOptions OPTIONS = MirrorOptions.DEFAULT.withInterval(Duration.ofSeconds(2));
 
-  @AutoClose final TwoSiteScript script = new TwoSiteScript(1);
-  final PlainClient mainUser = script.client(script.main);
-  final PlainClient drUser = script.client(script.dr);
+  @AutoClose final TwoSiteScript script;
+  final PlainClient mainUser;
+  final PlainClient drUser;
   FilePath standbyDirectory = DATA;
+
+  MirrorFixture() {
+    this(new TwoSiteScript(1));
+  }
+
+  MirrorFixture(TwoSiteScript script) {
+    this.script = script;
+    this.mainUser = script.client(script.main);
+    this.drUser = script.client(script.dr);
+  }
 
   /** One run of a command, on a host of its own. */
   final class Program {
@@ -95,6 +106,13 @@ abstract class MirrorFixture {
     put(mainUser, "first");
   }
 
+  /** Runs a round that must succeed, and returns the bytes that it has sent. */
+  long round() {
+    Program command = new Program(OPTIONS);
+    script.await(command.once());
+    return command.bytesSent();
+  }
+
   void promote() {
     Program command = new Program(OPTIONS);
     script.await(command.mirror.promote(command.dr));
@@ -135,6 +153,14 @@ abstract class MirrorFixture {
 
   void put(PlainClient user, String name) {
     script.await(user.put(DATA.child(name), content(name)));
+  }
+
+  void clone(PlainClient user, String from, String to) {
+    script.await(
+        user.stack.router.change(
+            "clone",
+            (master, id) ->
+                master.cloneTree(id, DATA.child(from), DATA.child(to), CloneMode.REPLACE)));
   }
 
   void delete(PlainClient user, String name) {

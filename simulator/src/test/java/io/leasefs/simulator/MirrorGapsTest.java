@@ -222,6 +222,80 @@ class MirrorGapsTest extends MirrorFixture {
   }
 
   @Test
+  void failbackAfterAPromotionWithGapsSendsNoMovedOrClonedFile() {
+    skipAFile();
+    promote();
+    script.await(
+        drUser.change(DATA.child("first"), new PathChange.Rename(DATA.child("moved"), false)));
+    clone(drUser, "moved", "skipped");
+
+    assertThat(round()).isZero();
+    assertSidesAreEqual();
+  }
+
+  @Test
+  void lostCopyAndANewCloneOfItAreSentOnce() {
+    script.await(new Program(OPTIONS).once());
+    loseDisks(script.dr);
+    clone(mainUser, "first", "second");
+
+    assertThat(round()).isEqualTo(FILE_BYTES);
+    assertSidesAreEqual();
+  }
+
+  @Test
+  void skippedFileThatIsReplacedByACloneIsNotSent() {
+    skipAFile();
+    clone(mainUser, "first", "skipped");
+
+    assertThat(round()).isZero();
+    assertSidesAreEqual();
+  }
+
+  @Test
+  void lostFileDelaysOnlyTheFirstRoundThatSkipsIt() {
+    script.await(new Program(OPTIONS).once());
+    put(mainUser, "lost");
+    loseDisks(script.main);
+
+    Program service = service(OPTIONS);
+
+    MirrorEvent.RoundCompleted last = service.told(MirrorEvent.RoundCompleted.class).getLast();
+    assertThat(last.gaps().skipped()).containsExactly("lost");
+    assertThat(last.nanos()).isLessThan(SECOND);
+  }
+
+  @Test
+  void lostOpenFileIsReportedAtOnceAndPausesNoWriter() {
+    script.await(new Program(OPTIONS).once());
+    var log = script.await(mainUser.create(DATA.child("log")));
+    script.await(log.append(content("log")));
+    loseDisks(script.main);
+
+    var _ = new Program(OPTIONS).run();
+    script.main.pass(3 * SECOND);
+
+    for (int i = 0; i < 10; i++) {
+      assertThat(List.of(error(mainUser), error(drUser)))
+          .allMatch(text -> text.contains("open file /data/log"));
+      long begun = script.main.loop.now();
+      put(mainUser, "file" + i);
+      assertThat(script.main.loop.now() - begun).isLessThan(SECOND);
+      script.main.pass(SECOND);
+    }
+  }
+
+  @Test
+  void openFileWhoseEarlierChunkIsLostIsAnOrdinaryGap() {
+    put(mainUser, "log");
+    loseDisks(script.main);
+    var log = script.await(mainUser.stack.newClusterFiles().openAppender(DATA.child("log")));
+    script.await(log.append(content("log")));
+
+    assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("(first, log)");
+  }
+
+  @Test
   void blockedRoundKeepsWhatItHasSent() {
     Program blocked = blockARound();
     List<Object> sent = fileIds();

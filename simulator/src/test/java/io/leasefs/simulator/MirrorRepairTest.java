@@ -40,6 +40,16 @@ class MirrorRepairTest extends MirrorFixture {
   }
 
   @Test
+  void repairedFileIsNotSentBack() {
+    script.await(new Program(OPTIONS).once());
+    loseDisks(script.main);
+    assertThat(repair(false)).isEqualTo(Map.of("first", Outcome.REPAIRED));
+
+    assertThat(round()).isZero();
+    assertSidesAreEqual();
+  }
+
+  @Test
   void olderVersionIsUsedOnlyOnRequest() {
     script.await(new Program(OPTIONS).once());
     delete(mainUser, "first");

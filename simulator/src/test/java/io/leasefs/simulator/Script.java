@@ -25,6 +25,7 @@ import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -107,6 +108,28 @@ final class Script implements AutoCloseable {
       int masters,
       long ttlNanos,
       Swarm.Fault... faults) {
+    this(
+        seed,
+        chunkServers,
+        durability,
+        writesOn,
+        writeTimeoutNanos,
+        masters,
+        ttlNanos,
+        FeatureLevel.NEWEST,
+        faults);
+  }
+
+  private Script(
+      long seed,
+      int chunkServers,
+      Durability durability,
+      boolean writesOn,
+      long writeTimeoutNanos,
+      int masters,
+      long ttlNanos,
+      FeatureLevel level,
+      Swarm.Fault... faults) {
     this.writeTimeoutNanos = writeTimeoutNanos;
     LOGGER.setLevel(Level.OFF);
     swarm =
@@ -137,25 +160,33 @@ final class Script implements AutoCloseable {
             LeaseTerms.ofTtl(ttlNanos).driftPpm());
     loop = new EventLoop(seed, this::note);
     world = new SimulatedWorld(loop, swarm, masters);
+    world.masters().startBeforeFinalizing(level);
     records = new RecordLedger(loop);
     world.startAll();
     until(10 * SECOND, "all servers live", () -> liveServers() == chunkServers);
   }
 
   /** Another cluster with the same settings, on the same event loop. */
-  private Script(Script first, int masters) {
+  private Script(Script first, int masters, FeatureLevel level) {
     writeTimeoutNanos = first.writeTimeoutNanos;
     swarm = first.swarm;
     loop = first.loop;
     world = new SimulatedWorld(loop, swarm, masters, Sites.SECOND_PREFIX);
+    world.masters().startBeforeFinalizing(level);
     records = new RecordLedger(loop);
     world.startAll();
     until(10 * SECOND, "all servers live", () -> liveServers() == swarm.chunkServers());
   }
 
   /** Starts a second cluster. Time passes for both, whichever script advances it. */
-  Script addSite(int masters) {
-    return new Script(this, masters);
+  Script addSite(int masters, FeatureLevel level) {
+    return new Script(this, masters, level);
+  }
+
+  /** A quiet world whose upgrade has not been finalized. */
+  static Script atLevel(long seed, int chunkServers, FeatureLevel level) {
+    return new Script(
+        seed, chunkServers, Durability.REPLICATED, true, 20 * SECOND, 1, 2 * SECOND, level);
   }
 
   /** A quiet world with three masters, one of which has been elected. */

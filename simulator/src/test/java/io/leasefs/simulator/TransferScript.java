@@ -14,6 +14,7 @@ import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
@@ -110,11 +111,14 @@ final class TransferScript implements AutoCloseable {
 
     private Job(Optional<String> from, String to, boolean local) {
       FilePath root = ScriptedTree.ROOT;
+      Optional<TreeTransfer.Base> shared =
+          from.flatMap(
+              original ->
+                  copyOfBase.map(copy -> new TreeTransfer.Base(original, copy, Set.copyOf(again))));
       this.job =
           local
               ? new TreeTransfer.Job(root, from, to, root)
-              : new TreeTransfer.Job(
-                  root, from, to, root, again, earlier, from.flatMap(_ -> copyOfBase));
+              : new TreeTransfer.Job(root, from, to, root, again, earlier, shared, Set.of());
       this.local = local;
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.world.Sites;
@@ -20,17 +21,21 @@ final class TwoSiteScript implements AutoCloseable {
 
   /** Each site has one master. */
   TwoSiteScript(long seed) {
-    this(new Script(seed, 3), 1);
+    this(new Script(seed, 3), 1, FeatureLevel.NEWEST);
   }
 
-  private TwoSiteScript(Script main, int drMasters) {
+  private TwoSiteScript(Script main, int drMasters, FeatureLevel drLevel) {
     this.main = main;
-    this.dr = main.addSite(drMasters);
+    this.dr = main.addSite(drMasters, drLevel);
     this.sites = new Sites(main.world, dr.world);
   }
 
   static TwoSiteScript withThreeMasters(long seed) {
-    return new TwoSiteScript(Script.withThreeMasters(seed, 3), 3);
+    return new TwoSiteScript(Script.withThreeMasters(seed, 3), 3, FeatureLevel.NEWEST);
+  }
+
+  static TwoSiteScript of(int chunkServers, FeatureLevel mainLevel, FeatureLevel drLevel) {
+    return new TwoSiteScript(Script.atLevel(1, chunkServers, mainLevel), 1, drLevel);
   }
 
   /** Starts a process on a new host that reaches both sites, unless one is cut off later. */

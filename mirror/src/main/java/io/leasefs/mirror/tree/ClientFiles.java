@@ -110,6 +110,15 @@ public final class ClientFiles implements ClusterFiles {
 
   @Override
   public AsyncReader reader(FileLayout firstPage) {
+    return reader(firstPage, client.timeoutNanos());
+  }
+
+  @Override
+  public AsyncReader readerWithoutRetries(FileLayout firstPage) {
+    return reader(firstPage, 0);
+  }
+
+  private AsyncReader reader(FileLayout firstPage, long retryNanos) {
     AsyncReader.Source shared = client.reads().get();
     var layouts = new LocationCache(1);
     var source =
@@ -120,7 +129,7 @@ public final class ClientFiles implements ClusterFiles {
             shared.reads(),
             shared.policy(),
             /* cachedNanos= */ client.timeoutNanos(),
-            client.timeoutNanos(),
+            retryNanos,
             /* metadata= */ null);
     var reader =
         new AsyncReader(firstPage.file(), firstPage.status().path(), source, client.readMode());

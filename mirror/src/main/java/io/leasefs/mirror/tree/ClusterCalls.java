@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Lists;
 import io.leasefs.client.read.AsyncReader;
+import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -26,6 +27,7 @@ final class ClusterCalls {
   private static final long FIRST_PAUSE_NANOS = 10_000_000;
   private static final long MAX_PAUSE_NANOS = 1_000_000_000;
   private static final long MAX_SEAL_WAIT_NANOS = 60_000_000_000L;
+  private static final int MAX_FINDINGS = 1_000;
 
   private final Steps steps;
   private final ClusterFiles files;
@@ -127,8 +129,23 @@ final class ClusterCalls {
             });
   }
 
+  /** Whether {@code fsck} finds a chunk of the file to be corrupt or unavailable. */
+  CompletableFuture<Boolean> isDamaged(FilePath file) {
+    return steps
+        .call(
+            () ->
+                files
+                    .router()
+                    .askAdmin("fsck " + file, 0, admin -> admin.check(file, "", MAX_FINDINGS)))
+        .thenApply(found -> found.stream().anyMatch(one -> one.severity() != Severity.PENDING));
+  }
+
   AsyncReader reader(ChunkMap file) {
     return files.reader(file.firstPage());
+  }
+
+  AsyncReader readerWithoutRetries(ChunkMap file) {
+    return files.readerWithoutRetries(file.firstPage());
   }
 
   /** Reads a range that lies within the file. */

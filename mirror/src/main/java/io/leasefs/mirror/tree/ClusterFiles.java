@@ -52,6 +52,9 @@ public interface ClusterFiles {
   /** A reader of a file that does not change, given the first page of its chunks. */
   AsyncReader reader(FileLayout firstPage);
 
+  /** Like {@link #reader}, but a read fails once it has tried each replica. */
+  AsyncReader readerWithoutRetries(FileLayout firstPage);
+
   /** Applies an atomic group, and returns the last status, which has no extended attributes. */
   CompletableFuture<FileStatus> apply(List<PathChange.At> group);
 

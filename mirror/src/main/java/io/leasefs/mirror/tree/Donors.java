@@ -4,11 +4,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.RangeMap;
 import com.google.common.collect.TreeRangeMap;
-import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -37,11 +37,25 @@ final class Donors {
     this.phase = phase;
   }
 
-  /** Joins the pages of the master's answer. A master that cannot pair by path has none. */
-  CompletableFuture<SharerPage> sharersOf(Side entry) {
-    Optional<String> from =
-        job.from().filter(_ -> job.base().isPresent() && !suspects.contains(entry));
-    return phase.isByPath() ? addPages(entry.status(), from, NONE) : completedFuture(NONE);
+  /**
+   * Joins the pages of the master's answer. A master that cannot pair by path has none. The master
+   * prefers files of the base, so it is asked again without the base if one of those is unusable.
+   */
+  CompletableFuture<SharerPage> sharersOf(FileStatus wanted) {
+    if (!phase.isByPath()) {
+      return completedFuture(NONE);
+    }
+    return addPages(wanted, job.base().map(TreeTransfer.Base::original), NONE)
+        .thenCompose(
+            found ->
+                found.files().stream().anyMatch(this::isUnusable)
+                    ? addPages(wanted, Optional.empty(), found)
+                    : completedFuture(found));
+  }
+
+  private boolean isUnusable(FilePath donor) {
+    return !isNew(donor)
+        && job.base().orElseThrow().unusable().contains(Transfer.relative(job.baseRoot(), donor));
   }
 
   private CompletableFuture<SharerPage> addPages(
@@ -67,12 +81,14 @@ final class Donors {
 
   /** Plans with the file's previous version and with other files, as far as the target has them. */
   CompletableFuture<ClonePlan> plan(
-      Side entry, ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
-    NavigableMap<FilePath, List<ClonePlan.Offer>> offers = new TreeMap<>();
+      ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
+    // Of equal offers, one from the base needs no other file to be provided first.
+    NavigableMap<FilePath, List<ClonePlan.Offer>> offers =
+        new TreeMap<>(Comparator.comparing(this::isNew).thenComparing(Comparator.naturalOrder()));
     RangeMap<Long, ClonePlan.Place> places = TreeRangeMap.create();
     Consumer<ChunkMap> consider =
         donor -> {
-          if (mayUse(entry, donor.status())) {
+          if (mayUse(donor.status())) {
             offers.put(donor.status().path(), ClonePlan.offers(wanted, donor));
             wanted
                 .shiftsTo(donor)
@@ -95,12 +111,8 @@ final class Donors {
                     .withPlaces(places));
   }
 
-  /** Any other donor of a suspect could give it the very chunks that are not trusted. */
-  private boolean mayUse(Side entry, FileStatus donor) {
-    if (suspects.contains(entry)) {
-      return isNew(donor.path()) && suspects.contains(donor);
-    }
-    return isNew(donor.path()) || (job.base().isPresent() && !suspects.contains(donor));
+  private boolean mayUse(FileStatus donor) {
+    return isNew(donor.path()) || (job.base().isPresent() && !suspects.isUnusable(donor));
   }
 
   /** Whether this run or an earlier one of the job must provide the donor's copy. */

@@ -117,7 +117,7 @@ final class FileContents {
   private CompletableFuture<FileStatus> lookUp(
       Side entry, Optional<FileStatus> present, Optional<String> earlier, Counters.Share share) {
     CompletableFuture<ChunkMap> now = source.sealedChunks(entry.status().path());
-    CompletableFuture<SharerPage> sharers = donors.sharersOf(entry);
+    CompletableFuture<SharerPage> sharers = donors.sharersOf(entry.status());
     CompletableFuture<Optional<ChunkMap>> previous =
         entry
             .counterpart()
@@ -240,19 +240,30 @@ final class FileContents {
 
     /** A copy gets its modification time last. */
     private CompletableFuture<Optional<FileStatus>> finished(Optional<FileStatus> copy) {
-      if (copy.isEmpty()
-          || !Attributes.sameTimeAndLength(now.status(), copy.get())
-          || looksUnchanged()) {
+      if (copy.isEmpty() || !Attributes.sameTimeAndLength(now.status(), copy.get())) {
         return completedFuture(Optional.empty());
       }
+      return (looksUnchanged() ? replacesADamagedFile() : completedFuture(true))
+          .thenCompose(possible -> possible ? isIntact(copy.get()) : completedFuture(false))
+          .thenApply(intact -> copy.filter(_ -> intact));
+    }
+
+    /** That is what {@link FileRepair} leaves, which has the content from this very copy. */
+    private CompletableFuture<Boolean> replacesADamagedFile() {
+      FileStatus old = previous.orElseThrow().status();
+      return old.createdMillis() == now.status().createdMillis()
+          ? completedFuture(false)
+          : source.isDamaged(old.path());
+    }
+
+    private CompletableFuture<Boolean> isIntact(FileStatus copy) {
       return target
-          .chunks(copy.get().path())
+          .chunks(copy.path())
           .thenCompose(
               has ->
                   has.isSealed() && has.hasChecksumOf(now)
                       ? CopySync.isOnDisk(transfer, has)
-                      : completedFuture(false))
-          .thenApply(intact -> copy.filter(_ -> intact));
+                      : completedFuture(false));
     }
 
     private CompletableFuture<Optional<FileStatus>> fromEarlier(Optional<String> snapshot) {
@@ -289,7 +300,7 @@ final class FileContents {
         return completedFuture(Optional.empty());
       }
       return donors
-          .plan(entry, now, previous, others)
+          .plan(now, previous, others)
           .thenCompose(
               plan ->
                   patch(present, plan)

@@ -112,7 +112,7 @@ final class FileSender {
         all,
         () ->
             transfer
-                .reading(wanted, all, source.read(source.reader(wanted), all))
+                .reading(wanted, all, source.read(transfer.reader(wanted), all))
                 .thenCompose(
                     content -> {
                       if (Crc32c.of(content) != wanted.checksum()) {

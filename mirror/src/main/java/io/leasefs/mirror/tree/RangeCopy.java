@@ -80,7 +80,7 @@ final class RangeCopy {
     this.throttle = throttle;
     this.wanted = wanted;
     this.lengthBytes = lengthBytes;
-    this.reader = source.reader(wanted);
+    this.reader = transfer.reader(wanted);
     this.donors = donors;
     this.copy = copy;
     this.progress = transfer.staging().progress(copy);

@@ -44,7 +44,7 @@ final class SkippedFiles {
                 map.unreachable().intersects(Range.closedOpen(failed.start(), failed.end()))
                     ? completedFuture(true)
                     : source
-                        .read(source.reader(map), failed)
+                        .read(transfer.reader(map), failed)
                         .thenApply(_ -> false)
                         .exceptionallyCompose(_ -> source.stat(file.path()).thenApply(_ -> true)));
   }

@@ -10,9 +10,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/** The files of {@link TreeTransfer.Job#again}, whose copies a run does not trust. */
+/**
+ * The files whose copies a run does not trust: those of {@link TreeTransfer.Job#again}, which it
+ * sends again, and those of {@link TreeTransfer.Base#unusable}, which it does not clone.
+ */
 final class Suspects {
   private static final int LOOKUPS_IN_FLIGHT = 64;
 
@@ -27,6 +31,9 @@ final class Suspects {
   /** For each file with hard links, how many of its names are not known yet. */
   private final Map<FileId, Integer> unknownNames = new HashMap<>();
 
+  /** The ids in the base, which also cover the other names of these files. */
+  private final Set<FileId> unusable = new HashSet<>();
+
   private Suspects(Transfer transfer) {
     this.transfer = transfer;
   }
@@ -36,6 +43,7 @@ final class Suspects {
     Cursor<String> paths = Cursor.of(transfer.job().again().iterator());
     return ForEach.run(transfer.steps(), paths, LOOKUPS_IN_FLIGHT, suspects::lookUp)
         .thenCompose(_ -> suspects.findOtherNames())
+        .thenCompose(_ -> suspects.findUnusable())
         .thenApply(_ -> suspects);
   }
 
@@ -47,8 +55,27 @@ final class Suspects {
     return contains(entry.status()) || entry.counterpart().filter(this::contains).isPresent();
   }
 
+  /** Whether the target's copy of this file of the base must not be used. */
+  boolean isUnusable(FileStatus file) {
+    return unusable.contains(file.id());
+  }
+
   Set<String> entriesOf(FilePath directory) {
     return entries.getOrDefault(directory, Set.of());
+  }
+
+  private CompletableFuture<Void> findUnusable() {
+    TreeTransfer.Job job = transfer.job();
+    var paths = new TreeSet<>(job.base().map(TreeTransfer.Base::unusable).orElse(Set.of()));
+    return ForEach.run(
+        transfer.steps(),
+        Cursor.of(paths.iterator()),
+        LOOKUPS_IN_FLIGHT,
+        path ->
+            transfer
+                .source()
+                .findFile(job.baseRoot().child(path))
+                .thenAccept(file -> file.map(FileStatus::id).ifPresent(unusable::add)));
   }
 
   private CompletableFuture<?> lookUp(String path) {

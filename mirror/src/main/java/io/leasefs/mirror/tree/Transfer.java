@@ -2,6 +2,7 @@ package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.tolerate;
 
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
@@ -24,6 +25,13 @@ record Transfer(
   /** A path within a root, without a leading slash. It is empty for the root itself. */
   static String relative(FilePath root, FilePath path) {
     return path.equals(root) ? "" : path.text().substring(root.text().length() + 1);
+  }
+
+  /** Reads a file of the new snapshot. Retries for a lost chunk would delay every round. */
+  AsyncReader reader(ChunkMap file) {
+    return job.unreadable().contains(relative(job.newRoot(), file.status().path()))
+        ? source.readerWithoutRetries(file)
+        : source.reader(file);
   }
 
   /** Notes the failure of a read at the source, for {@link SkippedFiles}. */

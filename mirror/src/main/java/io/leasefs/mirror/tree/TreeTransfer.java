@@ -12,6 +12,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -43,8 +44,9 @@ public final class TreeTransfer {
    *     path at which neither snapshot has a file.
    * @param earlier a snapshot of the target that an abandoned job has left, and that may not exist.
    *     Its finished files are not sent again.
-   * @param base the target's snapshot of its copy of {@code from}. Files that share chunks with
-   *     those of {@code from} are cloned from it.
+   * @param base files that share chunks with those of this snapshot are cloned from their copies
+   * @param unreadable files of the new snapshot that are known to lack a chunk. A failed read of
+   *     one is not retried.
    */
   public record Job(
       FilePath directory,
@@ -53,16 +55,18 @@ public final class TreeTransfer {
       FilePath target,
       List<String> again,
       Optional<String> earlier,
-      Optional<String> base) {
+      Optional<Base> base,
+      Set<String> unreadable) {
     public Job {
       checkArgument(again.size() <= MAX_AGAIN, "%s files to send again", again.size());
       again = List.copyOf(again);
+      unreadable = Set.copyOf(unreadable);
     }
 
     /** A job that uses no snapshot of the target. */
     public Job(
         FilePath directory, Optional<String> from, String to, FilePath target, List<String> again) {
-      this(directory, from, to, target, again, Optional.empty(), Optional.empty());
+      this(directory, from, to, target, again, Optional.empty(), Optional.empty(), Set.of());
     }
 
     /** A job whose target has all files of the old snapshot. */
@@ -78,9 +82,27 @@ public final class TreeTransfer {
       return SnapshotApi.path(directory, to);
     }
 
-    /** Where the base has its copy of a file of the old snapshot. */
+    FilePath baseRoot() {
+      return SnapshotApi.path(directory, base.orElseThrow().original());
+    }
+
+    /** Where the target has its copy of a file of the base. */
     FilePath inBase(FilePath old) {
-      return SnapshotApi.path(target, base.orElseThrow()).child(Transfer.relative(oldRoot(), old));
+      return SnapshotApi.path(target, base.orElseThrow().copy())
+          .child(Transfer.relative(baseRoot(), old));
+    }
+  }
+
+  /**
+   * A snapshot that both sides have.
+   *
+   * @param original its name at the source, which is {@link Job#from} if the job has that
+   * @param copy its name at the target
+   * @param unusable the files whose copies may be lost, outdated or absent
+   */
+  public record Base(String original, String copy, Set<String> unusable) {
+    public Base {
+      unusable = Set.copyOf(unusable);
     }
   }
 
