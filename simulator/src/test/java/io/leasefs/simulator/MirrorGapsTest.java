@@ -253,6 +253,21 @@ class MirrorGapsTest extends MirrorFixture {
   }
 
   @Test
+  void filesThatShareAChunkWithAnUnreadableOneSendItOnce() {
+    loseDisks(script.main);
+    put(mainUser, "a");
+    clone(mainUser, "a", "b");
+    clone(mainUser, "a", "c");
+    script.await(mainUser.stack.newClusterFiles().concat(DATA.child("a"), DATA.child("first")));
+
+    Program command = new Program(OPTIONS);
+    assertThat(script.failureOf(command.once())).hasMessageContaining("(a)");
+
+    assertThat(command.bytesSent()).isEqualTo(FILE_BYTES);
+    assertThat(names(drUser, DATA)).containsExactly("b", "c");
+  }
+
+  @Test
   void lostFileDelaysOnlyTheFirstRoundThatSkipsIt() {
     script.await(new Program(OPTIONS).once());
     put(mainUser, "lost");

@@ -207,10 +207,22 @@ public interface SnapshotApi {
    *
    * @param path a file, relative to the root of {@code to}
    * @param firstIndex the cursor from the previous page; 0 for the first page
+   * @param excluded the full paths of files that the answer must not name
    */
   @Internal
   record SharerQuery(
-      FilePath directory, Optional<String> from, String to, String path, int firstIndex) {}
+      FilePath directory,
+      Optional<String> from,
+      String to,
+      String path,
+      int firstIndex,
+      List<FilePath> excluded) {
+    public static final int MAX_EXCLUDED = 128;
+
+    public SharerQuery {
+      excluded = List.copyOf(excluded);
+    }
+  }
 
   /**
    * The files that share some of a file's chunks.

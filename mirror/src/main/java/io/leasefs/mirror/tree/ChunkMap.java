@@ -115,6 +115,10 @@ final class ChunkMap {
     return ranges(_ -> true);
   }
 
+  RangeSet<Long> rangesOf(Set<ChunkHandle> chunks) {
+    return ranges(extent -> chunks.contains(new ChunkHandle(extent.handle())));
+  }
+
   RangeSet<Long> holes() {
     return ranges(extent -> new ChunkHandle(extent.handle()).isHole());
   }

@@ -12,6 +12,7 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -19,8 +20,10 @@ import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The requests of one job to one cluster. Their futures complete as steps of that job. */
 final class ClusterCalls {
@@ -129,15 +132,20 @@ final class ClusterCalls {
             });
   }
 
-  /** Whether {@code fsck} finds a chunk of the file to be corrupt or unavailable. */
-  CompletableFuture<Boolean> isDamaged(FilePath file) {
+  /** The chunks of a file that {@code fsck} finds to be corrupt or unavailable. */
+  CompletableFuture<Set<ChunkHandle>> damagedChunks(FilePath file) {
     return steps
         .call(
             () ->
                 files
                     .router()
                     .askAdmin("fsck " + file, 0, admin -> admin.check(file, "", MAX_FINDINGS)))
-        .thenApply(found -> found.stream().anyMatch(one -> one.severity() != Severity.PENDING));
+        .thenApply(
+            found ->
+                found.stream()
+                    .filter(one -> one.severity() != Severity.PENDING)
+                    .flatMap(one -> one.chunk().stream())
+                    .collect(Collectors.toSet()));
   }
 
   AsyncReader reader(ChunkMap file) {

@@ -9,9 +9,11 @@ import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -23,12 +25,14 @@ final class Donors {
   private static final int MAX_FILES = 10_000;
 
   private static final int LOOKUPS_IN_FLIGHT = 8;
+  private static final int MAX_SEARCHES = 8;
   private static final SharerPage NONE = new SharerPage(List.of(), false, 0);
 
   private final Transfer transfer;
   private final TreeTransfer.Job job;
   private final Suspects suspects;
   private final TreeTransfer.Phase phase;
+  private final Set<FilePath> unreadable = new HashSet<>();
 
   Donors(Transfer transfer, Suspects suspects, TreeTransfer.Phase phase) {
     this.transfer = transfer;
@@ -37,31 +41,53 @@ final class Donors {
     this.phase = phase;
   }
 
-  /**
-   * Joins the pages of the master's answer. A master that cannot pair by path has none. The master
-   * prefers files of the base, so it is asked again without the base if one of those is unusable.
-   */
+  /** The usable sharers of a file. A master that cannot pair by path names none. */
   CompletableFuture<SharerPage> sharersOf(FileStatus wanted) {
-    if (!phase.isByPath()) {
-      return completedFuture(NONE);
-    }
-    return addPages(wanted, job.base().map(TreeTransfer.Base::original), NONE)
-        .thenCompose(
-            found ->
-                found.files().stream().anyMatch(this::isUnusable)
-                    ? addPages(wanted, Optional.empty(), found)
-                    : completedFuture(found));
+    return phase.isByPath() ? search(wanted, List.of(), MAX_SEARCHES) : completedFuture(NONE);
   }
 
-  private boolean isUnusable(FilePath donor) {
-    return !isNew(donor)
-        && job.base().orElseThrow().unusable().contains(Transfer.relative(job.baseRoot(), donor));
+  /** Notes a new file that has no copy, because the source cannot read it. */
+  void markUnreadable(FilePath donor) {
+    unreadable.add(donor);
+  }
+
+  boolean isUnusable(FilePath donor) {
+    return isNew(donor)
+        ? unreadable.contains(donor)
+        : job.base().orElseThrow().unusable().contains(Transfer.relative(job.baseRoot(), donor));
+  }
+
+  /**
+   * The master names one file for each chunk, so it is asked again if that file is unusable. The
+   * last search leaves out the base, which may have lost any number of clones.
+   */
+  private CompletableFuture<SharerPage> search(
+      FileStatus wanted, List<FilePath> excluded, int searchesLeft) {
+    Optional<String> from =
+        job.base().map(TreeTransfer.Base::original).filter(_ -> searchesLeft > 1);
+    List<FilePath> without =
+        excluded.stream()
+            .filter(file -> from.isPresent() || isNew(file))
+            .limit(SharerQuery.MAX_EXCLUDED)
+            .toList();
+    return addPages(wanted, from, without, NONE)
+        .thenCompose(
+            found -> {
+              List<FilePath> usable =
+                  found.files().stream().filter(one -> !isUnusable(one)).toList();
+              if (usable.size() == found.files().size() || searchesLeft == 1) {
+                return completedFuture(new SharerPage(usable, found.namedByOthers(), 0));
+              }
+              Stream<FilePath> more = found.files().stream().filter(this::isUnusable);
+              return search(
+                  wanted, Stream.concat(without.stream(), more).toList(), searchesLeft - 1);
+            });
   }
 
   private CompletableFuture<SharerPage> addPages(
-      FileStatus wanted, Optional<String> from, SharerPage known) {
+      FileStatus wanted, Optional<String> from, List<FilePath> excluded, SharerPage known) {
     String path = Transfer.relative(job.newRoot(), wanted.path());
-    var query = new SharerQuery(job.directory(), from, job.to(), path, known.nextIndex());
+    var query = new SharerQuery(job.directory(), from, job.to(), path, known.nextIndex(), excluded);
     return transfer
         .source()
         .call(files -> files.findSharers(query))
@@ -75,7 +101,9 @@ final class Donors {
                           .toList(),
                       known.namedByOthers() || page.namedByOthers(),
                       page.nextIndex());
-              return page.nextIndex() == 0 ? completedFuture(all) : addPages(wanted, from, all);
+              return page.nextIndex() == 0
+                  ? completedFuture(all)
+                  : addPages(wanted, from, excluded, all);
             });
   }
 

@@ -11,14 +11,11 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -194,17 +191,24 @@ final class FileContents {
   /** The donor's own turn then reports whether the source can read it. */
   private CompletableFuture<FileId> provideEarly(FileStatus donor) {
     Side entry = Change.created(donor).entry().orElseThrow();
-    Map<FileId, DataRange> failedReads = transfer.counters().failedReads;
-    LeaseFsException unreadable = ErrorReason.NO_SUCH_PATH.at(donor.path().text());
-    if (failedReads.containsKey(donor.id())) {
-      return failedFuture(unreadable);
+    if (hasFailedARead(donor)) {
+      return dropUnreadable(donor);
     }
     Counters.Share share = transfer.counters().new Share(entry);
     return lookUp(entry, Optional.empty(), Optional.empty(), share)
         .thenApply(FileStatus::id)
         .whenComplete((_, _) -> share.setLeft(Counters.expectedBytes(entry)))
         .exceptionallyCompose(
-            why -> failedFuture(failedReads.containsKey(donor.id()) ? unreadable : why));
+            why -> hasFailedARead(donor) ? dropUnreadable(donor) : failedFuture(why));
+  }
+
+  private boolean hasFailedARead(FileStatus file) {
+    return transfer.counters().failedReads.containsKey(file.id());
+  }
+
+  private CompletableFuture<FileId> dropUnreadable(FileStatus donor) {
+    donors.markUnreadable(donor.path());
+    return failedFuture(ErrorReason.NO_SUCH_PATH.at(donor.path().text()));
   }
 
   /** A new version of one file. A copy that it is given holds the previous one, or this one. */
@@ -227,7 +231,15 @@ final class FileContents {
           .thenCompose(kept -> orElse(kept, () -> fromEarlier(earlier)))
           .thenCompose(file -> orElse(file, () -> reuse(present, sharers)))
           .thenCompose(
-              file -> file.isPresent() ? completedFuture(file.get()) : sender.send(now, share));
+              file -> {
+                if (file.isPresent()) {
+                  return completedFuture(file.get());
+                }
+                // The other sharers of an unreadable donor can still share among themselves.
+                return sharers.stream().anyMatch(donors::isUnusable)
+                    ? lookUp(entry, present, earlier, share)
+                    : sender.send(now, share);
+              });
     }
 
     /** Whether an untouched copy would pass for a finished one. */
@@ -253,7 +265,7 @@ final class FileContents {
       FileStatus old = previous.orElseThrow().status();
       return old.createdMillis() == now.status().createdMillis()
           ? completedFuture(false)
-          : source.isDamaged(old.path());
+          : source.damagedChunks(old.path()).thenApply(chunks -> !chunks.isEmpty());
     }
 
     private CompletableFuture<Boolean> isIntact(FileStatus copy) {

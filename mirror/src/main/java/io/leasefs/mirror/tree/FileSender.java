@@ -53,7 +53,7 @@ final class FileSender {
 
   CompletableFuture<FileStatus> send(ChunkMap wanted, Counters.Share share) {
     return isSmall(wanted.status())
-        ? sendSmall(wanted, share)
+        ? transfer.probe(wanted, wanted.all()).thenCompose(_ -> sendSmall(wanted, share))
         : opening(() -> sendLarge(wanted, share));
   }
 

@@ -107,18 +107,11 @@ final class RangeCopy {
   private CompletableFuture<Void> resume(RangeSet<Long> changed) {
     return savedOffset()
         .thenApply(offset -> changed.subRangeSet(Range.atLeast(offset)))
-        .thenCompose(left -> probe(left).thenCompose(_ -> steps.closing(write(left), () -> saved)));
-  }
-
-  /** What is sent before a lost chunk would be sent in vain, in every round. */
-  private CompletableFuture<?> probe(RangeSet<Long> ranges) {
-    RangeSet<Long> doubtful = TreeRangeSet.create(wanted.unreachable());
-    doubtful.removeAll(ranges.complement());
-    if (doubtful.isEmpty()) {
-      return done();
-    }
-    long start = doubtful.span().lowerEndpoint();
-    return read(new DataRange(start, start + 1));
+        .thenCompose(
+            left ->
+                transfer
+                    .probe(wanted, left)
+                    .thenCompose(_ -> steps.closing(write(left), () -> saved)));
   }
 
   private CompletableFuture<ByteBuffer> read(DataRange range) {

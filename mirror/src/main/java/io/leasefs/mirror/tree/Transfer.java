@@ -1,14 +1,19 @@
 package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.tolerate;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** The parts that the phases of one run share. */
@@ -29,9 +34,31 @@ record Transfer(
 
   /** Reads a file of the new snapshot. Retries for a lost chunk would delay every round. */
   AsyncReader reader(ChunkMap file) {
-    return job.unreadable().contains(relative(job.newRoot(), file.status().path()))
-        ? source.readerWithoutRetries(file)
-        : source.reader(file);
+    return isKnownUnreadable(file) ? source.readerWithoutRetries(file) : source.reader(file);
+  }
+
+  /** Reads a byte of a doubtful chunk, because what precedes a lost chunk would be sent in vain. */
+  CompletableFuture<Void> probe(ChunkMap file, RangeSet<Long> ranges) {
+    CompletableFuture<Set<ChunkHandle>> damaged =
+        isKnownUnreadable(file) || counters.failedReads.containsKey(file.status().id())
+            ? source.damagedChunks(file.status().path())
+            : completedFuture(Set.of());
+    return damaged.thenCompose(
+        chunks -> {
+          RangeSet<Long> doubtful = TreeRangeSet.create(file.unreachable());
+          doubtful.addAll(file.rangesOf(chunks));
+          doubtful.removeAll(ranges.complement());
+          if (doubtful.isEmpty()) {
+            return Steps.done();
+          }
+          long start = doubtful.span().lowerEndpoint();
+          var first = new DataRange(start, start + 1);
+          return reading(file, first, source.read(reader(file), first)).thenAccept(_ -> {});
+        });
+  }
+
+  private boolean isKnownUnreadable(ChunkMap file) {
+    return job.unreadable().contains(relative(job.newRoot(), file.status().path()));
   }
 
   /** Notes the failure of a read at the source, for {@link SkippedFiles}. */

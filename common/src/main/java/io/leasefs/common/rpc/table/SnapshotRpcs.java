@@ -225,7 +225,8 @@ public interface SnapshotRpcs extends SnapshotApi {
                       request.hasFrom() ? Optional.of(request.getFrom()) : Optional.empty(),
                       request.getTo(),
                       request.getPath(),
-                      request.getFirstIndex())),
+                      request.getFirstIndex(),
+                      request.getExcludedList().stream().map(FilePath::new).toList())),
           SnapshotsCodec::fromSharers,
           SnapshotsCodec::toSharers);
 
@@ -238,6 +239,7 @@ public interface SnapshotRpcs extends SnapshotApi {
             .setPath(request.path())
             .setFirstIndex(request.firstIndex());
     request.from().ifPresent(proto::setFrom);
+    request.excluded().forEach(file -> proto.addExcluded(file.text()));
     return FIND_SHARERS.call(calls(), proto.build());
   }
 

@@ -2,6 +2,7 @@ package io.leasefs.master.state.snapshot;
 
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
+import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
@@ -12,6 +13,7 @@ import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +27,10 @@ final class SharerSearch {
   /** The place of a chunk in a file of one snapshot. */
   private record Holder(Inode.Directory root, long origin, int index) {}
 
+  /** A file in the snapshot with this root. */
+  private record Version(long root, long origin) {}
+
+  private final Set<Version> excluded = new HashSet<>();
   private final Namespace namespace;
   private final ChunkTable chunks;
   private final Optional<Inode.Directory> fromRoot;
@@ -43,12 +49,17 @@ final class SharerSearch {
     this.toRoot = toRoot;
   }
 
-  SharerPage page(String relative, int firstIndex) {
+  SharerPage page(SharerQuery query) {
+    int firstIndex = query.firstIndex();
     if (firstIndex < 0) {
       throw LeaseFsException.invalid("negative chunk index: " + firstIndex);
     }
+    if (query.excluded().size() > SharerQuery.MAX_EXCLUDED) {
+      throw LeaseFsException.invalid("too many excluded files: " + query.excluded().size());
+    }
+    query.excluded().forEach(this::exclude);
     FilePath path = namespace.pathOf(toRoot);
-    for (String name : new FilePath("/" + relative).names()) {
+    for (String name : new FilePath("/" + query.path()).names()) {
       path = path.child(name);
     }
     Inode.File file = namespace.requireFile(path);
@@ -77,6 +88,12 @@ final class SharerSearch {
     return new SharerPage(List.copyOf(found), namedByOthers, 0);
   }
 
+  private void exclude(FilePath path) {
+    Inode.Directory root =
+        fromRoot.filter(from -> path.isWithin(namespace.pathOf(from))).orElse(toRoot);
+    excluded.add(new Version(root.id, namespace.shared.origin(namespace.requireFile(path))));
+  }
+
   /** A clone can lose its end but not its beginning, so an early place is the most useful. */
   private Optional<Holder> choose(ChunkHandle chunk, long origin) {
     List<ChunkReference> references = namespace.references().of(chunks.get(chunk));
@@ -100,6 +117,7 @@ final class SharerSearch {
           .originIn(root, one.file())
           .ifPresent(origin -> holders.add(new Holder(root, origin, one.index())));
     }
+    holders.removeIf(holder -> excluded.contains(new Version(root.id, holder.origin())));
     return holders;
   }
 }

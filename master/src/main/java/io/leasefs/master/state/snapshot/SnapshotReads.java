@@ -138,7 +138,7 @@ public final class SnapshotReads {
             chunks,
             query.from().map(name -> requireShared(query.directory(), name)),
             requireShared(query.directory(), query.to()))
-        .page(query.path(), query.firstIndex());
+        .page(query);
   }
 
   private Inode.Directory requireShared(FilePath directory, String name) {
