@@ -32,6 +32,9 @@ import java.util.function.Supplier;
 
 /** The effects of {@link PathChange}s. Each returns its inode. A rejection has changed nothing. */
 final class PathChangeApplier {
+  /** A whiteout is stored as an empty file, and a client that is not a mount can write to that. */
+  private static final int WHITEOUT_REPLICATION = 3;
+
   private final Namespace namespace;
   private final ChunkTable chunks;
   private final Function<SessionId, Optional<String>> sessionOwners;
@@ -133,7 +136,8 @@ final class PathChangeApplier {
     // A move onto another name of the same file changes nothing.
     if (namespace.entryOrNull(from) == null) {
       var create =
-          new SmallFiles.Create(from, false, 1, ChunkSpec.MIN_CAPACITY, Durability.REPLICATED, 0);
+          new SmallFiles.Create(
+              from, false, WHITEOUT_REPLICATION, ChunkSpec.MIN_CAPACITY, Durability.REPLICATED, 0);
       Namespace.Slot slot = namespace.slotFor(from, false);
       Inode left =
           namespace.createFile(
