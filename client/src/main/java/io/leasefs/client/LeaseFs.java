@@ -53,6 +53,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.AclSpec;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.ExactTimes;
@@ -671,6 +672,20 @@ public final class LeaseFs implements AutoCloseable {
    */
   public FileStatus setAcl(String path, Acl acl) {
     return change(path, new PathChange.SetAcl(acl));
+  }
+
+  /**
+   * Like {@link #setAcl}, for an ACL that was computed from a status. It replaces only the lists
+   * that differ from those of the status, and fails if another file has taken the path.
+   */
+  public FileStatus changeAcl(FileStatus entry, Acl acl) {
+    List<AclEntry> access = entry.acl().accessOr(entry.mode());
+    var same = new PathChange.Require(entry.id(), Optional.empty(), Optional.empty());
+    var change =
+        new PathChange.SetAcl(
+            Optional.of(acl.access()).filter(entries -> !entries.equals(access)),
+            Optional.of(acl.defaults()).filter(entries -> !entries.equals(entry.acl().defaults())));
+    return apply(List.of(same.at(entry.path()), change.at(entry.path()))).orElseThrow();
   }
 
   /**
