@@ -6,6 +6,9 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
@@ -23,36 +26,70 @@ final class Ancestors {
   private static final int PRIVATE_MODE = 0700;
   private static final int DEFAULT_MODE = 0755;
 
-  /** Who may use a directory. An empty name stands for the administrators. */
-  record Access(String owner, String group, int mode) {
-    static final Access PRIVATE = new Access("", "", PRIVATE_MODE);
+  /**
+   * Who may use a directory. An empty name stands for the administrators.
+   *
+   * @param acl only its access entries
+   */
+  record Access(String owner, String group, int mode, Acl acl) {
+    static final Access PRIVATE = new Access("", "", PRIVATE_MODE, Acl.NONE);
 
     static Access of(FileStatus directory) {
-      return new Access(directory.owner(), directory.group(), directory.mode());
+      return new Access(
+          directory.owner(),
+          directory.group(),
+          directory.mode(),
+          directory.acl().withDefaults(List.of()));
     }
 
+    /** Without an ACL of its own, this leaves the directory's, and sets its mask. */
     CompletableFuture<Void> giveTo(Site site, FilePath directory) {
-      var owners = new PathChange.SetOwner(Optional.of(owner), Optional.of(group));
-      var bits =
-          new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
-      return site.named(site.files().apply(List.of(owners.at(directory), bits.at(directory))))
+      List<PathChange> changes = new ArrayList<>();
+      changes.add(new PathChange.SetOwner(Optional.of(owner), Optional.of(group)));
+      if (!acl.isEmpty()) {
+        changes.add(new PathChange.SetAcl(Optional.of(acl.access()), Optional.empty()));
+      }
+      changes.add(
+          new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty()));
+      return site.named(site.files().apply(changes.stream().map(it -> it.at(directory)).toList()))
           .thenAccept(_ -> {});
     }
 
+    private Access withMode(int bits) {
+      return new Access(owner, group, bits, acl.withMode(bits));
+    }
+
+    /** For a new directory, which may have inherited entries that must go. */
+    private Access replacingAclOf(FileStatus directory) {
+      return directory.acl().access().isEmpty()
+          ? this
+          : new Access(owner, group, mode, acl.withAccess(acl.accessOr(mode)));
+    }
+
     private boolean keepsUsersOut() {
-      return !has(OTHER_SEARCH) || (!group.isEmpty() && !has(GROUP_SEARCH));
+      return !admitsAll(OTHER_SEARCH) || (!group.isEmpty() && !admitsAll(GROUP_SEARCH));
     }
 
     /** Whether this admits nobody whom the other keeps out. An owner can always change the mode. */
     private boolean isAsStrictAs(Access other) {
       boolean sameGroup = group.equals(other.group);
-      return (owner.isEmpty() || owner.equals(other.owner))
-          && (!has(GROUP_SEARCH) || group.isEmpty() || (sameGroup && other.has(GROUP_SEARCH)))
-          && (!has(OTHER_SEARCH) || (sameGroup && other.has(OTHER_SEARCH)));
+      if (!owner.isEmpty() && !owner.equals(other.owner)) {
+        return false;
+      }
+      List<AclEntry> limit = other.acl.accessOr(other.mode);
+      if (sameGroup && Acl.grantsNoMore(acl.accessOr(mode), limit, FileMode.EXECUTE)) {
+        return true;
+      }
+      return (!has(GROUP_SEARCH) || (group.isEmpty() && acl.isEmpty()))
+          && (!has(OTHER_SEARCH) || (sameGroup && other.admitsAll(OTHER_SEARCH)));
     }
 
     private boolean has(int bit) {
       return (mode & bit) != 0;
+    }
+
+    private boolean admitsAll(int bit) {
+      return (acl.narrow(mode) & bit) != 0;
     }
   }
 
@@ -125,11 +162,15 @@ final class Ancestors {
     int mode = access.isPresent() ? PRIVATE_MODE : DEFAULT_MODE;
     return standby
         .change((master, id) -> master.mkdir(id, parent, true, mode))
-        .thenCompose(_ -> access.map(it -> it.giveTo(standby, parent)).orElseGet(Async::done));
+        .thenCompose(
+            created ->
+                access
+                    .map(it -> it.replacingAclOf(created).giveTo(standby, parent))
+                    .orElseGet(Async::done));
   }
 
   private static Access withoutSharedWrites(FileStatus original) {
-    return new Access(original.owner(), original.group(), original.mode() & DEFAULT_MODE);
+    return Access.of(original).withMode(original.mode() & DEFAULT_MODE);
   }
 
   private int height(FileStatus ancestor) {
@@ -146,12 +187,13 @@ final class Ancestors {
   }
 
   private String advice(FileStatus ancestor) {
-    return "give a directory above %s the owner %s, the group %s and the mode %o"
+    Acl acl = Access.of(ancestor).acl();
+    return "give a directory above %s the owner %s, the group %s and the %s"
         .formatted(
             standby,
             FileStatus.displayName(ancestor.owner()),
             FileStatus.displayName(ancestor.group()),
-            ancestor.mode());
+            acl.isEmpty() ? "mode " + Integer.toOctalString(ancestor.mode()) : "ACL " + acl);
   }
 
   /** The site's ancestors from the root, as far as they exist. */

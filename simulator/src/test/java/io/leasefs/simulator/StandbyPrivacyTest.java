@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.mirror.Mirror;
@@ -85,6 +86,33 @@ class StandbyPrivacyTest {
   }
 
   @Test
+  void aNewParentGetsTheAclOfItsOriginalAndInheritsNone() {
+    directory(main, "/home", "carol", 0750);
+    directory(main, "/home/bob", "bob", 0755);
+    setAcl(main, "/home/bob", "u::rwx,u:eve:-,g::rwx,o::rx");
+    setAcl(dr, "/", "u::rwx,g::rx,o::rx,d:u:eve:rwx");
+    script.await(mirror(WORK, false));
+
+    assertThat(stat("/home").acl().access()).isEmpty();
+    assertThat(stat("/home/bob").acl().access())
+        .isEqualTo(Acl.parse("u::rwx,u:eve:-,g::rwx,m::rx,o::rx").access());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"u::rwx,g::rx,o::-", "u::rwx,u:alice:rx,u:eve:rx,g::-,o::-"})
+  void existingParentsThatAdmitMoreThanAnAclAreRefused(String acl) {
+    String original = "u::rwx,u:alice:rx,g::-,o::-";
+    directory(main, "/home/bob", "bob", 0700);
+    directory(dr, "/home/bob", "bob", 0700);
+    setAcl(main, "/home/bob", original);
+    setAcl(dr, "/home/bob", acl);
+    assertThat(script.failureOf(mirror(WORK, false))).hasMessageContaining("/home/bob keeps out");
+
+    setAcl(dr, "/home/bob", original);
+    script.await(mirror(WORK, false));
+  }
+
+  @Test
   void aDirectoryThatCannotBecomeAStandbyKeepsItsOwnerAndMode() {
     directory(dr, "/taken", "alice", 0755);
     script.await(mirror("/taken/work", false));
@@ -122,8 +150,16 @@ class StandbyPrivacyTest {
             new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty())));
   }
 
+  private void setAcl(PlainClient user, String path, String acl) {
+    script.await(user.change(new FilePath(path), new PathChange.SetAcl(Acl.parse(acl))));
+  }
+
+  private FileStatus stat(String path) {
+    return script.await(dr.stack.router.ask("stat", it -> it.stat(new FilePath(path))));
+  }
+
   private String access(String path) {
-    FileStatus found = script.await(dr.stack.router.ask("stat", it -> it.stat(new FilePath(path))));
+    FileStatus found = stat(path);
     return "%s:%s %o".formatted(found.owner(), found.group(), found.mode());
   }
 }

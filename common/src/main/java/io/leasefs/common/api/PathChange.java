@@ -162,6 +162,11 @@ public sealed interface PathChange {
       this(Optional.of(acl.access()), Optional.of(acl.defaults()));
     }
 
+    /** Gives an inode exactly this ACL and the permission bits of this mode. */
+    public static SetAcl exactly(int mode, Acl acl) {
+      return new SetAcl(acl.withAccess(acl.accessOr(mode)));
+    }
+
     /** Returns the mode that an inode has after this change. */
     public int modeAfter(int mode, Acl old) {
       if (access.isEmpty()) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds the changes that give a copy the owner, mode, times and attributes of its original. */
+/** Finds the changes that give a copy the permissions, times and attributes of its original. */
 final class Attributes {
   private Attributes() {}
 
@@ -18,22 +18,37 @@ final class Attributes {
         && one.modifiedTime().equals(other.modifiedTime());
   }
 
+  /** Whether the ACLs differ at most in the entries that the modes repeat. */
+  static boolean sameAcl(FileStatus one, FileStatus other) {
+    return one.acl().equals(other.acl().withMode(one.mode()));
+  }
+
   /** An access time that nobody has set is the creation time, which a copy does not keep. */
   static boolean hasAccessTime(FileStatus status) {
     return status.details().times().accessed().isPresent();
   }
 
   /**
-   * The changes name the copy by its id, and may be followed by others in an atomic group. Owner
-   * and mode come last.
+   * The changes name the copy by its id, and may be followed by others in an atomic group. Owner,
+   * ACL and mode come last.
    */
   static List<PathChange.At> changes(FileStatus wanted, FileStatus copy) {
     List<PathChange.At> changes = new ArrayList<>(changesExceptAccess(wanted, copy));
+    changes.addAll(accessChanges(wanted, copy));
+    return changes;
+  }
+
+  /** They also remove what the copy has inherited from a default ACL. */
+  static List<PathChange.At> accessChanges(FileStatus wanted, FileStatus copy) {
+    List<PathChange.At> changes = new ArrayList<>();
     FilePath byId = FilePath.ofId(copy.id());
     Optional<String> owner = ifDifferent(wanted.owner(), copy.owner());
     Optional<String> group = ifDifferent(wanted.group(), copy.group());
     if (owner.isPresent() || group.isPresent()) {
       changes.add(new PathChange.SetOwner(owner, group).at(byId));
+    }
+    if (!sameAcl(wanted, copy)) {
+      changes.add(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()).at(byId));
     }
     Optional<Integer> mode = ifDifferent(wanted.mode(), copy.mode());
     if (mode.isPresent()) {
@@ -74,7 +89,7 @@ final class Attributes {
   }
 
   private static Xattrs only(String name, Xattrs all) {
-    return all.get(name).map(value -> Xattrs.NONE.with(name, value)).orElse(Xattrs.NONE);
+    return all.filter(name::equals);
   }
 
   private static <T> Optional<T> ifDifferent(T wanted, T present) {

@@ -44,6 +44,16 @@ final class DetachPhase {
     return Narrowing.apply(target, path, present, Narrowing.common(present, wanted));
   }
 
+  /** An older release gives a copy no ACL, so the old snapshot does not tell what the copy has. */
+  private CompletableFuture<Void> narrowIfChanged(FilePath path, Side old) {
+    FileStatus wanted = old.counterpart().orElseThrow();
+    return Narrowing.sameAccess(old.status(), wanted)
+        ? done()
+        : target
+            .find(path)
+            .thenCompose(copy -> copy.map(it -> narrow(path, it, wanted)).orElseGet(Steps::done));
+  }
+
   private CompletableFuture<Void> detachAll() {
     TreeTransfer.Job job = transfer.job();
     if (job.from().isEmpty()) {
@@ -116,7 +126,7 @@ final class DetachPhase {
                 return change.isDirectory() ? stageDirectory(entry, path) : stage(entry, path);
               }
               return change.isDirectory()
-                  ? narrow(path, entry.status(), entry.counterpart().orElseThrow())
+                  ? narrowIfChanged(path, entry)
                   : stageIfItGainsNames(entry, path);
             });
   }

@@ -188,15 +188,8 @@ public final class FileRepair {
         .thenCompose(
             present -> {
               List<PathChange.At> changes =
-                  new ArrayList<>(Attributes.changes(older.orElse(present), staged));
-              changes.add(
-                  new PathChange.SetOwner(
-                          Optional.of(present.owner()), Optional.of(present.group()))
-                      .at(staged.path()));
-              changes.add(
-                  new PathChange.SetAttributes(
-                          Optional.empty(), Optional.of(present.mode()), Optional.empty())
-                      .at(staged.path()));
+                  new ArrayList<>(Attributes.changesExceptAccess(older.orElse(present), staged));
+              changes.addAll(Attributes.accessChanges(present, staged));
               return target.applyAll(changes);
             })
         .thenCompose(

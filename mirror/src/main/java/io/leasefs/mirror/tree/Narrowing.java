@@ -5,8 +5,11 @@ import static io.leasefs.mirror.tree.Steps.tolerate;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,17 +18,23 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>All directories are narrowed before any content arrives, because a file with hard links can be
  * reached through each of them. A file is narrowed before it is written in place. Every entry gets
- * its final owner and mode when all content at and below it is final.
+ * its final owner, mode and ACL when all content at and below it is final. Until then it keeps the
+ * entries of its ACL, and the mode's group bits limit them.
  */
 final class Narrowing {
   private static final int PERMISSION_BITS = 07777;
   private static final int SPECIAL_BITS = 07000;
+  private static final int GROUP_BITS = 070;
   private static final int ALL = 7;
+
+  /** Repeats three bits for the group and for others. */
+  private static final int BOTH_CLASSES = 011;
 
   private Narrowing() {}
 
   static boolean sameAccess(FileStatus one, FileStatus other) {
     return one.mode() == other.mode()
+        && one.acl().access().equals(other.acl().access())
         && one.owner().equals(other.owner())
         && one.group().equals(other.group());
   }
@@ -35,20 +44,38 @@ final class Narrowing {
     return present.mode() & ~PERMISSION_BITS;
   }
 
-  /** The mode that, with the present owner and group, admits only users whom both admit. */
+  /** The mode that, with the present owner, group and ACL, admits only users whom both admit. */
   static int common(FileStatus present, FileStatus wanted) {
-    int owner = wanted.mode() >> 6 & ALL;
-    int group = wanted.mode() >> 3 & ALL;
-    int others = wanted.mode() & ALL;
     boolean sameOwner = present.owner().equals(wanted.owner());
     boolean sameGroup = present.group().equals(wanted.group());
+    int plain = wanted.acl().narrow(wanted.mode());
+    int owner = plain >> 6 & ALL;
+    int group = plain >> 3 & ALL;
+    int others = plain & ALL;
     // Only the first class that matches a user counts, and an empty owner is no user.
     int asOwner = present.owner().isEmpty() ? ALL : sameOwner ? owner : group & others;
     int asNewOwner = sameOwner || wanted.owner().isEmpty() ? ALL : owner;
-    int asGroup = asNewOwner & (sameGroup ? group : group & others);
-    int asOthers = asNewOwner & (sameGroup ? others : group & others);
+    int shared = sameGroup ? sharedBits(present, wanted) : (group & others) * BOTH_CLASSES;
     int special = sameOwner && sameGroup ? wanted.mode() & SPECIAL_BITS : 0;
-    return present.mode() & (~PERMISSION_BITS | special | asOwner << 6 | asGroup << 3 | asOthers);
+    int mode =
+        present.mode()
+            & (~PERMISSION_BITS | special | asOwner << 6 | (shared & (asNewOwner * BOTH_CLASSES)));
+    // Linux ignores an ACL whose mask is empty, and then counts its named users among the others.
+    boolean emptiesMask = (mode & GROUP_BITS) == 0 && (present.mode() & GROUP_BITS) != 0;
+    return emptiesMask && !present.acl().access().isEmpty() ? mode & ~ALL : mode;
+  }
+
+  /** The bits for the group class and for others that can stay, if the group stays the same. */
+  private static int sharedBits(FileStatus present, FileStatus wanted) {
+    List<AclEntry> limit = wanted.acl().accessOr(wanted.mode());
+    int kept = 0;
+    for (int bit = 1; bit <= GROUP_BITS; bit <<= 1) {
+      int mode = kept | (present.mode() & bit);
+      if (Acl.grantsNoMore(present.acl().withMode(mode).accessOr(mode), limit, ALL)) {
+        kept = mode;
+      }
+    }
+    return kept;
   }
 
   static PathChange change(int mode) {

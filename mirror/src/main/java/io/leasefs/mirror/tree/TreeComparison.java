@@ -39,6 +39,7 @@ public final class TreeComparison {
     HARD_LINKS("has other hard links"),
     OWNER("has another owner or group"),
     MODE("has another mode"),
+    ACL("has another ACL"),
     TIMES("has other times"),
     XATTRS("has other extended attributes"),
     UNREADABLE_ORIGINAL("cannot be read in the original"),
@@ -183,6 +184,7 @@ public final class TreeComparison {
         Kind.OWNER,
         original.owner().equals(copy.owner()) && original.group().equals(copy.group()));
     expect(path, Kind.MODE, original.mode() == copy.mode());
+    expect(path, Kind.ACL, Attributes.sameAcl(original, copy));
     expect(
         path,
         Kind.TIMES,

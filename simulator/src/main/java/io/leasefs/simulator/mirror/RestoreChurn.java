@@ -4,6 +4,9 @@ import io.leasefs.client.file.Descriptor;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.AclEntry.Kind;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -44,9 +47,31 @@ final class RestoreChurn {
 
   /** A mode that lets the owner do everything. */
   private PathChange anyMode() {
-    int mode =
-        0700 | RIGHTS[random.nextInt(RIGHTS.length)] << 3 | RIGHTS[random.nextInt(RIGHTS.length)];
+    int mode = 0700 | anyRights() << 3 | anyRights();
     return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
+  }
+
+  /** Replaces the access entries or, less often, the default entries. Some changes remove them. */
+  private PathChange anyAcl(FileStatus entry) {
+    Optional<List<AclEntry>> entries =
+        Optional.of(random.nextInt(4) == 0 ? List.of() : anyEntries());
+    return entry.isDirectory() && random.nextInt(3) == 0
+        ? new PathChange.SetAcl(Optional.empty(), entries)
+        : new PathChange.SetAcl(entries, Optional.empty());
+  }
+
+  private List<AclEntry> anyEntries() {
+    return List.of(
+        new AclEntry(Kind.OWNER, FileMode.ALL),
+        new AclEntry(Kind.USER, pick(Users.NAMES), anyRights()),
+        new AclEntry(Kind.OWNING_GROUP, anyRights()),
+        new AclEntry(Kind.GROUP, pick(Users.NAMES), anyRights()),
+        new AclEntry(Kind.MASK, anyRights() | anyRights()),
+        new AclEntry(Kind.OTHER, anyRights()));
+  }
+
+  private int anyRights() {
+    return RIGHTS[random.nextInt(RIGHTS.length)];
   }
 
   /** Attempts one change, or two that belong together. */
@@ -124,10 +149,13 @@ final class RestoreChurn {
 
   private CompletableFuture<?> changeAccess(FilePath path) {
     PathChange change =
-        random.nextInt(3) > 0
-            ? anyMode()
-            : new PathChange.SetOwner(
-                Optional.of(pick(Users.NAMES)), Optional.of(pick(Users.NAMES)));
+        switch (random.nextInt(5)) {
+          case 0 ->
+              new PathChange.SetOwner(
+                  Optional.of(pick(Users.NAMES)), Optional.of(pick(Users.NAMES)));
+          case 1, 2 -> anyAcl(side.world().state().read(view -> view.stat(path)));
+          default -> anyMode();
+        };
     note(path + " " + change);
     return client.change(path, change);
   }

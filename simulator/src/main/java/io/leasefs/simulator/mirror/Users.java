@@ -1,5 +1,7 @@
 package io.leasefs.simulator.mirror;
 
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.AclEntry.Kind;
 import io.leasefs.common.model.FileStatus;
 import java.math.BigInteger;
 import java.util.HashMap;
@@ -19,29 +21,57 @@ record Users(BigInteger bits) {
   static final Users NONE = new Users(BigInteger.ZERO);
   static final Users ALL = new Users(BigInteger.ONE.shiftLeft(CALLERS).subtract(BigInteger.ONE));
 
-  /** Evaluates modes without the master's code. It keeps its results, which are few. */
+  /** Evaluates modes and ACLs without the master's code. It keeps its results, which are few. */
   static final class Modes {
-    private record Key(String owner, String group, int mode) {}
+    private record Key(String owner, String group, int mode, int bit, List<AclEntry> acl) {}
 
     private final Map<Key, Users> known = new HashMap<>();
 
-    /** Those to whom an entry's mode gives this one bit of rwx. */
+    /** Those to whom an entry's mode and ACL give this one bit of rwx. */
     Users granted(FileStatus entry, int bit) {
       return known.computeIfAbsent(
-          new Key(entry.owner(), entry.group(), entry.mode() & (bit * 0111)), Modes::evaluate);
+          new Key(
+              entry.owner(), entry.group(), entry.mode() & (bit * 0111), bit, entry.acl().access()),
+          Modes::evaluate);
     }
 
     private static Users evaluate(Key key) {
-      int group = NAMES.contains(key.group) ? NAMES.indexOf(key.group) : NAMES.size();
       BigInteger bits = BigInteger.ZERO;
       for (int caller = 0; caller < CALLERS; caller++) {
-        boolean owns = caller % USERS == NAMES.indexOf(key.owner);
-        boolean member = (((caller / USERS) >> group) & 1) != 0;
-        if ((key.mode & (owns ? 0700 : member ? 070 : 07)) != 0) {
+        if (admits(key, caller)) {
           bits = bits.setBit(caller);
         }
       }
       return new Users(bits);
+    }
+
+    private static boolean admits(Key key, int caller) {
+      if (isUser(caller, key.owner)) {
+        return (key.mode & 0700) != 0;
+      }
+      boolean member = isMember(caller, key.group);
+      boolean granted = member && key.acl.isEmpty();
+      for (AclEntry entry : key.acl) {
+        boolean grants = (entry.permissions() & key.bit) != 0;
+        if (entry.kind() == Kind.USER && isUser(caller, entry.name())) {
+          return grants && (key.mode & 070) != 0;
+        }
+        if ((entry.kind() == Kind.GROUP && isMember(caller, entry.name()))
+            || (entry.kind() == Kind.OWNING_GROUP && isMember(caller, key.group))) {
+          member = true;
+          granted |= grants;
+        }
+      }
+      return member ? granted && (key.mode & 070) != 0 : (key.mode & 07) != 0;
+    }
+
+    private static boolean isUser(int caller, String name) {
+      return caller % USERS == NAMES.indexOf(name);
+    }
+
+    private static boolean isMember(int caller, String name) {
+      int group = NAMES.contains(name) ? NAMES.indexOf(name) : NAMES.size();
+      return (((caller / USERS) >> group) & 1) != 0;
     }
   }
 

@@ -2,6 +2,7 @@ package io.leasefs.simulator.workload;
 
 import com.google.common.collect.Sets;
 import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
@@ -40,6 +41,7 @@ public record TreeImage(SortedMap<String, Entry> entries) {
       OptionalInt checksum,
       Optional<String> linkTarget,
       int mode,
+      Acl acl,
       String owner,
       String group,
       Instant modified,
@@ -89,6 +91,7 @@ public record TreeImage(SortedMap<String, Entry> entries) {
         checksum(view, status),
         status.details().linkTarget(),
         status.mode(),
+        status.acl(),
         status.owner(),
         status.group(),
         status.modifiedTime(),
