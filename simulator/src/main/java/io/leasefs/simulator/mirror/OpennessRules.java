@@ -1,5 +1,6 @@
 package io.leasefs.simulator.mirror;
 
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -9,6 +10,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -50,7 +52,7 @@ final class OpennessRules implements RoundRules.Observer {
   private final Map<Fact, Users> allowed = new HashMap<>();
 
   /** The last whole version that each file of the standby has held. */
-  private final Map<FileId, Content> versions = new HashMap<>();
+  private final Map<FileId, StoredTree.Entry> versions = new HashMap<>();
 
   OpennessRules(EventLoop loop) {
     this.loop = loop;
@@ -97,17 +99,31 @@ final class OpennessRules implements RoundRules.Observer {
     }
     Users readers = access.reads.without(allowedTo(new LeftOpen(idOf(access))));
     Optional<Content> known = access.entry.bytes().map(Content::new).filter(allowed::containsKey);
-    if (known.isPresent()) {
-      versions.put(idOf(access), known.get());
+    StoredTree.Entry former = versions.get(idOf(access));
+    // What a truncation leaves of a file may equal another file, which has other readers.
+    boolean cutForOthers =
+        known.isPresent()
+            && former != null
+            && isBeginningOf(access.entry, former)
+            && !readers.without(allowedTo(known.get())).isEmpty();
+    if (known.isPresent() && !cutForOthers) {
+      versions.put(idOf(access), access.entry);
       require(side, path, readers, known.get());
       return;
     }
     // The file is being changed in place, so it has parts of two versions.
     require(side, path, readers, new NextVersion(path));
-    Content former = versions.get(idOf(access));
     if (former != null) {
-      require(side, path, readers, former);
+      require(side, path, readers, new Content(former.bytes().orElseThrow()));
     }
+  }
+
+  private static boolean isBeginningOf(StoredTree.Entry part, StoredTree.Entry whole) {
+    List<ChunkHandle> first = part.chunks().stream().map(ChunkEntry::handle).toList();
+    List<ChunkHandle> all = whole.chunks().stream().map(ChunkEntry::handle).toList();
+    return part.status().lengthBytes() < whole.status().lengthBytes()
+        && first.size() <= all.size()
+        && first.equals(all.subList(0, first.size()));
   }
 
   private void require(MirroredDirectory side, String path, Users users, Fact fact) {
@@ -131,7 +147,7 @@ final class OpennessRules implements RoundRules.Observer {
           || !one.entry.chunks().stream().allMatch(ChunkEntry::isShareable)) {
         allow(new LeftOpen(idOf(one)), one.reads);
       } else if (!one.entry.chunks().isEmpty()) {
-        versions.put(idOf(one), new Content(one.entry.bytes().orElseThrow()));
+        versions.put(idOf(one), one.entry);
       }
     }
   }
