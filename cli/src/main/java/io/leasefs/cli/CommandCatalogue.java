@@ -79,6 +79,8 @@ public final class CommandCatalogue {
             "namespace.Chmod",
             "namespace.Chown",
             "namespace.Chgrp",
+            "namespace.Getfacl",
+            "namespace.Setfacl",
             "namespace.Setrep",
             "namespace.Du",
             "namespace.Quota",

@@ -3,6 +3,7 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.ReadOnlyCommand;
+import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -64,7 +65,7 @@ final class HistoryCommand extends BaseCommand implements ReadOnlyCommand {
           second(status.modifiedTime()),
           version.until().map(HistoryCommand::second).orElse("-"),
           status.isDirectory() ? "-" : Quantities.size(status.lengthBytes(), human),
-          FileMode.format(status.mode()),
+          FileMode.format(status.mode()) + FileRows.aclSuffix(status),
           FileStatus.displayName(status.owner()),
           source,
           version.id());

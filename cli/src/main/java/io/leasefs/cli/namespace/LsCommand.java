@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
 
         Columns: mode, replication, 'open' while the file is being written, size, modification
         time (UTC) and path. Symbolic links are shown with their targets, and are not followed.
+        A '+' after the mode marks an entry with an ACL; see 'leasefs getfacl'.
 
         Examples:
           leasefs mkdir -p /logs/2026
@@ -140,7 +141,7 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
     listing.add(
         status.path().text(),
         FileRows.json(status),
-        FileRows.mode(status),
+        FileRows.mode(status) + FileRows.aclSuffix(status),
         FileRows.isRegular(status) ? Integer.toString(status.replication()) : "-",
         FileStatus.displayName(status.owner()),
         FileStatus.displayName(status.group()),

@@ -3,6 +3,7 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.client.copy.PreparedEntries;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.FileMode;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +31,9 @@ final class MkdirCommand extends BaseCommand {
   @Option(
       names = "--mode",
       paramLabel = "MODE",
-      description = "Mode of a new directory, as for chmod. Default: 755")
-  private String mode = "755";
+      description =
+          "Mode of a new directory, as for chmod. Default: 755, or what a default ACL gives.")
+  private @Nullable String mode;
 
   @Option(
       names = "--owner",
@@ -44,7 +46,10 @@ final class MkdirCommand extends BaseCommand {
 
   @Override
   protected int run() throws Exception {
-    int bits = ModeText.apply(mode, 0755, true);
+    int bits =
+        mode == null
+            ? FileMode.withUmask(0777, FileMode.DEFAULT_UMASK)
+            : ModeText.apply(mode, 0755, true);
     List<PathChange> settings =
         owner == null ? List.of() : List.of(OwnerText.parse(owner).change());
     return each(

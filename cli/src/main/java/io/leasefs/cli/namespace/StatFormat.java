@@ -20,7 +20,8 @@ final class StatFormat {
   private static final Pattern DIRECTIVE = Pattern.compile("(?s)%[-#+'.\\d]*.");
 
   /** The JSON form has these keys only for some entries. */
-  private static final Set<String> OPTIONAL = Set.of("entries", "chunks", "linkTarget", "xattrs");
+  private static final Set<String> OPTIONAL =
+      Set.of("entries", "chunks", "linkTarget", "xattrs", "acl");
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS Z", Locale.ROOT)

@@ -18,6 +18,9 @@ public final class FileRows {
     if (!status.details().xattrs().isEmpty()) {
       object.put("xattrs", List.copyOf(status.details().xattrs().names()));
     }
+    if (!status.acl().isEmpty()) {
+      object.put("acl", List.of(status.acl().toString().split(",", -1)));
+    }
     return object;
   }
 
@@ -43,6 +46,11 @@ public final class FileRows {
   public static String mode(FileStatus status) {
     return (status.folder() ? "d" : status.isSymlink() ? "l" : "-")
         + FileMode.format(status.mode());
+  }
+
+  /** What follows the mode in a listing. */
+  public static String aclSuffix(FileStatus status) {
+    return status.acl().isEmpty() ? "" : "+";
   }
 
   /** What follows the name of a symbolic link; empty for other entries. */

@@ -15,6 +15,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -32,6 +33,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's side of a copy. */
@@ -64,6 +66,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private @Nullable Consumer<String> losses;
   private Reflink reflink = Reflink.NEVER;
   private @Nullable CopiedOwners owners;
+  private CopiedAcls acls;
 
   /** {@code time} turns a source's modification time into that of its copy; empty means now. */
   ClusterTree(
@@ -77,6 +80,7 @@ final class ClusterTree implements FileTree<FilePath> {
     this.time = time;
     this.writeMode = writeMode;
     this.settings = settings;
+    this.acls = new CopiedAcls(client, /* exact= */ false);
   }
 
   /** Makes atomic writes carry a fencing token, which batched ones cannot. */
@@ -98,19 +102,31 @@ final class ClusterTree implements FileTree<FilePath> {
     owners = copied;
   }
 
+  /** Makes the copy of an entry without an ACL have none, even under a default ACL. */
+  void keepExactAcls() {
+    acls = new CopiedAcls(client, /* exact= */ true);
+  }
+
   /** What a new copy at this path needs besides its mode. */
-  private List<PathChange> settingsOf(FilePath path, TreeEntry<?> source) {
+  private List<PathChange> settingsOf(FilePath path, TreeEntry<?> source, int mode) {
+    return Stream.concat(acls.forNew(path, source, mode).stream(), ownerOf(path, source).stream())
+        .toList();
+  }
+
+  private List<PathChange> ownerOf(FilePath path, TreeEntry<?> source) {
     return owners == null || source.owner() == null
         ? List.of()
         : owners.forNew(path, source.owner());
   }
 
   private PreparedEntries prepared(FilePath path, TreeEntry<?> source) {
-    return new PreparedEntries(client, settingsOf(path, source));
+    return new PreparedEntries(client, settingsOf(path, source, source.mode()));
   }
 
   static TreeEntry<FilePath> entry(FileStatus status) {
-    return withoutOwner(status).withOwner(TreeEntry.Owner.of(status));
+    return withoutOwner(status)
+        .withOwner(TreeEntry.Owner.of(status))
+        .withPermissions(status.mode(), status.acl());
   }
 
   private static TreeEntry<FilePath> withoutOwner(FileStatus status) {
@@ -156,6 +172,11 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
+  public Acl aclOf(TreeEntry<FilePath> entry) {
+    return entry.acl();
+  }
+
+  @Override
   public InputStream open(TreeEntry<FilePath> file) {
     return losses != null
         ? new SalvageInput(client, file.path(), losses)
@@ -166,7 +187,7 @@ final class ClusterTree implements FileTree<FilePath> {
   public CompletableFuture<Long> write(
       FilePath path, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException {
-    List<PathChange> initial = settingsOf(path, source);
+    List<PathChange> initial = settingsOf(path, source, source.mode());
     Optional<Long> modifiedMillis = time.apply(source.modifiedMillis());
     InputStream content = in;
     if (writeMode != WriteMode.IN_PLACE
@@ -189,8 +210,9 @@ final class ClusterTree implements FileTree<FilePath> {
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
     }
+    CreateOptions options = source.options().withMode(source.acl().narrow(source.mode()));
     return CompletableFuture.completedFuture(
-        put(path, source.options(), initial, modifiedMillis, content, progress));
+        put(path, options, initial, modifiedMillis, content, progress));
   }
 
   /** Replacing takes two steps, because links cannot be published atomically. */
@@ -329,26 +351,39 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
-  public void createDirectory(FilePath path, TreeEntry<?> source) {
+  public boolean hasPermissions(TreeEntry<FilePath> entry, TreeEntry<?> source) {
+    TreeEntry<FilePath> wanted = acls.wanted(entry, source);
+    return entry.hasModeOf(wanted) && entry.acl().equals(wanted.acl());
+  }
+
+  @Override
+  public TreeEntry<FilePath> createDirectory(FilePath path, TreeEntry<?> source) {
     boolean parents = settings.apply(CreateOptions.DEFAULT).parents();
-    FileStatus _ = prepared(path, source).directory(path, parents, source.mode() | OWNER_ALL);
+    int mode = source.mode() | OWNER_ALL;
+    return entry(
+        new PreparedEntries(client, settingsOf(path, source, mode)).directory(path, parents, mode));
   }
 
   @Override
   public void allowWrites(TreeEntry<FilePath> directory) {
     if ((directory.mode() & OWNER_ALL) != OWNER_ALL) {
-      setIfPermitted(directory.path(), directory.mode() | OWNER_ALL, Optional.empty());
+      setIfPermitted(
+          directory.path(), List.of(modeAndTime(directory.mode() | OWNER_ALL, Optional.empty())));
     }
   }
 
   @Override
-  public void setAttributes(FilePath path, TreeEntry<?> source) {
+  public void setAttributes(TreeEntry<FilePath> present, TreeEntry<?> source) {
+    FilePath path = present.path();
+    TreeEntry<FilePath> wanted = acls.wanted(present, source);
     // A directory that keeps its group also keeps the bit that passes the group on.
-    int setgid =
-        source.isDirectory() && owners == null
-            ? client.stat(path.text()).mode() & FileMode.SETGID
-            : 0;
-    setIfPermitted(path, source.mode() | setgid, time.apply(source.modifiedMillis()));
+    int setgid = source.isDirectory() && owners == null ? present.mode() & FileMode.SETGID : 0;
+    PathChange mode = modeAndTime(wanted.mode() | setgid, time.apply(source.modifiedMillis()));
+    setIfPermitted(
+        path,
+        present.acl().withMode(wanted.mode()).equals(wanted.acl())
+            ? List.of(mode)
+            : List.of(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()), mode));
     if (owners != null && source.owner() != null) {
       FileStatus copy = client.stat(path.text());
       for (PathChange change : CopiedOwners.changes(TreeEntry.Owner.of(copy), source.owner())) {
@@ -357,9 +392,13 @@ final class ClusterTree implements FileTree<FilePath> {
     }
   }
 
-  private void setIfPermitted(FilePath path, int mode, Optional<Long> modifiedMillis) {
-    var change = new MasterApi.Attributes(Optional.empty(), Optional.of(mode), modifiedMillis);
-    if (!Tolerated.run(() -> client.setAttributes(path.text(), change), ErrorCode.PERMISSION)) {
+  private static PathChange modeAndTime(int mode, Optional<Long> modifiedMillis) {
+    return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), modifiedMillis);
+  }
+
+  private void setIfPermitted(FilePath path, List<PathChange> changes) {
+    List<PathChange.At> group = changes.stream().map(change -> change.at(path)).toList();
+    if (!Tolerated.run(() -> client.apply(group), ErrorCode.PERMISSION)) {
       attributeFailures.report(path, "only its owner may set them");
     }
   }

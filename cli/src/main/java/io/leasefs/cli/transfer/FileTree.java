@@ -1,5 +1,6 @@
 package io.leasefs.cli.transfer;
 
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.NameOrder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,9 @@ interface FileTree<P> {
 
   /** The entries of a directory, ordered by {@link NameOrder#compare}. */
   Iterator<TreeEntry<P>> list(P directory) throws IOException;
+
+  /** The ACL of an entry, or one that means the same to {@link Acl#narrow}. */
+  Acl aclOf(TreeEntry<P> entry);
 
   InputStream open(TreeEntry<P> file) throws IOException;
 
@@ -60,13 +64,18 @@ interface FileTree<P> {
     return entry.modifiedMillis() == millis;
   }
 
-  void createDirectory(P path, TreeEntry<?> source) throws IOException;
+  /** Whether an entry has the permissions that a copy of {@code source} should have. */
+  default boolean hasPermissions(TreeEntry<P> entry, TreeEntry<?> source) {
+    return entry.hasModeOf(source);
+  }
+
+  TreeEntry<P> createDirectory(P path, TreeEntry<?> source) throws IOException;
 
   /** Lets the entries of a read-only directory be changed, until its attributes are set again. */
   default void allowWrites(TreeEntry<P> directory) throws IOException {}
 
-  /** Gives a path the mode and modification time of {@code source}, if that is permitted. */
-  void setAttributes(P path, TreeEntry<?> source) throws IOException;
+  /** Gives a copy the permissions and modification time of {@code source}, if that is allowed. */
+  void setAttributes(TreeEntry<P> copy, TreeEntry<?> source) throws IOException;
 
   /** Deletes a file, or a directory with its contents. */
   void delete(P path) throws IOException;

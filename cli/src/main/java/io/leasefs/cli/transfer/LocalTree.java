@@ -11,6 +11,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.nio.Modes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.NameOrder;
 import java.io.ByteArrayInputStream;
@@ -186,6 +187,13 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
+  public Acl aclOf(TreeEntry<Path> entry) {
+    return entry.isLink() || entry.problem() != null || standsForLink(entry.name())
+        ? Acl.NONE
+        : LocalAcls.of(entry.path(), entry.isDirectory());
+  }
+
+  @Override
   public InputStream open(TreeEntry<Path> file) throws IOException {
     if (!standsForLink(file.name())) {
       return new SparseInput(UnchangedInput.open(file.path()), new LocalHoles(file.path()));
@@ -347,13 +355,14 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public void createDirectory(Path path, TreeEntry<?> source) throws IOException {
+  public TreeEntry<Path> createDirectory(Path path, TreeEntry<?> source) throws IOException {
     Path parent = path.getParent();
     if (parent != null && !Files.exists(parent)) {
       Files.createDirectories(parent);
     }
     Files.createDirectory(
         path, PosixFilePermissions.asFileAttribute(Modes.permissions(source.mode() | OWNER_ALL)));
+    return stat(path);
   }
 
   @Override
@@ -364,8 +373,8 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public void setAttributes(Path path, TreeEntry<?> source) throws IOException {
-    setAttributes(path, source, path);
+  public void setAttributes(TreeEntry<Path> copy, TreeEntry<?> source) throws IOException {
+    setAttributes(copy.path(), source, copy.path());
   }
 
   /** Some file systems have no modes, and only the owner may set a mode or a time. */

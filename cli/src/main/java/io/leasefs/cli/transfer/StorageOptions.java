@@ -28,7 +28,8 @@ final class StorageOptions {
   UnaryOperator<CreateOptions> settings(boolean parents) {
     long chunkBytes = Quantities.parseSize(chunkSize);
     Durability durability = sync ? Durability.SYNCED : Durability.REPLICATED;
-    return source -> new CreateOptions(parents, replication, chunkBytes, durability, source.mode());
+    return source ->
+        new CreateOptions(parents, replication, chunkBytes, durability, source.creationMode());
   }
 
   /** These options as they would be typed, each after a space; empty if none was given. */

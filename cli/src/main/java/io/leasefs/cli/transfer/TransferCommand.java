@@ -12,6 +12,8 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import java.io.IOException;
@@ -24,6 +26,7 @@ abstract class TransferCommand extends BaseCommand {
   @Mixin CopyOptions copying = new CopyOptions();
 
   private boolean warnedOfAttributes;
+  private boolean warnedOfAcls;
   private UnaryOperator<LeaseFsException> outcome = UnaryOperator.identity();
 
   @Override
@@ -66,12 +69,36 @@ abstract class TransferCommand extends BaseCommand {
     warnedOfAttributes = true;
   }
 
+  /**
+   * An upload or download cannot keep an ACL, so it takes a mode that grants nobody more. Warns of
+   * the first such entry, or with -v of each.
+   */
+  private <S> TreeEntry<S> asCopied(FileTree<S> from, TreeEntry<S> source, FileTree<?> to) {
+    Acl acl =
+        from instanceof ClusterTree && to instanceof ClusterTree ? Acl.NONE : from.aclOf(source);
+    if (acl.isEmpty()) {
+      return source;
+    }
+    int mode = acl.narrow(source.mode());
+    if (!warnedOfAcls || verbose()) {
+      warn(
+          "%s: warning: its ACL is not copied, and the copy's mode is limited to %s%s"
+              .formatted(
+                  source.path(),
+                  FileMode.format(mode),
+                  verbose() ? "" : "; -v lists all such entries"));
+    }
+    warnedOfAcls = true;
+    return source.withPermissions(mode, Acl.NONE);
+  }
+
   /** Copies one file and returns its length. */
   final <S, T> long copyFile(FileTree<S> from, TreeEntry<S> source, FileTree<T> to, T target)
       throws IOException {
+    TreeEntry<S> copied = asCopied(from, source, to);
     try (Progress progress = progress(commandName() + " " + target, source.lengthBytes())) {
       FileCopy<S, T> copy = new FileCopy<>(from, to, copying.throttle(), progress::add);
-      long length = LeaseFs.join(copy.start(source, target));
+      long length = LeaseFs.join(copy.start(copied, target));
       progress.finish("");
       return length;
     } catch (LeaseFsException e) {
@@ -117,7 +144,8 @@ abstract class TransferCommand extends BaseCommand {
               Printable.shellWord(String.valueOf(source.path())),
               Printable.shellWord(String.valueOf(target)));
       outcome = failure -> report.stoppedBy(failure, hint);
-      new TreeCopy<>(from, to, rules(), copying, report).run(source, target);
+      new TreeCopy<>(from, entry -> asCopied(from, entry, to), to, rules(), copying, report)
+          .run(source, target);
       outcome = UnaryOperator.identity();
       if (!rules().dryRun()) {
         progress.finish(Quantities.count(report.files(), "file", "files"));

@@ -1,5 +1,7 @@
 package io.leasefs.cli.transfer;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import io.leasefs.common.error.ErrorCode;
@@ -11,6 +13,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +46,7 @@ final class TreeCopy<S, T> {
   private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
 
   private final FileTree<S> from;
+  private final UnaryOperator<TreeEntry<S>> asCopied;
   private final FileTree<T> to;
   private final Rules rules;
   private final CopyReport report;
@@ -55,11 +59,19 @@ final class TreeCopy<S, T> {
   /** Second attempts, each of which runs alone. The walk pauses for them, so they stay few. */
   private final Deque<Runnable> retries = new ArrayDeque<>();
 
-  TreeCopy(FileTree<S> from, FileTree<T> to, Rules rules, CopyOptions options, CopyReport report) {
+  /** {@code asCopied} gives each source the permissions that its copy can have. */
+  TreeCopy(
+      FileTree<S> from,
+      UnaryOperator<TreeEntry<S>> asCopied,
+      FileTree<T> to,
+      Rules rules,
+      CopyOptions options,
+      CopyReport report) {
     this.topFilter = options.filter();
     this.files = new FileCopy<>(from, to, options.throttle(), report::transferred);
     this.tasks = new TaskWindow(options.transfers());
     this.from = from;
+    this.asCopied = asCopied;
     this.to = to;
     this.rules = rules;
     this.report = report;
@@ -70,7 +82,7 @@ final class TreeCopy<S, T> {
     try (tasks) {
       TreeEntry<T> existing = to.find(target).orElse(null);
       checkSameKind(source, existing);
-      enter(null, source, existing == null ? target : existing.path(), existing);
+      enter(null, asCopied.apply(source), existing == null ? target : existing.path(), existing);
       while (!walk.isEmpty()) {
         tasks.awaitRoom();
         if (retries.isEmpty()) {
@@ -113,7 +125,7 @@ final class TreeCopy<S, T> {
       // A dry run still sees the entries that it would have deleted.
       boolean deleted =
           rules.dryRun() && rules.delete() && existing != null && isExtra(existing, source);
-      visit(directory, source, deleted ? null : existing);
+      visit(directory, asCopied.apply(source), deleted ? null : existing);
     } catch (IOException | LeaseFsException e) {
       report.failed(String.valueOf(source.path()), e);
     }
@@ -145,7 +157,7 @@ final class TreeCopy<S, T> {
         report.action("chmod", String.valueOf(target));
         if (!rules.dryRun()) {
           parent.unfinished++;
-          setAttributes(parent, existing.path(), source);
+          setAttributes(parent, existing, source);
         }
       }
     }
@@ -165,7 +177,7 @@ final class TreeCopy<S, T> {
   }
 
   private boolean hasAttributes(TreeEntry<T> existing, TreeEntry<S> source) {
-    return existing.hasModeOf(source) && to.hasTime(existing, source.modifiedMillis());
+    return to.hasPermissions(existing, source) && to.hasTime(existing, source.modifiedMillis());
   }
 
   private void checkSameKind(TreeEntry<S> source, @Nullable TreeEntry<T> existing) {
@@ -206,7 +218,7 @@ final class TreeCopy<S, T> {
   /** The walk waits only for the top directory, whose failure is that of the whole copy. */
   private void create(Directory directory) throws IOException {
     if (directory.parent == null) {
-      to.createDirectory(directory.target, directory.source);
+      directory.copy = to.createDirectory(directory.target, directory.source);
       return;
     }
     directory.unfinished++;
@@ -214,7 +226,7 @@ final class TreeCopy<S, T> {
         tasks.submit(
             directory.parent.created,
             () -> {
-              to.createDirectory(directory.target, directory.source);
+              directory.copy = to.createDirectory(directory.target, directory.source);
               return DONE;
             },
             _ -> release(directory),
@@ -319,17 +331,17 @@ final class TreeCopy<S, T> {
   }
 
   /** Sets the attributes of an entry, then releases the directory that holds it. */
-  private void setAttributes(@Nullable Directory parent, T target, TreeEntry<S> source) {
+  private void setAttributes(@Nullable Directory parent, TreeEntry<T> copy, TreeEntry<S> source) {
     var _ =
         tasks.submit(
             DONE,
             () -> {
-              to.setAttributes(target, source);
+              to.setAttributes(copy, source);
               return DONE;
             },
             _ -> release(parent),
             failure -> {
-              report.failed(String.valueOf(target), failure);
+              report.failed(String.valueOf(copy.path()), failure);
               release(parent);
             });
   }
@@ -340,7 +352,7 @@ final class TreeCopy<S, T> {
         directory != null && --directory.unfinished == 0;
         directory = directory.parent) {
       if (directory.needsAttributes()) {
-        setAttributes(directory.parent, directory.target, directory.source);
+        setAttributes(directory.parent, requireNonNull(directory.copy), directory.source);
         return;
       }
     }
@@ -359,6 +371,9 @@ final class TreeCopy<S, T> {
     /** Unfinished tasks and subdirectories, plus one until the walk leaves. */
     int unfinished = 1;
 
+    /** The target as it was found or created. */
+    volatile @Nullable TreeEntry<T> copy;
+
     boolean changed;
     CompletableFuture<Boolean> created = DONE;
 
@@ -369,6 +384,7 @@ final class TreeCopy<S, T> {
       this.source = source;
       this.target = target;
       this.existing = existing;
+      this.copy = existing;
       this.filter = parent == null ? topFilter : parent.filter.below(source);
       this.sources = Iterators.filter(from.list(source.path()), filter::covers);
     }

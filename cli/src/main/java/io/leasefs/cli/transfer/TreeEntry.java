@@ -2,6 +2,7 @@ package io.leasefs.cli.transfer;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileStatus;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the name that the entry has, or would have, in the cluster
  * @param options the mode and, for an entry of the cluster, its storage settings
+ * @param acl known only for entries of the cluster
  * @param linkTarget the target of a {@code LINK}; otherwise empty
  * @param problem why an {@code UNSUPPORTED} entry cannot be copied
  * @param fileKey equal for the names of one file; null if it has only one
@@ -22,6 +24,7 @@ record TreeEntry<P>(
     long lengthBytes,
     long modifiedMillis,
     CreateOptions options,
+    Acl acl,
     String linkTarget,
     @Nullable LeaseFsException problem,
     @Nullable Object fileKey,
@@ -49,22 +52,53 @@ record TreeEntry<P>(
   static <P> TreeEntry<P> of(
       P path, String name, boolean directory, long length, long modified, CreateOptions options) {
     Kind kind = directory ? Kind.DIRECTORY : Kind.FILE;
-    return new TreeEntry<>(path, name, kind, length, modified, options, "", null, null, null);
+    return new TreeEntry<>(
+        path, name, kind, length, modified, options, Acl.NONE, "", null, null, null);
   }
 
   static <P> TreeEntry<P> link(P path, String name, long modifiedMillis, String target) {
     return new TreeEntry<>(
-        path, name, Kind.LINK, 0, modifiedMillis, CreateOptions.DEFAULT, target, null, null, null);
+        path,
+        name,
+        Kind.LINK,
+        0,
+        modifiedMillis,
+        CreateOptions.DEFAULT,
+        Acl.NONE,
+        target,
+        null,
+        null,
+        null);
   }
 
   static <P> TreeEntry<P> unsupported(P path, String name, LeaseFsException problem) {
     return new TreeEntry<>(
-        path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, "", problem, null, null);
+        path,
+        name,
+        Kind.UNSUPPORTED,
+        0,
+        0,
+        CreateOptions.DEFAULT,
+        Acl.NONE,
+        "",
+        problem,
+        null,
+        null);
   }
 
   TreeEntry<P> withFileKey(@Nullable Object key) {
     return new TreeEntry<>(
-        path, name, kind, lengthBytes, modifiedMillis, options, linkTarget, problem, key, owner);
+        path,
+        name,
+        kind,
+        lengthBytes,
+        modifiedMillis,
+        options,
+        acl,
+        linkTarget,
+        problem,
+        key,
+        owner);
   }
 
   TreeEntry<P> withOwner(Owner known) {
@@ -75,10 +109,26 @@ record TreeEntry<P>(
         lengthBytes,
         modifiedMillis,
         options,
+        acl,
         linkTarget,
         problem,
         fileKey,
         known);
+  }
+
+  TreeEntry<P> withPermissions(int mode, Acl other) {
+    return new TreeEntry<>(
+        path,
+        name,
+        kind,
+        lengthBytes,
+        modifiedMillis,
+        options.withMode(mode),
+        other,
+        linkTarget,
+        problem,
+        fileKey,
+        owner);
   }
 
   boolean isDirectory() {
