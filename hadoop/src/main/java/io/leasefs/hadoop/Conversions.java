@@ -17,6 +17,8 @@ import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FsServerDefaults;
 import org.apache.hadoop.fs.FsStatus;
 import org.apache.hadoop.fs.RemoteIterator;
+import org.apache.hadoop.fs.permission.FsAction;
+import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.util.DataChecksum;
 
 /** Converts the client's results into Hadoop's types. */
@@ -106,5 +108,10 @@ final class Conversions {
         return Failures.call(() -> convert.apply(entries.next()));
       }
     };
+  }
+
+  /** The bits of {@link io.leasefs.common.model.FileMode} for one class of users. */
+  static int bits(FsAction action) {
+    return new FsPermission(FsAction.NONE, FsAction.NONE, action).toShort();
   }
 }

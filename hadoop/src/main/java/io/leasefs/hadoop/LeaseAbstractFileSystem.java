@@ -19,6 +19,8 @@ import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.RemoteIterator;
 import org.apache.hadoop.fs.XAttrSetFlag;
 import org.apache.hadoop.fs.impl.FileSystemMultipartUploaderBuilder;
+import org.apache.hadoop.fs.permission.AclEntry;
+import org.apache.hadoop.fs.permission.AclStatus;
 import org.apache.hadoop.fs.permission.FsAction;
 import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.util.Progressable;
@@ -59,13 +61,16 @@ public final class LeaseAbstractFileSystem extends DelegateToFileSystem {
       throws IOException {
     checkPath(path);
     return files.openForWrite(
-        path, flags, files.options(mode, replication, blockSize, parents), progress);
+        path,
+        flags,
+        files.options(Umask.creationMode(mode), replication, blockSize, parents),
+        progress);
   }
 
   @Override
   public void mkdir(Path path, FsPermission mode, boolean parents) throws IOException {
     checkPath(path);
-    files.mkdir(path, mode, parents);
+    files.mkdir(path, Umask.creationMode(mode), parents);
   }
 
   @Override
@@ -91,6 +96,42 @@ public final class LeaseAbstractFileSystem extends DelegateToFileSystem {
   public void access(Path path, FsAction action) throws IOException {
     checkPath(path);
     files.access(path, action);
+  }
+
+  @Override
+  public AclStatus getAclStatus(Path path) throws IOException {
+    checkPath(path);
+    return files.getAclStatus(path);
+  }
+
+  @Override
+  public void setAcl(Path path, List<AclEntry> entries) throws IOException {
+    checkPath(path);
+    files.setAcl(path, entries);
+  }
+
+  @Override
+  public void modifyAclEntries(Path path, List<AclEntry> entries) throws IOException {
+    checkPath(path);
+    files.modifyAclEntries(path, entries);
+  }
+
+  @Override
+  public void removeAclEntries(Path path, List<AclEntry> entries) throws IOException {
+    checkPath(path);
+    files.removeAclEntries(path, entries);
+  }
+
+  @Override
+  public void removeDefaultAcl(Path path) throws IOException {
+    checkPath(path);
+    files.removeDefaultAcl(path);
+  }
+
+  @Override
+  public void removeAcl(Path path) throws IOException {
+    checkPath(path);
+    files.removeAcl(path);
   }
 
   @Override

@@ -31,7 +31,7 @@ final class LeaseFileStatus extends FileStatus {
         status.group().isEmpty() ? DEFAULT_GROUP : status.group(),
         null,
         qualify(fileSystem, status.path().text()),
-        NONE);
+        status.acl().isEmpty() ? NONE : attributes(/* acl= */ true, false, false, false));
     this.fileId = status.id().value();
   }
 

@@ -11,6 +11,7 @@ import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.Xattrs;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.apache.hadoop.HadoopIllegalArgumentException;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.BlockLocation;
@@ -56,6 +58,8 @@ import org.apache.hadoop.fs.StorageStatistics;
 import org.apache.hadoop.fs.XAttrSetFlag;
 import org.apache.hadoop.fs.impl.FileSystemMultipartUploaderBuilder;
 import org.apache.hadoop.fs.impl.OpenFileParameters;
+import org.apache.hadoop.fs.permission.AclEntry;
+import org.apache.hadoop.fs.permission.AclStatus;
 import org.apache.hadoop.fs.permission.FsAction;
 import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.security.AccessControlException;
@@ -78,6 +82,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   private static final long MAX_CHUNK_BYTES = 1L << 30;
   private static final Set<String> CAPABILITIES =
       Set.of(
+          CommonPathCapabilities.FS_ACLS,
           CommonPathCapabilities.FS_APPEND,
           CommonPathCapabilities.FS_CHECKSUMS,
           CommonPathCapabilities.FS_CONCAT,
@@ -357,15 +362,15 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     return openForWrite(path, EnumSet.of(CreateFlag.APPEND), newFiles, progress);
   }
 
-  private FsPermission fileMode(@Nullable FsPermission permission) {
+  private int fileMode(@Nullable FsPermission permission) {
     return umask.apply(permission == null ? FsPermission.getFileDefault() : permission, getConf());
   }
 
   /** Tools pass on the block sizes of other file systems, so the nearest chunk size is used. */
-  CreateOptions options(FsPermission mode, short replication, long blockSize, boolean parents) {
+  CreateOptions options(int mode, short replication, long blockSize, boolean parents) {
     return newFiles
         .withParents(parents)
-        .withMode(mode.toShort())
+        .withMode(mode)
         .withReplication(replication)
         .withChunkBytes(
             blockSize <= 0 ? 0 : Math.max(MIN_CHUNK_BYTES, Math.min(MAX_CHUNK_BYTES, blockSize)));
@@ -497,10 +502,10 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   }
 
   /** As in HDFS, an existing directory is no error even without {@code parents}. */
-  void mkdir(Path path, FsPermission mode, boolean parents) throws IOException {
+  void mkdir(Path path, int mode, boolean parents) throws IOException {
     try {
       String name = absolute(path);
-      Failures.run(() -> write().mkdir(name, parents, mode.toShort()));
+      Failures.run(() -> write().mkdir(name, parents, mode));
     } catch (FileAlreadyExistsException exists) {
       if (parents || !getFileStatus(path).isDirectory()) {
         throw exists;
@@ -589,7 +594,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   public void access(Path path, FsAction action) throws IOException {
     String name = absolute(path);
     try {
-      read().checkAccess(name, new FsPermission(FsAction.NONE, FsAction.NONE, action).toShort());
+      read().checkAccess(name, Conversions.bits(action));
     } catch (LeaseFsException failure) {
       throw Failures.ofEntry(name, failure);
     }
@@ -626,6 +631,53 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
             ? new Quota(Quota.UNLIMITED, Quota.UNLIMITED)
             : onEntry(absolute(path), name -> read().quota(name)).quota();
     return Conversions.contentSummary(usage, quota, defaults.getReplication());
+  }
+
+  // Access control lists
+
+  @Override
+  public AclStatus getAclStatus(Path path) throws IOException {
+    io.leasefs.common.model.FileStatus entry = onEntry(absolute(path), name -> read().stat(name));
+    return Acls.status(new LeaseFileStatus(entry, uri, user), entry.acl());
+  }
+
+  @Override
+  public void setAcl(Path path, List<AclEntry> entries) throws IOException {
+    editAcl(path, (acl, mode) -> Acls.withPermissions(entries).replaceIn(acl, mode));
+  }
+
+  @Override
+  public void modifyAclEntries(Path path, List<AclEntry> entries) throws IOException {
+    editAcl(path, (acl, mode) -> Acls.withPermissions(entries).addTo(acl, mode));
+  }
+
+  @Override
+  public void removeAclEntries(Path path, List<AclEntry> entries) throws IOException {
+    editAcl(path, (acl, mode) -> Acls.spec(entries).removeFrom(acl, mode));
+  }
+
+  @Override
+  public void removeDefaultAcl(Path path) throws IOException {
+    editAcl(path, (acl, mode) -> new Acl(acl.accessOr(mode), List.of()));
+  }
+
+  @Override
+  public void removeAcl(Path path) throws IOException {
+    onEntry(absolute(path), name -> write().setAcl(name, Acl.NONE));
+  }
+
+  /** Takes two requests, so of two concurrent edits of one list, only one may have an effect. */
+  private void editAcl(Path path, BiFunction<Acl, Integer, Acl> edit) throws IOException {
+    onEntry(
+        absolute(path),
+        name -> {
+          io.leasefs.common.model.FileStatus entry = read().stat(name);
+          Acl acl = edit.apply(entry.acl(), entry.mode());
+          if (!entry.isDirectory() && !acl.defaults().isEmpty()) {
+            throw LeaseFsException.invalid(name + ": only a directory has default entries");
+          }
+          return write().changeAcl(entry, acl);
+        });
   }
 
   // Extended attributes

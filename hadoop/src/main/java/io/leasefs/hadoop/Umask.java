@@ -1,5 +1,6 @@
 package io.leasefs.hadoop;
 
+import io.leasefs.common.model.FileMode;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.permission.FsPermission;
 import org.jspecify.annotations.Nullable;
@@ -10,13 +11,23 @@ final class Umask {
 
   private volatile @Nullable Parsed last;
 
-  FsPermission apply(FsPermission permission, Configuration conf) {
+  /** The mode for a creation. Hadoop may already have applied a umask to the permission. */
+  static int creationMode(FsPermission permission) {
+    FsPermission unmasked = permission.getUnmasked();
+    return unmasked == null
+        ? permission.toShort()
+        : FileMode.withUmask(unmasked.toShort(), ~permission.toShort());
+  }
+
+  /** Like {@link #creationMode}, and adds this umask. */
+  int apply(FsPermission permission, Configuration conf) {
     String text = conf.get(FsPermission.UMASK_LABEL, "");
     Parsed parsed = last;
     if (parsed == null || !parsed.text().equals(text)) {
       parsed = new Parsed(text, FsPermission.getUMask(conf));
       last = parsed;
     }
-    return permission.applyUMask(parsed.mask());
+    int mode = creationMode(permission);
+    return FileMode.withUmask(mode, ~FileMode.afterUmask(mode) | parsed.mask().toShort());
   }
 }
