@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -158,6 +160,38 @@ class SharedBucketsTest {
     directory("/" + bucket + "/audit", "alice", "auditors", 0750);
     store(alice, method, bucket, "audit/new/a");
     assertThat(admin.stat("/" + bucket + "/audit/new/a").group()).isEqualTo("auditors");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void objectsInheritADefaultAcl(Method method) {
+    String bucket = "acl-" + method;
+    directory("/" + bucket, "alice", "", 0700);
+    admin.setAcl("/" + bucket, Acl.parse("u::rwx,u:bob:rwx,g::-,o::-,d:u:alice:rwx,d:u:bob:rwx"));
+    store(bob, method, bucket, "new/a");
+    assertThat(admin.stat("/" + bucket + "/new/a").acl())
+        .isEqualTo(Acl.parse("u::rw,u:alice:rwx,u:bob:rwx,g::-,m::rw,o::-"));
+    alice.deleteObject(request -> request.bucket(bucket).key("new/a"));
+    assertThat(admin.entries("/" + bucket)).isEmpty();
+  }
+
+  @Test
+  void neitherTheMaskOfADirectoryNorTheAclOfASourceOpensAnObject() {
+    directory("/masked", "alice", "data", 0755);
+    admin.setAcl("/masked", Acl.parse("u::rwx,u:carol:rwx,g::rx,o::rx"));
+    store(alice, Method.SMALL, "masked", "a");
+    assertThat(admin.stat("/masked/a").mode()).isEqualTo(0644);
+
+    admin.setAcl("/masked/a", Acl.parse("u::rw,u:carol:rw,g::-,o::-"));
+    alice.copyObject(
+        it ->
+            it.sourceBucket("masked")
+                .sourceKey("a")
+                .destinationBucket("masked")
+                .destinationKey("b"));
+    assertThat(admin.stat("/masked/b"))
+        .extracting(FileStatus::mode, FileStatus::acl)
+        .containsExactly(0644, Acl.NONE);
   }
 
   @Test

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** Operations on a single directory entry. */
 final class Entries {
-  private static final int DIRECTORY_MODE = 0755;
+  private static final int DIRECTORY_MODE = FileMode.withUmask(0777, FileMode.DEFAULT_UMASK);
 
   private Entries() {}
 

@@ -82,7 +82,7 @@ final class FileOpener {
   }
 
   private int defaultMode() {
-    return path.getFileSystem().newFiles().mode();
+    return path.getFileSystem().newFiles().creationMode();
   }
 
   private InputStream openInputStream() throws IOException {

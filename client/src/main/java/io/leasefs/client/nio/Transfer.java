@@ -17,6 +17,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -153,14 +154,17 @@ final class Transfer {
     Entries.delete(source);
   }
 
-  /** A copy always has the permissions of its source, so that a private file stays private. */
+  /**
+   * A copy always has the permissions of its source, so that a private file stays private. If the
+   * source has no ACL, the copy may inherit one.
+   */
   private void copyEntry(boolean replace, boolean withAttributes) throws IOException {
     if (from.isDirectory() || from.isSymlink()) {
       deleteTarget();
     }
     FilePath path = FilePath.parse(to.path());
     if (from.isDirectory()) {
-      create(withAttributes, entries -> entries.directory(path, false, from.mode()));
+      create(withAttributes, entries -> entries.directory(path, false, initialMode()));
     } else if (from.isSymlink()) {
       String link = from.details().linkTarget().orElseThrow();
       create(withAttributes, entries -> entries.symlink(path, link));
@@ -175,13 +179,29 @@ final class Transfer {
   /** Like {@code cp -p}, keeps only as much of the ownership as the caller may assign. */
   private void create(boolean withOwner, Consumer<PreparedEntries> creation) {
     LeaseFs client = target.client();
+    List<PathChange> acl =
+        !from.acl().isEmpty() && keepsAcls()
+            ? List.of(PathChange.SetAcl.exactly(from.mode(), from.acl()))
+            : List.of();
     for (PathChange owner : withOwner ? ownerships() : List.<PathChange>of()) {
-      var entries = new PreparedEntries(client, List.of(owner));
+      var entries =
+          new PreparedEntries(client, Stream.concat(acl.stream(), Stream.of(owner)).toList());
       if (Tolerated.run(() -> creation.accept(entries), ErrorCode.PERMISSION)) {
         return;
       }
     }
-    creation.accept(new PreparedEntries(client, List.of()));
+    creation.accept(new PreparedEntries(client, acl));
+  }
+
+  /** A greeting may be older than the upgrade that has allowed the source's ACL. */
+  private boolean keepsAcls() {
+    return source.getFileSystem() == target.getFileSystem()
+        || target.client().greeting().featureLevel().has(Feature.ACLS);
+  }
+
+  /** The copy keeps this mode in a cluster that has no ACLs. */
+  private int initialMode() {
+    return from.acl().narrow(from.mode());
   }
 
   /** The best comes first. An empty name means the administrators, and is not assigned. */
@@ -237,7 +257,7 @@ final class Transfer {
 
   /** The target appears complete or not at all. */
   private void copyFile(boolean replace, boolean withOwner) throws IOException {
-    CreateOptions options = target.getFileSystem().newFiles().withMode(from.mode());
+    CreateOptions options = target.getFileSystem().newFiles().withMode(initialMode());
     try (FileReader reader = source.client().open(from.path().text())) {
       if (to.status().filter(FileStatus::isDirectory).isPresent()) {
         deleteTarget();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -211,6 +212,14 @@ class VolumeStoreTest {
     fs.setMode("/v/a/f", 0600);
     roots.shareWith("/v/a", "2000");
     assertThat(fs.stat("/v/a/f").mode()).isEqualTo(0600);
+  }
+
+  @Test
+  void fsGroupGivesNothingToTheUsersThatAnAclNames() {
+    fs.setAcl("/v/a/f", Acl.parse("u::rw,u:alice:rw,g::-,m::r,o::-"));
+
+    new VolumeRoots(fs).shareWith("/v/a", "2000");
+    assertThat(fs.stat("/v/a/f").acl()).isEqualTo(Acl.parse("u::rw,u:alice:r,g::rw,m::rw,o::-"));
   }
 
   private void createFor(String claim) {

@@ -126,7 +126,7 @@ function entryCells(file) {
     ),
     file.quota && quotaMeters(file.quota),
     span("muted", `${file.owner}:${file.group}`),
-    h("code", null, file.mode),
+    permissions(file),
     span("muted", date(file.modifiedMillis)),
     div(
       "tools",
@@ -225,12 +225,20 @@ function replicaMap(chunks) {
   );
 }
 
+/**
+ * As in `ls -l`, a "+" marks an ACL. Its entries are the tooltip.
+ * @param {Entry} file
+ */
+function permissions({ mode, acl }) {
+  return acl ? h("code", { title: acl.replaceAll(",", "\n") }, `${mode}+`) : h("code", null, mode);
+}
+
 /** @param {FilePage} page */
 const fileBody = ({ status, chunks, next }) => [
   div(
     "actions",
     h("strong", null, size(status)),
-    h("code", null, status.mode),
+    permissions(status),
     span("", `${status.owner}:${status.group}`),
     span("", `modified ${date(status.modifiedMillis)}`),
     div(

@@ -272,6 +272,7 @@ export interface Entry {
   chunkCount: number;
   linkTarget?: string;
   mode: string;
+  acl?: string;
   owner: string;
   group: string;
   totals?: { files: number; lengthBytes: number; lengthIncomplete: boolean };

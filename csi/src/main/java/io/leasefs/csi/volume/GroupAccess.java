@@ -6,8 +6,13 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.AclEntry.Kind;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -19,7 +24,7 @@ import java.util.stream.Stream;
  * link can redirect a change.
  */
 final class GroupAccess {
-  /** Two changes for each must fit in one atomic group. */
+  /** Two changes for each must fit in one atomic group. An entry with an ACL goes alone. */
   private static final int BATCH_ENTRIES = 200;
 
   private static final int DIRECTORY_BITS = 02770;
@@ -40,7 +45,7 @@ final class GroupAccess {
       Iterable<FileStatus> entries = Traverser.forTree(this::children).depthFirstPostOrder(root);
       for (List<FileStatus> batch :
           Iterables.partition(Iterables.filter(entries, this::needsChange), BATCH_ENTRIES)) {
-        if (!tryChange(batch)) {
+        if (batch.stream().anyMatch(GroupAccess::hasAcl) || !tryChange(batch)) {
           batch.forEach(entry -> tryChange(List.of(entry)));
         }
       }
@@ -48,7 +53,18 @@ final class GroupAccess {
   }
 
   private boolean needsChange(FileStatus entry) {
-    return !entry.isSymlink() && !(entry.group().equals(group) && entry.mode() == mode(entry));
+    return !entry.isSymlink()
+        && !(entry.group().equals(group) && entry.mode() == mode(entry) && isGranted(entry));
+  }
+
+  private static boolean hasAcl(FileStatus entry) {
+    return !entry.acl().access().isEmpty();
+  }
+
+  /** Whether the owning group has its permissions, and not only the mask of an ACL. */
+  private static boolean isGranted(FileStatus entry) {
+    int bits = entry.isDirectory() ? DIRECTORY_BITS : FILE_BITS;
+    return (entry.acl().modeWithoutEntries(entry.mode()) & bits) == bits;
   }
 
   /** Returns false if one of the entries has been deleted. */
@@ -59,10 +75,26 @@ final class GroupAccess {
 
   private Stream<PathChange.At> changes(FileStatus entry) {
     FilePath path = FilePath.ofId(entry.id());
-    return Stream.of(
-        new PathChange.SetOwner(Optional.empty(), Optional.of(group)).at(path),
-        new PathChange.SetAttributes(Optional.empty(), Optional.of(mode(entry)), Optional.empty())
-            .at(path));
+    List<PathChange> changes = new ArrayList<>();
+    changes.add(new PathChange.SetOwner(Optional.empty(), Optional.of(group)));
+    if (hasAcl(entry)) {
+      changes.add(new PathChange.SetAcl(Optional.of(entries(entry)), Optional.empty()));
+    }
+    changes.add(
+        new PathChange.SetAttributes(Optional.empty(), Optional.of(mode(entry)), Optional.empty()));
+    return changes.stream().map(change -> change.at(path));
+  }
+
+  /** The mask grows, so named users and groups keep only what the old mask has left them. */
+  private static List<AclEntry> entries(FileStatus entry) {
+    int mask = Acl.maskOf(entry.acl().access());
+    int granted = ((entry.isDirectory() ? DIRECTORY_BITS : FILE_BITS) >> 3) & FileMode.ALL;
+    List<AclEntry> entries = new ArrayList<>();
+    for (AclEntry old : entry.acl().access()) {
+      int bits = old.permissions() & (old.kind().isMasked() ? mask : FileMode.ALL);
+      entries.add(old.withPermissions(old.kind() == Kind.OWNING_GROUP ? bits | granted : bits));
+    }
+    return entries;
   }
 
   private Iterable<FileStatus> children(FileStatus entry) {

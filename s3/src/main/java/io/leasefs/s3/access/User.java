@@ -18,9 +18,15 @@ public record User(Optional<Identity> identity, LeaseFs client) {
       return true;
     }
     Identity user = identity.orElseThrow();
-    int shift =
-        user.name().equals(bucket.owner()) ? 6 : user.groups().contains(bucket.group()) ? 3 : 0;
-    return ((bucket.mode() >> shift) & FileMode.READ) != 0;
+    return bucket
+        .acl()
+        .permits(
+            bucket.mode(),
+            bucket.owner(),
+            bucket.group(),
+            user.name(),
+            user.groups()::contains,
+            FileMode.READ);
   }
 
   boolean mayConfigure(FileStatus bucket) {

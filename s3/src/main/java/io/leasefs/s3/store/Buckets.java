@@ -55,9 +55,7 @@ public final class Buckets {
               fs,
               FilePath.ROOT,
               bucket.path(),
-              isPrivate
-                  ? InheritedModes.DEFAULT_DIRECTORY & ~GROUP_AND_OTHERS
-                  : InheritedModes.DEFAULT_DIRECTORY,
+              isPrivate ? InheritedModes.PRIVATE_DIRECTORY : InheritedModes.DEFAULT_DIRECTORY,
               location.isEmpty() ? Xattrs.NONE : S3Attributes.ofBucket(location));
         }
         return;

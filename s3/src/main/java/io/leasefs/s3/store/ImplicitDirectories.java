@@ -206,9 +206,9 @@ final class ImplicitDirectories {
       return false;
     }
     FileStatus parent = fs.stat(directory.path().parent().text());
-    return directory.mode() == InheritedModes.directoryIn(parent)
+    return InheritedModes.isAsCreated(directory, parent)
         && directory.group().equals(parent.group())
-        && (InheritedModes.isShared(parent)
+        && (InheritedModes.isShared(directory)
             || directory.owner().equals(parent.owner())
             || directory.owner().equals(user));
   }

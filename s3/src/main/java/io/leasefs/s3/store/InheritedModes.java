@@ -1,30 +1,58 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 
 /**
  * The modes of new directories and objects: 0755 and 0644, and writable by whoever may write to
- * their directory. They never have fewer bits, so that one chmod above them opens or closes all.
+ * their directory. They never have fewer bits, so that one chmod above them opens or closes all. If
+ * the directory has a default ACL, that decides instead.
  */
 final class InheritedModes {
-  static final int DEFAULT_DIRECTORY = 0755;
+  static final int DEFAULT_DIRECTORY = FileMode.withUmask(0777, FileMode.DEFAULT_UMASK);
+  static final int PRIVATE_DIRECTORY = 0700;
   private static final int SHARED_WRITE = 0022;
 
   private InheritedModes() {}
 
   static int directoryIn(FileStatus parent) {
-    return DEFAULT_DIRECTORY | (parent.mode() & (SHARED_WRITE | FileMode.STICKY));
+    return FileMode.withUmask(0777 | (parent.mode() & FileMode.STICKY), umaskIn(parent));
   }
 
   /** In a sticky directory only its owner may replace an object, so nobody else may write it. */
   static CreateOptions fileIn(FileStatus parent) {
-    int shared = (parent.mode() & FileMode.STICKY) == 0 ? parent.mode() & SHARED_WRITE : 0;
-    return CreateOptions.DEFAULT.withMode(CreateOptions.DEFAULT.mode() | shared);
+    boolean sticky = (parent.mode() & FileMode.STICKY) != 0;
+    return CreateOptions.DEFAULT.withMode(
+        sticky ? 0644 : FileMode.withUmask(0666, umaskIn(parent)));
+  }
+
+  /** Gives a file that was made elsewhere or earlier the permissions of a new object. */
+  static void giveTo(LeaseFs fs, FileStatus file, FileStatus parent) {
+    Acl.Inherited wanted = parent.acl().inherit(fileIn(parent).creationMode(), false);
+    if (!file.acl().equals(wanted.acl())) {
+      fs.setAcl(file.path().text(), wanted.acl().withAccess(wanted.acl().accessOr(wanted.mode())));
+    }
+    if (file.mode() != wanted.mode()) {
+      fs.setMode(file.path().text(), wanted.mode());
+    }
+  }
+
+  /** Whether a directory has the mode and ACL of a new one. */
+  static boolean isAsCreated(FileStatus directory, FileStatus parent) {
+    Acl.Inherited created = parent.acl().inherit(directoryIn(parent), true);
+    return (directory.mode() & ~(parent.mode() & FileMode.SETGID)) == created.mode()
+        && directory.acl().equals(created.acl());
   }
 
   static boolean isShared(FileStatus directory) {
     return (directory.mode() & SHARED_WRITE) != 0;
+  }
+
+  /** With an ACL, the mode's group bits do not tell what the owning group may do. */
+  private static int umaskIn(FileStatus parent) {
+    return SHARED_WRITE & ~parent.acl().narrow(parent.mode());
   }
 }

@@ -110,10 +110,13 @@ public final class MultipartUploads {
       Optional<StoredObject> published = published(key, id, parts);
       if (published.isEmpty()) {
         publisher.check(key, condition);
+        FileStatus nearest = publisher.inNearestDirectory(key, directory -> directory);
         StoredObject joined =
-            new PartAssembly(
-                    fs, upload, parts, publisher.inNearestDirectory(key, InheritedModes::fileIn))
-                .join();
+            new PartAssembly(fs, upload, parts, InheritedModes.fileIn(nearest)).join();
+        // The upload's directory has the default ACL of the time at which the upload began.
+        if (!upload.directory().acl().defaults().equals(nearest.acl().defaults())) {
+          InheritedModes.giveTo(fs, joined.status(), nearest);
+        }
         published =
             Optional.of(
                 publisher.publish(

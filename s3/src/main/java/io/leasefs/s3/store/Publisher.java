@@ -94,10 +94,7 @@ final class Publisher {
       if (!tryClone(source.status(), path)) {
         return Optional.empty();
       }
-      int mode = inNearestDirectory(key, InheritedModes::fileIn).mode();
-      if (source.status().mode() != mode) {
-        fs.setMode(path, mode);
-      }
+      InheritedModes.giveTo(fs, fs.stat(path), inNearestDirectory(key, nearest -> nearest));
       S3Attributes.setPlannedMetadata(fs, path, metadata);
       FileStatus staged = fs.withFlushedLength(fs.stat(path));
       S3Attributes.removeTags(fs, staged);
