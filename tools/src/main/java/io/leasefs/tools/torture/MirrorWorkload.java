@@ -6,7 +6,9 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.mirror.Site;
 import io.leasefs.mirror.tree.ClientFiles;
 import java.io.IOException;
@@ -27,6 +29,7 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   private static final String KILL = "mirror-kill";
   private static final String STANDBY = "/standby";
   private static final int FILE_BYTES = 64 << 10;
+  private static final Acl SHARED = Acl.parse("u::rw,u:guest:rw,g::r,o::-");
   private static final int PRIVATE_MODE = 0600;
   private static final int MAX_KILL_DELAY_MILLIS = 500;
   private static final Duration ROUND_LIMIT = Duration.ofSeconds(80);
@@ -121,8 +124,10 @@ final class MirrorWorkload implements Workload, AutoCloseable {
     String clone = directory.newSubdirectoryName();
     awaitNewRound();
     directory.clone(name, clone);
+    var _ = client.setAcl(directory.path(clone), SHARED);
     String snapshot = directory.snapshot();
     var _ = client.setMode(directory.path(clone), PRIVATE_MODE);
+    var _ = client.setAcl(directory.path(name), SHARED);
     directory.overwrite(clone, FILE_BYTES);
     awaitNewRound();
     compare(directory);
@@ -130,6 +135,8 @@ final class MirrorWorkload implements Workload, AutoCloseable {
     directory.change(
         new Operation.RestoreSnapshot(snapshot),
         () -> client.snapshots().restore(directory.root(), snapshot));
+    Acl restored = client.stat(directory.path(clone)).acl();
+    Violation.unless(restored.equals(SHARED), "the restore gave " + clone + " the ACL " + restored);
     var _ = client.setMode(directory.path(name), PRIVATE_MODE);
     awaitNewRound();
     compare(directory);
@@ -198,11 +205,14 @@ final class MirrorWorkload implements Workload, AutoCloseable {
   private void compareModes(CheckedDirectory directory, List<String> names) {
     for (String name : names) {
       String copy = inStandby(directory.path(name));
-      int expected = admin.stat(directory.path(name)).mode();
-      int mode = admin.stat(copy).mode();
-      Violation.unless(
-          mode == expected, "%s has the mode %o, not %o".formatted(copy, mode, expected));
+      String expected = permissions(admin.stat(directory.path(name)));
+      String found = permissions(admin.stat(copy));
+      Violation.unless(found.equals(expected), copy + " has " + found + ", not " + expected);
     }
+  }
+
+  private static String permissions(FileStatus entry) {
+    return "the mode %o and the ACL '%s'".formatted(entry.mode(), entry.acl());
   }
 
   private String inStandby(String path) {

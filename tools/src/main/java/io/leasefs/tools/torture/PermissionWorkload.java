@@ -3,12 +3,13 @@ package io.leasefs.tools.torture;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.Quota;
 import io.leasefs.tools.torture.CheckedDirectory.Request;
 import io.leasefs.tools.torture.Workload.Step;
 import java.util.List;
 
-/** Checks that a second user can do exactly what a file's mode allows. Needs secure mode. */
+/** Checks that a second user can do exactly what a file's mode and ACL allow. Needs secure mode. */
 final class PermissionWorkload implements Workload {
   static final String NAME = "permissions";
   private static final String GUEST = "guest";
@@ -16,8 +17,10 @@ final class PermissionWorkload implements Workload {
 
   private final LeaseFs admin;
   private final LeaseFs guest;
+  private final Upgrade upgrade;
 
-  PermissionWorkload(Clients clients) {
+  PermissionWorkload(Clients clients, Upgrade upgrade) {
+    this.upgrade = upgrade;
     this.admin = clients.admin();
     this.guest = clients.user(GUEST);
   }
@@ -27,7 +30,8 @@ final class PermissionWorkload implements Workload {
     return List.of(
         new Step("permission-denied", this::denied),
         new Step("group-read", this::groupRead),
-        new Step("write-only", this::writeOnly));
+        new Step("write-only", this::writeOnly),
+        new Step("acl-read", this::aclRead));
   }
 
   private void denied(CheckedDirectory directory) {
@@ -63,6 +67,24 @@ final class PermissionWorkload implements Workload {
     int length = directory.random().nextInt(directory.length(name));
     directory.change(new Operation.Truncate(name, length), () -> guest.truncate(path, length));
     deny(directory, "read", () -> guest.open(path).close());
+  }
+
+  /** An entry for the guest overrides the bits for others, and the mask limits it. */
+  private void aclRead(CheckedDirectory directory) throws InterruptedException {
+    upgrade.finish();
+    String name = newFile(directory, 0644);
+    String path = directory.path(name);
+    LeaseFs owner = directory.client();
+    var _ = owner.setAcl(path, Acl.parse("u::rw,u:" + GUEST + ":-,g::r,o::r"));
+    deny(directory, "read against the ACL", () -> guest.open(path).close());
+    deny(directory, "setfacl", () -> guest.setAcl(path, Acl.NONE));
+    var _ = owner.setAcl(path, Acl.parse("u::rw,u:" + GUEST + ":r,g::-,o::-"));
+    Violation.unless(
+        Observer.readBytes(guest, path).equals(directory.content(name)),
+        "a user whom the ACL names read other bytes from " + path);
+    deny(directory, "append", () -> guest.append(path).close());
+    var _ = owner.setMode(path, 0600);
+    deny(directory, "read against the mask", () -> guest.open(path).close());
   }
 
   private static String newFile(CheckedDirectory directory, int mode) {

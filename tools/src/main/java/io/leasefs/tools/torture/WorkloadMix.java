@@ -106,7 +106,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients, upgrade));
     workloads.putAll(InterfaceWorkload.all(frontends, clients.admin(), upgrade));
     if (clients.isSecure()) {
-      workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients));
+      workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients, upgrade));
     }
     return workloads;
   }
