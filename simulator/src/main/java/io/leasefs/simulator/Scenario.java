@@ -17,6 +17,8 @@ import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.workload.AclRules;
+import io.leasefs.simulator.workload.AclWorkload;
 import io.leasefs.simulator.workload.AllowanceRules;
 import io.leasefs.simulator.workload.AllowanceWorkload;
 import io.leasefs.simulator.workload.AttributeWorkload;
@@ -99,6 +101,7 @@ final class Scenario {
   private static final long RACKS = 0x7261636b73000000L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
   private static final long LEVELS = 0x6c6576656c730000L;
+  private static final long ACLS = 0x61636c7300000000L;
   private static final long VERSIONS = 0x76657273696f6e73L;
 
   private static final long MIRROR = 0x6d6972726f720000L;
@@ -215,6 +218,9 @@ final class Scenario {
     }
     if (runs(Workload.LINKS)) {
       world.checks().observe(new RemovalRules(loop));
+    }
+    if (runs(Workload.ACLS)) {
+      world.checks().observe(new AclRules(loop));
     }
     this.snapshots = runs(Workload.SNAPSHOTS) ? new SnapshotRules(loop, records, edited) : null;
     // An entry may have to wait for the commit of the one before it.
@@ -383,6 +389,11 @@ final class Scenario {
     }
     if (runs(Workload.VERSIONS) && position == 0) {
       client.run(new VersionWorkload(client.stack(), streamOf(VERSIONS), runs(Workload.UPGRADE)));
+    }
+    if (runs(Workload.ACLS) && position < 2) {
+      client.run(
+          new AclWorkload(
+              world, client.stack(), delegations, streamOf(ACLS), runs(Workload.UPGRADE)));
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -15,6 +17,7 @@ import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.ScriptedMount;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -59,6 +62,31 @@ class MountScenariosTest {
     assertThat(await(lookup).lengthBytes()).isEqualTo(20);
     assertThat(await(change).isDirectory()).isTrue();
     assertThat(holder.losses).isEmpty();
+  }
+
+  @Test
+  void holderShowsTheAclThatANewFileInherits() {
+    await(
+        holder.change(
+            directory, new PathChange.SetAcl(Acl.parse("u::7,g::5,o::5,d:u:bob:6,d:o::0"))));
+    await(save("new", 1));
+    FileStatus shown = await(holder.stat(directory, "new"));
+    assertThat(holder.delegated()).containsExactly(directory.path());
+
+    assertThat(shown.acl()).isEqualTo(Acl.parse("u::6,u:bob:6,g::5,m::4,o::0"));
+    assertThat(shown.mode()).isEqualTo(0640);
+    assertThat(await(other.stat(directory, "new")).acl()).isEqualTo(shown.acl());
+  }
+
+  @Test
+  void defaultAclDoesNotLimitTheChmodOfAnUnsentFile() {
+    await(holder.change(directory, new PathChange.SetAcl(Acl.parse("u::7,g::5,o::5,d:o::0"))));
+    Descriptor open = await(holder.create(directory, "new", 1));
+    var chmod = new PathChange.SetAttributes(Optional.empty(), Optional.of(0644), Optional.empty());
+    await(holder.change(await(holder.stat(directory, "new")), chmod));
+    await(open.release());
+
+    assertThat(await(other.stat(directory, "new")).mode()).isEqualTo(0644);
   }
 
   @Test

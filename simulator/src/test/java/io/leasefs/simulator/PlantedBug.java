@@ -77,6 +77,7 @@ record PlantedBug(
           Workload.MIRROR,
           Workload.LOST_ANSWERS,
           Workload.VERSIONS,
+          Workload.ACLS,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();

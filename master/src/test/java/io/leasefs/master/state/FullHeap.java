@@ -5,6 +5,7 @@ import static com.google.common.base.Preconditions.checkState;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Durability;
@@ -43,6 +44,7 @@ final class FullHeap {
     CHUNKS,
     OPEN_FILES,
     ATTRIBUTES,
+    ACLS,
     LINKS,
     SNAPSHOTS,
     SHARED_SNAPSHOTS,
@@ -136,6 +138,16 @@ final class FullHeap {
                 path(name),
                 new PathChange.SetOwner(Optional.of("u" + number), Optional.empty()),
                 0));
+      }
+      case ACLS -> {
+        if (number == 0) {
+          apply(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+        }
+        change(name, new PathChange.Mkdir(false, 0755));
+        String named = "d:u:" + LONG.substring(150) + number + ":7,d:g:staff:5";
+        change(name, new PathChange.SetAcl(Acl.parse("u::7,g::5,o::0," + named)));
+        change(name + "/a", new PathChange.Mkdir(false, 0770));
+        change(name + "/b", new PathChange.Mkdir(false, 0750));
       }
       case LINKS -> change(name, new PathChange.CreateSymlink(number + LONG));
       case SNAPSHOTS -> copy(CopyTree.Kind.SNAPSHOT, template(), "/t/.snapshot/" + number);

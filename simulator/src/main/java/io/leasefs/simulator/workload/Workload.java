@@ -61,7 +61,9 @@ public enum Workload {
   /** Clients miss the answers to their writes, while chunks are sealed and sessions expire. */
   LOST_ANSWERS(5),
   /** Versions in the trash are restored, copied and purged. */
-  VERSIONS(3);
+  VERSIONS(3),
+  /** ACLs, modes and umasks, with and without delegations. */
+  ACLS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -6,6 +6,7 @@ import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.write.append.AsyncAppender;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -112,6 +113,10 @@ public final class ScriptedMount {
 
   public CompletableFuture<ByteBuffer> read(Descriptor open) {
     return client.read(open);
+  }
+
+  public CompletableFuture<FileStatus> change(FileStatus entry, PathChange change) {
+    return client.namespace.change(entry.id(), entry.path(), List.of(change));
   }
 
   public MetadataCache newCache() {

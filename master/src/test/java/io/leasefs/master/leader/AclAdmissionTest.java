@@ -1,0 +1,65 @@
+package io.leasefs.master.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FilePath;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** When the leader accepts an ACL, and to whom it delegates what has one. */
+class AclAdmissionTest {
+  private static final FilePath INNER = new FilePath("/d/inner");
+  private static final PathChange SHARE =
+      new PathChange.SetAcl(Acl.parse("u::rwx,u:bob:rx,g::-,o::-,d:u:bob:rx"));
+
+  private World world = withDirectory(FeatureLevel.NEWEST);
+
+  @Test
+  void anOlderHolderLeavesWhatHasAnAclToTheMaster() {
+    world.get(change(SHARE));
+    DelegationHolder older = new DelegationHolder(world, 11);
+    assertThat(older.obtains("/d/inner")).isFalse();
+    assertThat(older.holding("/d").lookUp("/d/inner").leased()).isFalse();
+    older.close();
+
+    assertThat(new DelegationHolder(world, 12, true).holding("/d").lookUp("/d/inner").leased())
+        .isTrue();
+  }
+
+  @Test
+  void aFullHeapAllowsOnlyRemoval() {
+    var chmod = new PathChange.SetAttributes(Optional.empty(), Optional.of(0700), Optional.empty());
+    world.get(change(SHARE));
+    world.heapNearlyFull = true;
+    assertThat(world.refusal(change(SHARE))).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(world.refusal(change(chmod))).isEqualTo(ErrorCode.NO_SPACE);
+
+    world.get(change(new PathChange.SetAcl(Acl.NONE)));
+    world.get(change(chmod));
+    assertThat(world.state.stat(INNER).acl()).isEqualTo(Acl.NONE);
+  }
+
+  @Test
+  void nothingIsLoggedBeforeTheUpgradeIsFinalized() {
+    world = withDirectory(new FeatureLevel(3));
+    assertThat(world.refusal(change(SHARE))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+  }
+
+  private static World withDirectory(FeatureLevel level) {
+    World world = World.at(level);
+    world.get(world.client.mkdir(world.request(), INNER, true, 0755));
+    return world;
+  }
+
+  private CompletableFuture<?> change(PathChange change) {
+    var batch = new SmallFiles.Batch(List.of(change.at(INNER)), List.of(), false);
+    return world.client.writeFiles(world.request(), batch);
+  }
+}

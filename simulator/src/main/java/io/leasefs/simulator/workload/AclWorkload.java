@@ -1,0 +1,224 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Exemption;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/**
+ * One mount that sets ACLs and modes in a tree of its own, and creates entries with a umask. What
+ * it sees, and then what another client sees, must equal an {@link AclModel}. It also sets the ACLs
+ * of cached paths, where {@link CacheRules} and {@link SnapshotRules} see them.
+ */
+public final class AclWorkload extends SteppedWorkload {
+  static final String NAME = "ACLS";
+  static final FilePath ROOT = new FilePath("/acls");
+  static final String GROUP = "staff";
+  private static final int STEPS = 4;
+  private static final int CHANGES = 10;
+
+  /** A file or directory with the permissions that it should have. */
+  private static final class Entry {
+    final FileStatus status;
+    AclModel expected;
+
+    Entry(FileStatus status, AclModel expected) {
+      this.status = status;
+      this.expected = expected;
+    }
+  }
+
+  private final EventLoop loop;
+  private final DelegatingClient mount;
+  private final boolean leasesHold;
+  private final List<Entry> entries = new ArrayList<>();
+
+  /** Whether a change has failed or was lost, so that the next step needs a new tree. */
+  private boolean uncertain = true;
+
+  /**
+   * @param upgrading whether the cluster starts at a feature level that refuses ACLs
+   */
+  public AclWorkload(
+      SimulatedWorld world,
+      ClientStack client,
+      DelegationRules rules,
+      Random random,
+      boolean upgrading) {
+    super(
+        NAME,
+        client,
+        random,
+        STEPS,
+        upgrading
+            ? Set.of(ErrorCode.FENCED, ErrorCode.INVALID_ARGUMENT)
+            : Set.of(ErrorCode.FENCED));
+    SimulatedProcess process = client.process;
+    ClientStack own =
+        new ClientStack(
+            world, process, client.swarm, world.clientNetwork(process), new HostClock(process));
+    this.mount =
+        new DelegatingClient(
+            own, pick(List.of(DelegationWorkload.Mode.values())), _ -> uncertain = true);
+    this.loop = process.host().loop();
+    this.leasesHold = rules.leasesHold;
+  }
+
+  @Override
+  protected CompletableFuture<?> prepare() {
+    entries.clear();
+    FilePath top = ROOT.child(newName());
+    return client
+        .mkdirs(top)
+        .thenCompose(
+            _ ->
+                client.router.change(
+                    "chgrp",
+                    (master, id) -> master.setOwner(id, top, Optional.empty(), Optional.of(GROUP))))
+        .thenAccept(
+            made -> {
+              entries.add(new Entry(made, AclModel.of(made)));
+              uncertain = false;
+            });
+  }
+
+  @Override
+  protected CompletableFuture<?> step() {
+    CompletableFuture<?> done = uncertain ? prepare() : CompletableFuture.allOf();
+    for (int i = 0; i < CHANGES; i++) {
+      done = done.thenCompose(_ -> change());
+    }
+    return done.thenCompose(_ -> mount.sync(entries.getFirst().status))
+        .thenCompose(
+            _ ->
+                CompletableFuture.allOf(
+                    entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
+        .exceptionallyCompose(this::abandon)
+        .thenCompose(_ -> changeCachedPath());
+  }
+
+  @Override
+  protected CompletableFuture<?> end() {
+    return mount.close();
+  }
+
+  /**
+   * After a loss, or a lookup under a lease that the clocks have broken, any refusal is possible.
+   */
+  private CompletableFuture<Void> abandon(Throwable failure) {
+    boolean excused = isExempt();
+    uncertain = true;
+    return excused ? CompletableFuture.allOf() : CompletableFuture.failedFuture(failure);
+  }
+
+  /** Half of the changes are to the newest entry, whose creation a holder may not have sent. */
+  private CompletableFuture<?> change() {
+    if (uncertain || isFinishing()) {
+      return CompletableFuture.allOf();
+    }
+    Entry entry = random.nextBoolean() ? entries.getLast() : pick(entries);
+    if (entry.status.isDirectory() && random.nextInt(5) < 3) {
+      return create(entry);
+    }
+    if (random.nextInt(3) == 0) {
+      int mode = random.nextInt(01000);
+      var chmod =
+          new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
+      return change(entry, chmod, entry.expected.chmod(mode));
+    }
+    Map<String, Integer> list = AclModel.anyEntries(random);
+    if (!entry.status.isDirectory() || random.nextInt(3) == 0) {
+      return change(entry, setAccess(list), new AclModel(list, entry.expected.defaults()));
+    }
+    Map<String, Integer> defaults = random.nextInt(5) == 0 ? Map.of() : list;
+    var set = new PathChange.SetAcl(Optional.empty(), Optional.of(entriesOf(defaults)));
+    return change(entry, set, new AclModel(entry.expected.access(), defaults));
+  }
+
+  private CompletableFuture<?> change(Entry entry, PathChange change, AclModel expected) {
+    entry.expected = expected;
+    return mount
+        .namespace
+        .change(entry.status.id(), entry.status.path(), List.of(change))
+        .thenAccept(seen -> check(mount, entry, seen));
+  }
+
+  private CompletableFuture<?> create(Entry parent) {
+    int mode = random.nextBoolean() ? 0777 : random.nextInt(01000);
+    int umask = pick(List.of(0, 022, 077));
+    int both = FileMode.withUmask(mode, umask);
+    boolean directory = random.nextInt(3) == 0;
+    CompletableFuture<FileStatus> made =
+        directory
+            ? mount.namespace.create(
+                parent.status, newName(), NewEntry.of(new PathChange.Mkdir(false, both)))
+            : mount
+                .namespace
+                .createFile(
+                    parent.status, newName(), NewEntry.openFile(both, client.swarm.durability()))
+                .thenCompose(file -> file.descriptor().release().thenApply(_ -> file.status()));
+    return made.thenAccept(
+        seen -> {
+          if (!parent.expected.defaults().isEmpty()) {
+            loop.reached(mount.delegated().isEmpty() ? "ACL_INHERITED" : "ACL_INHERITED_BY_HOLDER");
+          }
+          entries.add(new Entry(seen, parent.expected.child(mode, umask, directory)));
+          check(mount, entries.getLast(), seen);
+        });
+  }
+
+  private CompletableFuture<?> observe(Entry entry) {
+    return client
+        .router
+        .ask("stat", master -> master.stat(entry.status.path()))
+        .thenAccept(seen -> check("another client", entry, seen));
+  }
+
+  private void check(Object reader, Entry entry, FileStatus seen) {
+    loop.evaluated(NAME);
+    if (!AclModel.of(seen).equals(entry.expected) && !isExempt()) {
+      client.violated(NAME, reader + " sees " + seen + " instead of " + entry.expected);
+    }
+  }
+
+  private boolean isExempt() {
+    return loop.exempts(Exemption.ACLS_UNCERTAIN, uncertain || !leasesHold);
+  }
+
+  /** Other clients change these paths too, so the request may be refused. */
+  private CompletableFuture<?> changeCachedPath() {
+    return isFinishing()
+        ? CompletableFuture.allOf()
+        : ClientStack.tolerate(
+            mount.namespace.apply(pick(CacheWorkload.READ), setAccess(AclModel.anyEntries(random))),
+            Set.of(ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY));
+  }
+
+  private static PathChange setAccess(Map<String, Integer> list) {
+    return new PathChange.SetAcl(Optional.of(entriesOf(list)), Optional.empty());
+  }
+
+  private static List<AclEntry> entriesOf(Map<String, Integer> list) {
+    return Acl.parse(
+            list.entrySet().stream()
+                .map(entry -> entry.getKey() + ":" + entry.getValue())
+                .collect(Collectors.joining(",")))
+        .access();
+  }
+}
