@@ -13,6 +13,7 @@ import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.SpecialFile;
 import io.leasefs.tools.torture.Observation.Totals;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
@@ -151,6 +152,9 @@ final class Observer {
 
   static Content read(LeaseFs client, FileStatus file) {
     FileDetails details = file.details();
+    if (SpecialFile.of(details.xattrs()).isPresent()) {
+      return Content.EMPTY.withXattrs(details.xattrs());
+    }
     return details
         .linkTarget()
         .map(Content::link)

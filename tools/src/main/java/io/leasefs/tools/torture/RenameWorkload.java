@@ -1,10 +1,14 @@
 package io.leasefs.tools.torture;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RenameMode;
+import io.leasefs.common.model.SpecialFile;
 import io.leasefs.tools.torture.Operation.IfExists;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Links, exchanges and renames files, also with a timeout so short that faults leave outcomes
@@ -16,8 +20,10 @@ final class RenameWorkload implements Workload {
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   private final LeaseFs impatient;
+  private final Upgrade upgrade;
 
-  RenameWorkload(Clients clients) {
+  RenameWorkload(Clients clients, Upgrade upgrade) {
+    this.upgrade = upgrade;
     this.impatient = clients.user(NAME, config -> config.withTimeout(SHORT_TIMEOUT));
   }
 
@@ -28,6 +34,7 @@ final class RenameWorkload implements Workload {
         new Step("rename-overwrite", this::overwrite),
         new Step("hard-link", this::link),
         new Step("exchange", this::exchange),
+        new Step("whiteout", this::whiteout),
         new Step("short-timeout", this::withShortTimeout));
   }
 
@@ -74,6 +81,21 @@ final class RenameWorkload implements Workload {
     directory.change(
         new Operation.Exchange(name, other),
         () -> directory.client().exchange(directory.path(name), directory.path(other)));
+  }
+
+  private void whiteout(CheckedDirectory directory) throws InterruptedException {
+    upgrade.finish();
+    String from = directory.newFile(FILE_BYTES);
+    String to = directory.newSubdirectoryName();
+    var move = new PathChange.Rename(FilePath.parse(directory.path(to)), false);
+    PathChange.At change =
+        new PathChange.Whiteout(move, Optional.empty()).at(FilePath.parse(directory.path(from)));
+    Content left = Content.EMPTY.withXattrs(SpecialFile.WHITEOUT.toXattrs());
+    directory.change(
+        new Operation.Both(
+            new Operation.Rename(from, to, IfExists.FAIL),
+            new Operation.Put(from, left, IfExists.FAIL)),
+        () -> directory.client().apply(List.of(change)));
   }
 
   private void withShortTimeout(CheckedDirectory directory) {

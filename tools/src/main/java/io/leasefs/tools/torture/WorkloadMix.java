@@ -88,7 +88,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(HoleWorkload.NAME, new HoleWorkload());
     workloads.put(ErasureWorkload.NAME, new ErasureWorkload());
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
-    workloads.put(RenameWorkload.NAME, new RenameWorkload(clients));
+    workloads.put(RenameWorkload.NAME, new RenameWorkload(clients, upgrade));
     workloads.put(TrashWorkload.NAME, new TrashWorkload());
     workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload(clients, upgrade));
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
