@@ -8,6 +8,10 @@ import unittest
 from pathlib import Path
 
 
+def acl_of(path):
+    return subprocess.run(["getfacl", "-cnp", path], check=True, stdout=subprocess.PIPE, text=True).stdout.split()
+
+
 class Share(unittest.TestCase):
     def setUp(self):
         self.other = Path("/mnt/other/alice", self.id())
@@ -43,6 +47,30 @@ class Share(unittest.TestCase):
         os.chown(self.file, 0, 0)
         self.file.chmod(0o600)
         self.assertRaisesRegex(OSError, "ACCESS_DENIED", self.get, "file")
+
+    def smbcacls(self, *options):
+        command = ["smbcacls", "//127.0.0.1/shared", f"alice/{self.id()}/file", "-U", "alice", *options]
+        return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+    def test_an_acl_of_another_mount_is_shown_and_holds(self):
+        os.chown(self.file, 0, 0)
+        self.file.chmod(0o600)
+        subprocess.run(["setfacl", "-m", "u:alice:r", self.file], check=True)
+        self.assertRegex(self.smbcacls(), r"ACL:.*\\alice:ALLOWED/0x0/R\n")
+        self.assertEqual(self.get("file"), b"first")
+        self.assertRaisesRegex(OSError, "ACCESS_DENIED", self.put, "file", b"second")
+        subprocess.run(["setfacl", "-x", "u:alice", self.file], check=True)
+        self.assertRaisesRegex(OSError, "ACCESS_DENIED", self.get, "file")
+
+    def test_windows_permissions_become_an_acl(self):
+        self.file.chmod(0o700)  # smbcacls also asks for the right to change the owner, which needs full control.
+        self.smbcacls("--add", "ACL:S-1-22-1-1:ALLOWED/0x0/READ")  # The Unix user with the id 1
+        self.assertIn("user:1:r-x", acl_of(self.file))
+
+    def test_a_new_file_inherits_the_default_acl(self):
+        subprocess.run(["setfacl", "-m", "u:1:rwx,d:u:1:rw,d:g::-,d:o::-", self.other], check=True)
+        self.put("new", b"shared")
+        self.assertLessEqual({"user:1:rw-", "mask::rw-", "other::---"}, set(acl_of(self.other / "new")))
 
     def test_renames_and_links(self):
         self.put("target", b"replaced")

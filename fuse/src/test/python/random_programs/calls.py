@@ -15,6 +15,9 @@ from . import libc
 # Programs set only times before this one (the year 2017), so any later time comes from a clock.
 CLOCK_NANOS = 1_500_000_000 * 10**9
 FLOCK_STRUCT = "hhqqi4x"
+# The tag of a named user or group is twice that of the owner or the owning group.
+ACL_TAGS = {"u": 1, "g": 4, "m": 16, "o": 32}
+ACL_PREFIX = "system.posix_acl_"
 WITHOUT_NUL = bytes([1, *range(1, 256)])
 CREATORS = {
     "file": lambda path: os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600)),
@@ -35,6 +38,15 @@ def bits_of(flags: str) -> int:
     for name in filter(None, flags.split("|")):
         bits |= getattr(os, "O_" + name)
     return bits
+
+
+def acl_value(entries: str) -> bytes:
+    """Encodes entries such as "u::6,u:1234:4,g::0,m::4,o::0" for the kernel."""
+    value = struct.pack("<I", 2)
+    for entry in entries.split(","):
+        kind, number, bits = entry.split(":")
+        value += struct.pack("<HHi", ACL_TAGS[kind] * (2 if number else 1), int(bits), int(number or -1))
+    return value
 
 
 def describe(status: os.stat_result) -> dict[str, Any]:
@@ -236,7 +248,15 @@ class Calls:
 
     def xattrs(self, path: str) -> dict[str, bytes]:
         """A security module may add its own attributes to local files."""
-        return {name: os.getxattr(path, name) for name in sorted(os.listxattr(path)) if name.startswith("user.")}
+        names = [name for name in sorted(os.listxattr(path)) if not name.startswith("security.")]
+        return {name: os.getxattr(path, name) for name in names}
+
+    def set_acl(self, path: str, kind: str, entries: str) -> None:
+        """Without entries, it removes the ACL."""
+        if entries:
+            os.setxattr(path, ACL_PREFIX + kind, acl_value(entries))
+        else:
+            os.removexattr(path, ACL_PREFIX + kind)
 
     # --- names ---
 

@@ -3,7 +3,7 @@
 Each function restates a rule of docs/reference/mount.md. Do not add one for behaviour that the manual
 does not describe.
 
-Programs never meet the other documented differences: they use few links, short UTF-8 names and small "user."
+Programs never meet the other documented differences: they use few links, short UTF-8 names and small extended
 attributes, and do not look at st_blocks, at the exact bounds of holes, or at times that come from a clock.
 """
 
@@ -49,6 +49,11 @@ def may_take_chown_for_write(call: Step, openings: list[Opening]) -> bool:
 def may_link_by_old_mode(call: Step, opening: Opening) -> bool:
     """For a link to another user's open file, the kernel "goes by the owner and mode that it last saw"."""
     return call.name == "link_descriptor" and opening.process == "user"
+
+
+def may_show_old_acl(call: Step) -> bool:
+    """Without a lookup, getxattr "can return the ACL as the kernel last saw it"."""
+    return call.name == "xattrs" and call.arguments["path"] == "."
 
 
 def may_miss_position(opening: Opening) -> bool:

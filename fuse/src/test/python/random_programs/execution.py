@@ -179,6 +179,8 @@ class Execution:
         if call.name == "stat":
             self._stat(call, process, file)
             return
+        if differences.may_show_old_acl(call):
+            self.run(step("stat", process=process, path=call.arguments["path"], follow=True))
         needs_all_writes = removes or call.name in ("truncate", "set_times", "read_file")
         if file and needs_all_writes and not file.is_settled_for(process):
             return
@@ -189,7 +191,7 @@ class Execution:
                 self.state.changed(process, file, buffered=False)
             elif call.name == "set_times":
                 file.unsent_time_in = None
-            elif call.name == "chmod":
+            elif call.name in ("chmod", "set_acl"):
                 self._show_mode(process, file)
             elif removes:
                 self.state.unlinked(process, file)

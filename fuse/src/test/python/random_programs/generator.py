@@ -18,6 +18,7 @@ Steps = Iterator[Step]
 PAGE = 4096
 NAMES = ["a", "b", "c", "é"]
 CHANGES_OF_PATHS = {"mkdir", "rmdir", "unlink", "rename", "link", "symlink", "mkfifo", "chmod", "chown", "truncate"}
+CHANGES_OF_PATHS |= {"set_acl"}
 MAX_DESCRIPTORS = 7
 MAX_MAPPINGS = 3
 WHITEOUT_FLAGS = ["WHITEOUT", "WHITEOUT|NOREPLACE"]
@@ -42,7 +43,7 @@ class Generator:
         # A program that leaves out some kinds of steps goes deeper into the others.
         weights = {self._open: 5, self._close: 2, self._read: 7, self._write: 7, self._read_around_write: 5}
         optional = {self._resize: 3, self._copy: 1.5, self._mapping: 6, self._lock: 5, self._descriptor: 4}
-        optional |= {self._race: 3, self._attributes: 6, self._names: 8, self._reopen: 2}
+        optional |= {self._race: 3, self._attributes: 6, self._names: 8, self._reopen: 2, self._acl: 6}
         optional |= {self._mapped_appender: 2}
         self.weights = weights | {move: weight * rng.choice([0, 1, 1, 2]) for move, weight in optional.items()}
 
@@ -231,7 +232,7 @@ class Generator:
     def _attributes(self) -> Steps:
         rng = self.rng
         at = {"process": self._process(), "path": self._path()}
-        name = "user." + rng.choice(NAMES[2:])
+        name = rng.choice(["user.", "user.", "trusted."]) + rng.choice(NAMES[2:])
         owner = {"uid": rng.choice([-1, 0, USER_ID]), "gid": rng.choice([-1, 0, USER_GROUP, USER_SECOND_GROUP])}
         value = {"length": rng.randrange(20), "fill": rng.randrange(9)}
         yield rng.choice(
@@ -250,6 +251,25 @@ class Generator:
                 step("xattrs", **at),
             ]
         )
+
+    def _acl(self) -> Steps:
+        """The user's kernel caches the old ACL first. A default ACL shows in what is created afterwards."""
+        rng, process = self.rng, self._process()
+        if rng.random() < 0.3:
+            path = rng.choice([".", *sorted(path for path, is_directory in self._entries() if is_directory)])
+            yield step("set_acl", process=process, path=path, kind="default", entries=self._acl_entries())
+            return
+        path, kind = self._path(), "access" if rng.random() < 0.95 else "default"
+        if rng.random() < 0.3:
+            yield step("chown", process="root1", path=path, uid=rng.choice([0, USER_ID]), gid=-1)
+        yield step("access", process="user", path=path)
+        yield step("set_acl", process=process, path=path, kind=kind, entries=self._acl_entries())
+        if rng.random() < 0.3:
+            # The kernel keeps a cached ACL when it looks up a new name of the inode.
+            source, path = path, self._new_path()
+            yield step("rename", process=process, source=source, path=path, flag="NOREPLACE")
+        yield step("access", process="user", path=path)
+        yield step("xattrs", process=self._process(), path=path)
 
     def _names(self) -> Steps:
         rng, process = self.rng, self._process()
@@ -330,6 +350,15 @@ class Generator:
         rng = self.rng
         special = rng.choice([0, 0, 0o4000, 0o2000, 0o6000, 0o1000])
         return f"{special | rng.choice([0o777, 0o666, 0o755, 0o644, rng.randrange(0o1000)]):o}"
+
+    def _acl_entries(self) -> str:
+        rng = self.rng
+        if rng.random() < 0.15:
+            return ""
+        users = [f"u:{uid}" for uid in (0, USER_ID, USER_ID + 1) if rng.random() < 0.4]
+        groups = [f"g:{gid}" for gid in (0, USER_GROUP, USER_SECOND_GROUP) if rng.random() < 0.3]
+        mask = ["m:"] if users or groups or rng.random() < 0.3 else []
+        return ",".join(f"{who}:{rng.choice([7, 6, rng.randrange(8)])}" for who in ["u:", *users, "g:", *groups, *mask, "o:"])
 
     def _path(self) -> str:
         """Usually exists."""

@@ -97,7 +97,7 @@ final class AclFormat {
       }
     }
     if (entries.size() > Acl.MAX_ENTRIES) {
-      throw Errno.ENOSPC.exception();
+      throw Errno.E2BIG.exception();
     }
     return entries;
   }
