@@ -48,6 +48,13 @@ class Export(unittest.TestCase):
         for user in 0, ALICE + 1:
             self.assertRaises(PermissionError, Libnfs(self.path, user).read, "/file")
 
+    def test_an_acl_holds(self):
+        os.chown(self.file, 0, ALICE)
+        subprocess.run(["setfacl", "--set", f"u::rw,u:{ALICE + 1}:r,g::-,o::-", self.file], check=True)
+        self.assertRaises(PermissionError, self.nfs.read, "/file")
+        subprocess.run(["setfacl", "-m", "g::r", self.file], check=True)
+        self.assertEqual(self.nfs.read("/file"), b"first")
+
     def test_renames_and_links(self):
         self.nfs.call("mkdir", "/directory")
         self.nfs.create("/directory/target", b"replaced")

@@ -70,6 +70,11 @@ final class MountCommand extends BaseCommand {
   @Option(names = "--skip-trash", description = "Delete removed files and directories permanently.")
   private boolean skipTrash;
 
+  @Option(
+      names = "--no-acls",
+      description = "Hide ACLs, and show modes that grant no more than they do. For NFS servers.")
+  private boolean noAcls;
+
   @Option(names = "--daemon", description = "Return once mounted, and serve in the background.")
   private boolean daemon;
 
@@ -104,7 +109,8 @@ final class MountCommand extends BaseCommand {
             .withNoExec(noExec)
             .withAllowOther(allowOther)
             .withWriteBack(writeBack)
-            .withSkipTrash(skipTrash);
+            .withSkipTrash(skipTrash)
+            .withAcls(!noAcls);
     options = uid == null ? options : options.withUid(checkedId("--uid", uid));
     return gid == null ? options : options.withGid(checkedId("--gid", gid));
   }

@@ -50,7 +50,7 @@ public record MountOptions(
         allowOther,
         writeBack,
         skipTrash,
-        new LocalOwner(OptionalInt.of(uid), owner.gid()));
+        new LocalOwner(OptionalInt.of(uid), owner.gid(), owner.seesAcls()));
   }
 
   public MountOptions withGid(int gid) {
@@ -61,7 +61,12 @@ public record MountOptions(
         allowOther,
         writeBack,
         skipTrash,
-        new LocalOwner(owner.uid(), OptionalInt.of(gid)));
+        new LocalOwner(owner.uid(), OptionalInt.of(gid), owner.seesAcls()));
+  }
+
+  public MountOptions withAcls(boolean value) {
+    LocalOwner local = new LocalOwner(owner.uid(), owner.gid(), value);
+    return new MountOptions(root, readOnly, noExec, allowOther, writeBack, skipTrash, local);
   }
 
   /** In secure mode the master checks access. The kernel must too if users share the identity. */

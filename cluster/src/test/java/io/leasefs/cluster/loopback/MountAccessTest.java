@@ -171,6 +171,20 @@ class MountAccessTest {
   }
 
   @Test
+  void mountWithoutAclsShowsAModeThatGrantsNoMore() {
+    client.setAcl(path, Acl.parse("u::6,u:7:6,g::0,o::0"));
+    byte[] value = aclValue();
+    LocalOwner owner = new LocalOwner(OptionalInt.empty(), OptionalInt.empty(), false);
+    try (KernelStandIn plain = new KernelStandIn(cluster, false, "/", owner)) {
+      assertThat(plain.fs.lookUp(ROOT, name).mode()).isEqualTo(Stat.REGULAR | 0600);
+      assertThat(plain.fs.listXattrs(inode, AS_ROOT)).isEmpty();
+      assertThat(plain.errno(() -> plain.fs.getXattr(inode, ACCESS))).isEqualTo(Errno.ENODATA);
+      assertThat(plain.errno(() -> plain.fs.setXattr(inode, ACCESS, value, XattrMode.ANY)))
+          .isEqualTo(Errno.EOPNOTSUPP);
+    }
+  }
+
+  @Test
   void badAclsAreRefused() {
     client.setAcl(path, Acl.parse("u::6,u:7:7,g::0,o::0"));
     byte[] value = aclValue();

@@ -67,7 +67,8 @@ final class ExtendedAttributes {
     Stream<String> names =
         status.details().xattrs().names().stream()
             .filter(name -> isShown(status, name) && (caller.uid() == 0 || !Xattrs.isSecret(name)));
-    return Stream.concat(InodeAcls.namesIn(status.acl()), names).toList();
+    return (owners.seesAcls ? Stream.concat(InodeAcls.namesIn(status.acl()), names) : names)
+        .toList();
   }
 
   void set(Inode inode, String name, byte[] value, Operations.XattrMode mode) {

@@ -24,6 +24,7 @@ final class InodeAcls {
   private final AttributeLeases leases;
   private final ClusterFeatures features;
   private final AclFormat format;
+  private final boolean hidden;
 
   InodeAcls(
       NamespaceClient namespace,
@@ -35,6 +36,7 @@ final class InodeAcls {
     this.lookups = lookups;
     this.leases = leases;
     this.features = features;
+    this.hidden = !owners.seesAcls;
     this.format = new AclFormat(owners.users, owners.groups);
   }
 
@@ -52,7 +54,8 @@ final class InodeAcls {
 
   /** Any error but ENODATA would fail the kernel's check of access, also at a low feature level. */
   byte[] get(Inode inode, String name) {
-    List<AclEntry> entries = entries(inode.acl.withoutLease().orElseGet(() -> fetch(inode)), name);
+    Acl acl = hidden ? Acl.NONE : inode.acl.withoutLease().orElseGet(() -> fetch(inode));
+    List<AclEntry> entries = entries(acl, name);
     if (entries.isEmpty()) {
       throw Errno.ENODATA.exception();
     }
@@ -76,7 +79,7 @@ final class InodeAcls {
   /** A value without entries removes the ACL. */
   void set(Inode inode, String name, byte[] value, boolean clearSetgid) {
     FileStatus status = lookups.status(inode);
-    if (status.isSymlink()) {
+    if (hidden || status.isSymlink()) {
       throw Errno.EOPNOTSUPP.exception();
     }
     List<AclEntry> old = entries(status.acl(), name);

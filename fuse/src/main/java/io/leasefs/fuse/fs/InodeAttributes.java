@@ -134,9 +134,10 @@ final class InodeAttributes {
     Duration valid = cacheable ? leases.grant(inode, status, nameValid) : Duration.ZERO;
     boolean leased = valid.isPositive() || lookups.isCurrent(status);
     boolean hasCurrentAcl = inode.acl.shown(status.acl(), leased, System.nanoTime());
+    int mode = owners.seesAcls ? status.mode() : status.acl().narrow(status.mode());
     return new Stat(
         inode.number,
-        FileTypes.of(status) | (status.mode() & Stat.PERMISSION_MASK),
+        FileTypes.of(status) | (mode & Stat.PERMISSION_MASK),
         inode.isUnlinked() ? 0 : status.details().links(),
         owners.users.idOf(status.owner()),
         owners.groups.idOf(status.group()),

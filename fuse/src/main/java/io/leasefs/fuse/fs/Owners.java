@@ -32,12 +32,16 @@ final class Owners {
   /** Whether the mount acts as an administrator. */
   final boolean mayAssign;
 
+  /** See {@link LocalOwner#seesAcls}. */
+  final boolean seesAcls;
+
   private final LeaseFs fs;
   private final String ownName;
 
   Owners(LeaseFs fs, Optional<Identity> identity, LocalOwner local) {
     this.fs = fs;
     this.mayAssign = identity.isEmpty() || identity.get().role() == Role.ADMIN;
+    this.seesAcls = local.seesAcls();
     this.ownName = identity.map(Identity::name).orElse("");
     int uid = local.uid().orElse(LocalAccounts.USERS.ownId());
     Map<String, Integer> fixedUsers = new LinkedHashMap<>();
