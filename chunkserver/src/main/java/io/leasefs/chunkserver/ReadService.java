@@ -326,7 +326,7 @@ final class ReadService {
           content.handle(),
           offset,
           failure.toString());
-      return ReadFailure.of(content.handle(), failure);
+      return ReadFailure.of(content, failure, reason -> table.corruptionFound(content, reason));
     }
   }
 }

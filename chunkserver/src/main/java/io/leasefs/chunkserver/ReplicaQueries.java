@@ -144,10 +144,14 @@ final class ReplicaQueries {
                             } catch (IOException e) {
                               answer.completeExceptionally(
                                   DiskReaders.unlessOutOfService(
-                                      loop.volume(), ReadFailure.of(chunk, e)));
+                                      loop.volume(), unreadable(content, e)));
                             }
                           }));
         });
+  }
+
+  private LeaseFsException unreadable(ReplicaContent content, IOException cause) {
+    return ReadFailure.of(content, cause, reason -> table.corruptionFound(content, reason));
   }
 
   private List<Long> verify(ReplicaContent content) throws IOException {

@@ -353,6 +353,31 @@ class ChunkServerTest {
     assertThat(read(CS2, 1, ReadMode.STALE_OK)).isEqualTo("sealed;");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"read", "verify", "copy"})
+  void aReplicaWhoseDataFileIsGoneIsReported(String finder) throws IOException {
+    master.grant(CS1, grant(1, 0, CS1, CS2));
+    time.pass(20);
+    String tooLargeToPack = "x".repeat(ChunkStore.MAX_PACKED_BYTES + 1);
+    stream(CS1).send(frame(1, MutationKind.APPEND, 0, tooLargeToPack, true));
+    time.pass(4_000);
+    Optional<ChunkSeal> seal = server(CS1).copy(CHUNK).orElseThrow().core().report().seal();
+    diskOf(CS1).delete("chunks/1c/51c.data");
+
+    switch (finder) {
+      case "read" -> {
+        var _ = startRead();
+      }
+      case "verify" -> {
+        var _ = server(CS1).inspect(CHUNK, true);
+      }
+      default -> master.order(CS3, copyOrder(1, CS1, CS3, seal));
+    }
+
+    awaitReport(Heartbeat.ReplicaState.DAMAGED, member(CS1).replica());
+    assertThat(diskHasFailed()).isFalse();
+  }
+
   @Test
   void copyOfASmallChunkGoesFromPackToPackWithItsState() {
     var _ = sealAndPack();

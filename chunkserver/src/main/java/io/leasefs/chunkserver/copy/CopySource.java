@@ -225,7 +225,7 @@ public final class CopySource {
         }
         return known;
       }
-      return ReadFailure.of(request.chunk(), failure);
+      return ReadFailure.of(stored, failure, onCorruption);
     }
   }
 

@@ -39,6 +39,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -281,7 +282,7 @@ class ChunkStoreTest {
         .isInstanceOfSatisfying(
             IOException.class,
             e ->
-                assertThat(ReadFailure.of(chunk.handle(), e).code())
+                assertThat(ReadFailure.of(chunk, e, Assertions::fail).code())
                     .isEqualTo(ErrorCode.UNREACHABLE));
     fixture.submit(chunk, new Append(9, model.add(MutationKind.APPEND, 1000, new byte[9]), false));
     fixture.runAll();
