@@ -191,15 +191,18 @@ public final class HistoryPlanner {
         LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
     Optional<Version> inSnapshot =
         source.versions(Listing.SNAPSHOTS, path).stream().max(Version.OLDEST_FIRST);
-    if (inSnapshot.isPresent()) {
-      return failure.hinting(
-          "the snapshot "
-              + inSnapshot.get().store().root()
-              + " has it: restore it with --id and that path");
+    // The trash comes first, because it may have files that are newer than the snapshot.
+    List<String> hints = new ArrayList<>();
+    if (!source.versions(Listing.TRASH_BELOW, path).isEmpty()) {
+      hints.add("the trash has entries below it: restore them with --at TIME");
     }
-    return source.versions(Listing.TRASH_BELOW, path).isEmpty()
-        ? failure
-        : failure.hinting("the trash has entries below it: restore them with --at TIME");
+    inSnapshot.ifPresent(
+        version ->
+            hints.add(
+                "the snapshot "
+                    + version.store().root()
+                    + " has it: restore it with --id and that path"));
+    return hints.isEmpty() ? failure : failure.hinting(String.join("; ", hints));
   }
 
   private boolean inPlace() {

@@ -74,6 +74,21 @@ class HistoryCommandsTest {
     cluster.shell().run("restore", "/list/d/f", "--at", "2 days ago").mustFail(3, "no version");
   }
 
+  /** A directory that has snapshots survives rm -r on a mount, and the trash has newer files. */
+  @Test
+  void pointsToTheTrashBeforeASnapshotOfAnEmptiedDirectory() {
+    put("/emptied/old", "old");
+    fs.snapshots().create("/emptied", "early");
+    put("/emptied/new", "new");
+    Instant then = tick();
+    run("rm /emptied/old /emptied/new").mustBe(0);
+
+    assertThat(run("restore /emptied").mustBe(3).err())
+        .containsSubsequence("--at TIME", "/emptied/.snapshot/early");
+    run("restore /emptied --at " + then).mustBe(0);
+    assertThat(List.of(cat("/emptied/old"), cat("/emptied/new"))).containsExactly("old", "new");
+  }
+
   @Test
   void undoesARemovalOnAMountWithLinksAndAttributes() {
     List<String> before = tree("/mount");
