@@ -58,6 +58,11 @@ final class TransferScript implements AutoCloseable {
     return new Job(from, base.get(), false);
   }
 
+  /** The latest round again, with the present list of files to send again. */
+  Job sameRoundFrom(Optional<String> from) {
+    return new Job(from, base.orElseThrow(), false);
+  }
+
   /** The job that takes the standby back to one of its snapshots. */
   Job rollbackTo(String snapshot) {
     return new Job(Optional.of(standby.snapshot()), snapshot, true);

@@ -172,6 +172,23 @@ class TreeTransferTest {
   }
 
   @Test
+  void aRunWithNothingLeftToSendAgainRemovesTheStagingDirectory() {
+    source.create("f", 3, CHUNK);
+    script.round();
+    Optional<String> from = script.base;
+    script.again = List.of("f");
+    script.bytesPerSecond = CHUNK;
+    TransferScript.Run first = script.nextRound().start();
+    first.runUntil(() -> first.bytesSent() > 0);
+    first.cancel();
+
+    script.again = List.of();
+    script.sameRoundFrom(from).finish();
+
+    script.assertEqual();
+  }
+
+  @Test
   void clonesThatAreSentAgainShareTheirChunksAgain() {
     source.create("b", 3, CHUNK);
     List.of("a", "c").forEach(name -> source.cloneTo("b", name, CloneMode.CREATE));

@@ -255,7 +255,7 @@ public final class TreeTransfer {
         .thenCompose(
             entries -> {
               if (entries == 0) {
-                return done();
+                return deleteLeftovers(transfer.staging().directory());
               }
               CompletableFuture<Void> detached =
                   resumeAt.isDetach()
@@ -272,6 +272,14 @@ public final class TreeTransfer {
                   .thenCompose(_ -> target.delete(transfer.staging().directory()))
                   .thenAccept(_ -> {});
             });
+  }
+
+  /** An earlier run may have had files to send again that no longer count as lost. */
+  private CompletableFuture<Void> deleteLeftovers(FilePath staging) {
+    return target
+        .find(staging)
+        .thenCompose(
+            found -> found.isEmpty() ? done() : target.delete(staging).thenAccept(_ -> {}));
   }
 
   private CompletableFuture<FilePlacer> placer(Transfer transfer, Suspects suspects, Phase phase) {
