@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /** Destroys chunks, and knows from the disks which chunks no server can read. */
 final class Losses {
@@ -76,6 +77,13 @@ final class Losses {
   void wipe(MirroredDirectory side) {
     SimulatedWorld world = side.world();
     wipedNanos.put(side, loop.now());
+    // The master learns of a small file's chunk only after it has been written.
+    List<ChunkHandle> stored =
+        servers(side).stream()
+            .flatMap(server -> ReplicaProbe.all(server).stream())
+            .filter(copy -> copy.stored().committedLength() > 0)
+            .map(copy -> copy.core().report().spec().handle())
+            .toList();
     for (ChunkNode node : world.chunkServers().nodes()) {
       world.disks().wipe(node);
       loop.post(random.nextLong(SECOND), "starts again", () -> world.chunkServers().restart(node));
@@ -85,7 +93,7 @@ final class Losses {
             .filter(chunk -> chunk.loggedLength().orElse(1) > 0)
             .map(ChunkEntry::handle)
             .toList();
-    destroyed(side, wiped);
+    destroyed(side, Stream.concat(wiped.stream(), stored.stream()).distinct().toList());
   }
 
   /** Whether the side's master can know of all that the latest wipe has destroyed. */

@@ -34,7 +34,7 @@ public final class ReplicaProbe {
     return LOOKING.isBound();
   }
 
-  static List<ChunkServer.Copy> all(ChunkServer server) {
+  public static List<ChunkServer.Copy> all(ChunkServer server) {
     return ScopedValue.where(LOOKING, true).call(server::copies);
   }
 
