@@ -66,8 +66,14 @@ final class RestoreChurn {
         new AclEntry(Kind.USER, pick(Users.NAMES), anyRights()),
         new AclEntry(Kind.OWNING_GROUP, anyRights()),
         new AclEntry(Kind.GROUP, pick(Users.NAMES), anyRights()),
-        new AclEntry(Kind.MASK, anyRights() | anyRights()),
+        new AclEntry(Kind.MASK, anyMask()),
         new AclEntry(Kind.OTHER, anyRights()));
+  }
+
+  /** The union of two draws, so that most masks leave some rights in force. */
+  private int anyMask() {
+    int first = anyRights();
+    return first | anyRights();
   }
 
   private int anyRights() {
