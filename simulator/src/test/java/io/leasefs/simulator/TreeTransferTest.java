@@ -11,6 +11,7 @@ import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.mirror.tree.TreeTransfer;
@@ -238,6 +239,32 @@ class TreeTransferTest {
         .isEqualTo(previous);
     site.heal();
     script.bytesPerSecond = 0;
+    assertThat(script.round().transfer.skipped()).isEmpty();
+  }
+
+  @Test
+  void aPreviousVersionThatReturnsDoesNotKeepTheModeOfTheNewOne() {
+    source.create("f", 3, CHUNK);
+    source.setMode("f", 0600);
+    script.round();
+    FilePath file = ScriptedTree.path("f");
+    ByteBuffer previous = script.sites.await(standby.client.read(file));
+    Optional<String> from = script.base;
+    source.write("f", 0, 100);
+    source.setMode("f", 0644);
+    TransferScript.Run first = script.nextRound().start();
+    first.runUntil(() -> first.transfer.totals().files() > 0);
+    first.kill();
+    assertThat(standby.stat("f").mode()).isEqualTo(0644);
+    script.again = List.of("f");
+    Script site = script.sites.main;
+    site.world.chunkServers().nodes().forEach(node -> site.world.kill(node.host()));
+
+    assertThat(script.sameRoundFrom(from).finish().transfer.skipped()).containsExactly("f");
+
+    assertThat(script.sites.await(standby.client.read(file))).isEqualTo(previous);
+    assertThat(standby.stat("f").mode()).isEqualTo(0600);
+    site.heal();
     assertThat(script.round().transfer.skipped()).isEmpty();
   }
 

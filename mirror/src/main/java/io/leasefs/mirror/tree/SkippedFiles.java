@@ -117,10 +117,13 @@ final class SkippedFiles {
                                                 found.get(), present)))));
   }
 
+  /** An earlier run may have finished the copy, which then admits the new version's readers. */
   private CompletableFuture<Void> refill(FileStatus copy, FileStatus saved) {
     FilePath temporary = transfer.staging().joined(copy);
     return target
-        .delete(transfer.staging().progress(copy))
+        .stat(copy.path())
+        .thenCompose(now -> Narrowing.apply(target, copy.path(), now, Narrowing.common(now, saved)))
+        .thenCompose(_ -> target.delete(transfer.staging().progress(copy)))
         .thenCompose(_ -> target.truncate(copy.path(), 0))
         .thenCompose(
             _ -> Assembly.join(target, copy.path(), saved.path(), saved.lengthBytes(), temporary))
