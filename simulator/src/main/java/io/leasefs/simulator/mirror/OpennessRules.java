@@ -81,14 +81,16 @@ final class OpennessRules implements RoundRules.Observer {
   @Override
   public void standbyApplied(MirroredDirectory side, StateView view) {
     loop.evaluated(OPEN);
-    access(side.churned(view)).forEach((path, access) -> check(side, path, access));
+    Map<String, Access> all = access(side.churned(view));
+    Map<FileId, Users> readers = readers(all);
+    all.forEach((path, one) -> check(side, path, one, readers.getOrDefault(idOf(one), Users.NONE)));
     if (view.exists(FilePath.PUT_ASIDE)
         && !modes.granted(view.stat(FilePath.PUT_ASIDE), FileMode.EXECUTE).isEmpty()) {
       loop.violated(OPEN, "users may open " + FilePath.PUT_ASIDE + " beside " + side);
     }
   }
 
-  private void check(MirroredDirectory side, String path, Access access) {
+  private void check(MirroredDirectory side, String path, Access access, Users byAnyName) {
     if (path.isEmpty() || (path.startsWith(STAGING) && path.lastIndexOf('/') == 0)) {
       return;
     }
@@ -97,15 +99,17 @@ final class OpennessRules implements RoundRules.Observer {
     if (access.entry.chunks().isEmpty()) {
       return;
     }
-    Users readers = access.reads.without(allowedTo(new LeftOpen(idOf(access))));
+    Users exempt = allowedTo(new LeftOpen(idOf(access)));
+    Users readers = access.reads.without(exempt);
     Optional<Content> known = access.entry.bytes().map(Content::new).filter(allowed::containsKey);
     StoredTree.Entry former = versions.get(idOf(access));
     // What a truncation leaves of a file may equal another file, which has other readers.
+    // All names of the file must decide alike, because they share its entry in versions.
     boolean cutForOthers =
         known.isPresent()
             && former != null
             && isBeginningOf(access.entry, former)
-            && !readers.without(allowedTo(known.get())).isEmpty();
+            && !byAnyName.without(exempt).without(allowedTo(known.get())).isEmpty();
     if (known.isPresent() && !cutForOthers) {
       versions.put(idOf(access), access.entry);
       require(side, path, readers, known.get());
