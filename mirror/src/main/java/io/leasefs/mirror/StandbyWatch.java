@@ -12,12 +12,14 @@ final class StandbyWatch {
 
   private final Attempt attempt;
   private final Side standby;
+  private final CorruptFiles corrupt;
   private final Reporter reporter;
   private volatile long dueNanos;
 
-  StandbyWatch(Attempt attempt, Side standby, Reporter reporter) {
+  StandbyWatch(Attempt attempt, Side standby, CorruptFiles corrupt, Reporter reporter) {
     this.attempt = attempt;
     this.standby = standby;
+    this.corrupt = corrupt;
     this.reporter = reporter;
     this.dueNanos = attempt.now();
   }
@@ -31,7 +33,7 @@ final class StandbyWatch {
     State state = standby.state();
     return standby
         .site
-        .gaps(state)
+        .gaps(state, corrupt)
         .thenApply(Gaps::describe)
         .exceptionally(thrown -> describe(Futures.failureOf(thrown)))
         .thenAccept(

@@ -44,6 +44,37 @@ class MirrorGapsTest extends MirrorFixture {
   }
 
   @Test
+  void corruptFileIsNamedAndSentAgainAfterItsServersHaveRestarted() {
+    Program service = new Program(OPTIONS.withInterval(Duration.ofSeconds(90)));
+    var _ = service.run();
+    service.await(1, MirrorEvent.RoundCompleted.class);
+    corruptTheCopy();
+
+    restartChunkServers(script.dr);
+
+    assertStatusKeepsNaming("first");
+    service.await(1, MirrorEvent.RoundCompleted.class);
+    script.main.pass(3 * SECOND);
+    assertHolds(drUser, "first");
+    assertThat(error(mainUser)).isEmpty();
+  }
+
+  @Test
+  void corruptFileThatTheSourceCannotSendIsNamedUntilItIsDeleted() {
+    Program service = service(OPTIONS);
+    loseDisks(script.main);
+    corruptTheCopy();
+
+    restartChunkServers(script.dr);
+
+    assertStatusKeepsNaming("first");
+    delete(mainUser, "first");
+    service.awaitRounds();
+    script.main.pass(3 * SECOND);
+    assertThat(error(mainUser)).isEmpty();
+  }
+
+  @Test
   void failbackOntoEmptyDisksSendsEverything() {
     script.await(new Program(OPTIONS).once());
     loseDisks(script.main);
@@ -401,6 +432,31 @@ class MirrorGapsTest extends MirrorFixture {
     assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("(skipped)");
     script.main.world.chunkServers().nodes().forEach(script.main::restart);
     script.main.pass(20 * SECOND);
+  }
+
+  /** Corrupts every replica of the standby's only file, and lets a read find that out. */
+  private void corruptTheCopy() {
+    script.main.pass(3 * SECOND);
+    FilePath file = DATA.child("first");
+    var layout = script.await(drUser.stack.newClusterFiles().layout(file, 0));
+    for (ChunkNode node : script.dr.world.chunkServers().nodes()) {
+      script.dr.world.disks().corrupt(node, layout.chunks().getFirst().handle(), false);
+    }
+    var _ = script.failureOf(drUser.read(file));
+    script.main.pass(5 * SECOND);
+    assertThat(error(mainUser)).isEqualTo("the standby has lost 1 file (first)");
+  }
+
+  private void assertStatusKeepsNaming(String file) {
+    for (int i = 0; i < 50; i++) {
+      script.main.pass(SECOND / 5);
+      assertThat(error(mainUser)).contains("1 file (" + file + ")");
+    }
+  }
+
+  private static void restartChunkServers(Script site) {
+    killChunkServers(site);
+    site.world.chunkServers().nodes().forEach(site::restart);
   }
 
   private static void killChunkServers(Script site) {
