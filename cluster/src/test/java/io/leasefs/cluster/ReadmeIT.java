@@ -101,8 +101,9 @@ class ReadmeIT {
       Step step = steps.get(i);
       String answer = marked.output(all, i);
       if (!step.command().startsWith(TIMELINE)) {
-        assertThat(ShownOutput.firstMissing(step.shown(), answer))
-            .as("%s%nprinted:%n%s", step.where(), answer)
+        String printed = answer + notes(complaints, i);
+        assertThat(ShownOutput.firstMissing(step.shown(), printed))
+            .as("%s%nprinted:%n%s", step.where(), printed)
             .isEmpty();
       }
       EXPECTED.forEach(
@@ -124,13 +125,23 @@ class ReadmeIT {
     assertThat(all.substring(all.indexOf("@@mini"))).as("contexts").doesNotContain("tour");
   }
 
+  /** What one step wrote to standard error, which a terminal shows too. */
+  private static String notes(String all, int step) {
+    int end = all.indexOf(noteMark(step + 1));
+    return all.substring(all.indexOf(noteMark(step)), end < 0 ? all.length() : end);
+  }
+
+  private static String noteMark(int step) {
+    return "@@step " + step + "@@";
+  }
+
   private static String script(StepScript marked) {
     List<Step> steps = marked.steps();
     StringBuilder script = new StringBuilder("set -o pipefail\nmini=\n");
     script.append("stop() { fusermount3 -uz \"$tour/mnt\"; kill $(jobs -p); wait; } 2>/dev/null\n");
     script.append("trap 'code=$?; stop; exit $code' EXIT\n");
     for (int i = 0; i < steps.size(); i++) {
-      script.append(marked.lines(i));
+      script.append("echo '" + noteMark(i) + "' >&2\n").append(marked.lines(i));
       if (steps.get(i).command().startsWith("leasefs mini --name")) {
         script.append("mini=$!\n");
       }
