@@ -151,9 +151,11 @@ final class InodeCodec {
     Inode inode;
     if (source.flag()) {
       Inode.Directory directory = new Inode.Directory(id, name, attributes, createdMillis);
-      directory.usage =
+      Usage usage =
           new Usage(
               source.number(), source.number(), source.number(), source.number(), source.number());
+      // New directories share this value in a running master too.
+      directory.usage = usage.equals(Inode.Directory.EMPTY) ? Inode.Directory.EMPTY : usage;
       directory.pathBytesBelow = (int) source.number();
       if (source.format() >= 5) {
         directory.quota = readQuota(source);
