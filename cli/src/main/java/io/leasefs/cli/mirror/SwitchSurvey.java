@@ -1,5 +1,6 @@
 package io.leasefs.cli.mirror;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.cli.mirror.SwitchReport.Kind;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
@@ -10,6 +11,7 @@ import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -30,12 +32,13 @@ import java.util.TreeSet;
 
 /** Compares what two clusters have set up for a mirrored directory. It only reads. */
 final class SwitchSurvey {
-  private static final int MAX_OWNERS = 1_000;
+  private static final int MAX_USERS = 1_000;
 
   private final SwitchSide from;
   private final SwitchSide to;
   private final SwitchReport report;
   private final NavigableSet<String> owners = new TreeSet<>();
+  private final NavigableSet<String> namedInAcls = new TreeSet<>();
 
   SwitchSurvey(SwitchSide from, SwitchSide to, SwitchReport report) {
     this.from = from;
@@ -84,10 +87,15 @@ final class SwitchSurvey {
     }
   }
 
-  /** No request lists quotas or owners, so this visits every entry. */
+  /** No request lists quotas or users, so this visits every entry. */
   private void walk(FileStatus entry) {
-    if (!entry.owner().isEmpty() && owners.size() < MAX_OWNERS) {
+    if (!entry.owner().isEmpty() && owners.size() < MAX_USERS) {
       owners.add(entry.owner());
+    }
+    for (AclEntry named : Iterables.concat(entry.acl().access(), entry.acl().defaults())) {
+      if (named.kind() == AclEntry.Kind.USER && namedInAcls.size() < MAX_USERS) {
+        namedInAcls.add(named.name());
+      }
     }
     if (entry.isDirectory()) {
       Tolerated.run(
@@ -230,12 +238,20 @@ final class SwitchSurvey {
         report.differs(Kind.USER, user, "owns files, but is revoked at " + to.site());
       }
     }
+    namedInAcls.removeAll(revokedHere);
+    namedInAcls.removeAll(owners);
+    for (String user : namedInAcls) {
+      if (revokedThere.contains(user)) {
+        report.differs(Kind.USER, user, "is named in an ACL, but is revoked at " + to.site());
+      }
+    }
     if (Files.mismatch(from.credentials().get().ca(), to.credentials().get().ca()) >= 0) {
       report.differs(
           Kind.CERTIFICATES,
           to.site().label(),
           "has another CA, from which every user needs a certificate"
-              + (owners.isEmpty() ? "" : "; the owners of files are " + String.join(", ", owners)));
+              + (owners.isEmpty() ? "" : "; the owners of files are " + String.join(", ", owners))
+              + (namedInAcls.isEmpty() ? "" : "; ACLs name " + String.join(", ", namedInAcls)));
     }
   }
 
