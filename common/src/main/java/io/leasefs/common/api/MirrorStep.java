@@ -39,8 +39,19 @@ public sealed interface MirrorStep {
    */
   record Admit(Settings settings) implements MirrorStep {}
 
-  /** Replaces the progress, in any role. */
-  record Save(Progress progress) implements MirrorStep {}
+  /**
+   * Replaces the progress, in any role. A mirror saves a value before it changes a standby.
+   *
+   * @param knowsAcls false for a mirror of release 0.6, which would leave outdated ACLs in force.
+   *     At feature level 4, it cannot save a value once a newer mirror has saved one or the
+   *     directory has been demoted, because the directory may then have ACLs.
+   */
+  record Save(Progress progress, boolean knowsAcls) implements MirrorStep {
+    /** The step of this release's mirror. */
+    public Save(Progress progress) {
+      this(progress, true);
+    }
+  }
 
   /**
    * Replaces {@link MirrorApi.State#gaps}, in any role. No other step changes them, so a mirror

@@ -184,6 +184,55 @@ class MirrorRolesTest {
   }
 
   @Test
+  void anOldMirrorCannotChangeAStandbyAfterANewOneHas() {
+    mirror.pair(Role.STANDBY, UNLEASED);
+    mirror.take(copying(/* knowsAcls= */ false));
+    other.admit(UNLEASED);
+    other.take(copying(/* knowsAcls= */ true));
+    other.complete(0);
+
+    mirror.admit(UNLEASED);
+
+    assertOldMirrorIsRefused();
+    mirror.take(new MirrorStep.BeginPromotion(false));
+    mirror.take(new MirrorStep.Save(new Progress("", List.of("base")), /* knowsAcls= */ false));
+    mirror.take(new MirrorStep.Promote(ROUND, Progress.NONE));
+  }
+
+  @Test
+  void anOldMirrorCannotChangeAFormerSource() {
+    mirror.pair(Role.SOURCE, UNLEASED);
+
+    mirror.take(DEMOTE);
+
+    assertOldMirrorIsRefused();
+  }
+
+  @Test
+  void oldAndNewMirrorsCanTakeTurnsBelowLevelFour() {
+    var early = new ScriptedMirror(World.at(new FeatureLevel(3), "a", "b", "c"), 1);
+    early.pair(Role.SOURCE, UNLEASED);
+    early.take(DEMOTE);
+    early.take(copying(/* knowsAcls= */ true));
+    early.complete(0);
+
+    early.take(copying(/* knowsAcls= */ false));
+
+    assertThat(early.status().state().progress().value()).isEqualTo("copying");
+  }
+
+  private void assertOldMirrorIsRefused() {
+    var refused = mirror.attempt(copying(/* knowsAcls= */ false));
+    var _ = world.refusal(refused);
+    assertThat(refused.exceptionNow()).hasMessageContainingAll("ACLs", "release 0.7");
+    assertThat(mirror.status().state().progress()).isEqualTo(Progress.NONE);
+  }
+
+  private static MirrorStep copying(boolean knowsAcls) {
+    return new MirrorStep.Save(new Progress("copying", List.of()), knowsAcls);
+  }
+
+  @Test
   void gapsNeedLevelFour() {
     World old = World.at(new FeatureLevel(3), "a", "b", "c");
     var early = new ScriptedMirror(old, 1);

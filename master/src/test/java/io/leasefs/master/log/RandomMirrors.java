@@ -59,7 +59,7 @@ final class RandomMirrors {
     List<Ticket> tickets = List.of(new Ticket(1 + random.nextInt(3), -round.number()));
     return switch (random.nextInt(13)) {
       case 0 -> new MirrorStep.Admit(new Settings(5, 60));
-      case 1 -> new MirrorStep.Save(progress);
+      case 1 -> new MirrorStep.Save(progress, round.number() % 2 == 0);
       case 2 -> new MirrorStep.Restrict(60, tickets);
       case 3 -> new MirrorStep.Complete(round, progress, 60);
       case 4 -> new MirrorStep.Grant(round, progress, 60, tickets, 2);

@@ -26,7 +26,9 @@ public final class MirrorStepCodec {
     } else if (step instanceof MirrorStep.Admit admit) {
       to.setKind(Kind.ADMIT).setSettings(MirrorCodec.toProto(admit.settings()));
     } else if (step instanceof MirrorStep.Save save) {
-      to.setKind(Kind.SAVE).setProgress(MirrorCodec.toProto(save.progress()));
+      to.setKind(Kind.SAVE)
+          .setProgress(MirrorCodec.toProto(save.progress()))
+          .setKnowsAcls(save.knowsAcls());
     } else if (step instanceof MirrorStep.SetGaps gaps) {
       to.setKind(Kind.SET_GAPS).addAllGaps(gaps.paths());
     } else if (step instanceof MirrorStep.Restrict restrict) {
@@ -82,7 +84,7 @@ public final class MirrorStepCodec {
               MirrorCodec.toModel(from.getPeer()),
               settings);
       case ADMIT -> new MirrorStep.Admit(settings);
-      case SAVE -> new MirrorStep.Save(progress);
+      case SAVE -> new MirrorStep.Save(progress, from.getKnowsAcls());
       case SET_GAPS -> new MirrorStep.SetGaps(from.getGapsList());
       case RESTRICT -> new MirrorStep.Restrict(from.getLeaseNanos(), tickets);
       case COMPLETE -> new MirrorStep.Complete(round, progress, from.getLeaseNanos());

@@ -14,9 +14,10 @@ import java.util.stream.Stream;
  * @param user its name in secure mode, because others can use the same id
  * @param former the latest mirrors that were replaced while they could write. One of them may only
  *     be paused, and must not continue its round in a directory that has since been promoted.
+ * @param needsAcls whether the directory may have ACLs that its mirror must keep up to date
  */
 public record Admission(
-    long token, long client, String user, Settings settings, List<Long> former) {
+    long token, long client, String user, Settings settings, List<Long> former, boolean needsAcls) {
   private static final int MAX_FORMER = 64;
 
   public Admission {
@@ -24,7 +25,7 @@ public record Admission(
   }
 
   static Admission first(Operation.ClientCall call, Settings settings, long token) {
-    return new Admission(token, call.id().client().high(), call.user(), settings, List.of());
+    return new Admission(token, call.id().client().high(), call.user(), settings, List.of(), false);
   }
 
   Admission replacedBy(Admission next, Role role) {
@@ -33,7 +34,11 @@ public record Admission(
             .filter(one -> one != next.client)
             .limit(MAX_FORMER)
             .toList();
-    return new Admission(next.token, next.client, next.user, next.settings, fenced);
+    return new Admission(next.token, next.client, next.user, next.settings, fenced, needsAcls);
+  }
+
+  Admission needingAcls() {
+    return new Admission(token, client, user, settings, former, true);
   }
 
   boolean admits(ClientId caller, String name) {

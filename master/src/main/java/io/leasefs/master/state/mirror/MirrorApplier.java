@@ -67,7 +67,8 @@ public final class MirrorApplier {
           ErrorCode.NOT_FOUND,
           "has no snapshot " + next.lastRound().orElseThrow().snapshot());
     }
-    return store(next);
+    return store(
+        namespace.has(Feature.ACLS) ? MirrorRules.guardAcls(next, transition.step()) : next);
   }
 
   public Value expire(Operation.ExpireSiteLease operation, long ordinal) {

@@ -18,11 +18,11 @@ import java.util.Optional;
 final class MirrorEntryCodec {
   private MirrorEntryCodec() {}
 
-  static void write(StateSink sink, MirrorEntry mirror, boolean withGaps) {
+  static void write(StateSink sink, MirrorEntry mirror, boolean format13) {
     writePairing(sink, mirror.pairing());
     sink.text(mirror.role().name());
     sink.number(mirror.epoch());
-    writeAdmission(sink, mirror.admission());
+    writeAdmission(sink, mirror.admission(), format13);
     sink.flag(mirror.lastRound().isPresent());
     mirror.lastRound().ifPresent(round -> writeRound(sink, round));
     sink.text(mirror.progress().value());
@@ -31,7 +31,7 @@ final class MirrorEntryCodec {
     writeLease(sink, mirror.lease());
     sink.number(mirror.stoppedAt());
     sink.flag(mirror.restored());
-    if (withGaps) {
+    if (format13) {
       sink.number(mirror.gaps().size());
       mirror.gaps().forEach(sink::text);
     }
@@ -69,7 +69,7 @@ final class MirrorEntryCodec {
         source.number());
   }
 
-  private static void writeAdmission(StateSink sink, Admission admission) {
+  private static void writeAdmission(StateSink sink, Admission admission, boolean format13) {
     sink.number(admission.token());
     sink.number(admission.client());
     sink.text(admission.user());
@@ -77,6 +77,9 @@ final class MirrorEntryCodec {
     sink.number(admission.settings().maxLagNanos());
     sink.number(admission.former().size());
     admission.former().forEach(sink::number);
+    if (format13) {
+      sink.flag(admission.needsAcls());
+    }
   }
 
   private static Admission readAdmission(StateSource source) {
@@ -85,7 +88,8 @@ final class MirrorEntryCodec {
         source.number(),
         source.text(),
         new Settings(source.number(), source.number()),
-        ChunkEntryCodec.readList(source, StateSource::number));
+        ChunkEntryCodec.readList(source, StateSource::number),
+        source.format() >= 13 && source.flag());
   }
 
   private static void writeRound(StateSink sink, Round round) {

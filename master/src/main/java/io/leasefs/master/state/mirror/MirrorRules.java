@@ -53,6 +53,26 @@ public final class MirrorRules {
     }
   }
 
+  /** Notes that a standby may have ACLs from now on, or refuses a mirror that would ignore them. */
+  static MirrorEntry guardAcls(MirrorEntry mirror, MirrorStep step) {
+    if (step instanceof MirrorStep.Demote) {
+      return mirror.withAdmission(mirror.admission().needingAcls());
+    }
+    if (!(step instanceof MirrorStep.Save save) || save.progress().value().isEmpty()) {
+      return mirror;
+    }
+    if (save.knowsAcls()) {
+      return mirror.withAdmission(mirror.admission().needingAcls());
+    }
+    if (mirror.admission().needsAcls()) {
+      throw LeaseFsException.at(
+          mirror.directory().text(),
+          ErrorCode.INVALID_ARGUMENT,
+          "may have ACLs, which this mirror process would leave outdated; use release 0.7 or later");
+    }
+    return mirror;
+  }
+
   /** Clients repeat a request that fails with this. */
   static LeaseFsException draining(MirrorEntry mirror) {
     return LeaseFsException.at(

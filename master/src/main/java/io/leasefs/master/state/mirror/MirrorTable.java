@@ -150,9 +150,9 @@ public final class MirrorTable {
   }
 
   public void capture(StateSnapshot snapshot) {
-    boolean withGaps = namespace.has(Feature.MIRROR_GAPS);
-    snapshot.addList(entries, (sink, one) -> MirrorEntryCodec.write(sink, one, withGaps));
-    snapshot.addList(ended, (sink, one) -> MirrorEntryCodec.write(sink, one, withGaps));
+    boolean format13 = namespace.has(Feature.MIRROR_GAPS);
+    snapshot.addList(entries, (sink, one) -> MirrorEntryCodec.write(sink, one, format13));
+    snapshot.addList(ended, (sink, one) -> MirrorEntryCodec.write(sink, one, format13));
   }
 
   public void read(StateSource source) {
