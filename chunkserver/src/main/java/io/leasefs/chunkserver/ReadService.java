@@ -12,6 +12,7 @@ import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.SealedFiles;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadPart;
@@ -33,8 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves reads. The replica's state machine decides whether a read is allowed and up to which
@@ -43,7 +42,6 @@ import org.slf4j.LoggerFactory;
  * sent: the read fails there with CORRUPT and the replica is reported for repair. Thread-safe.
  */
 final class ReadService {
-  private static final Logger logger = LoggerFactory.getLogger(ReadService.class);
 
   /** The maximum size of one part of a response. */
   static final int PART_BYTES = 512 << 10;
@@ -312,7 +310,7 @@ final class ReadService {
     private LeaseFsException report(Exception failure) {
       if (failure instanceof LeaseFsException error) {
         if (error.code() == ErrorCode.CORRUPT) {
-          table.corruptionFound(content, String.valueOf(error.getMessage()));
+          table.corruptionFound(content, DiskErrors.detail(error));
         }
         return error;
       }
@@ -321,11 +319,6 @@ final class ReadService {
             ErrorCode.UNREACHABLE,
             "chunk " + content.handle() + " was reopened or deleted while it was read");
       }
-      logger.error(
-          "read failed chunk={} offset={} reason=\"{}\"",
-          content.handle(),
-          offset,
-          failure.toString());
       return ReadFailure.of(content, failure, reason -> table.corruptionFound(content, reason));
     }
   }

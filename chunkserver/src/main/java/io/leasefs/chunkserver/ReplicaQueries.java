@@ -10,6 +10,7 @@ import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.directory.DiskCall;
+import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.CopyRequest;
@@ -29,9 +30,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Serves requests that concern a whole replica: copy, sync and inspect. Thread-safe. */
 final class ReplicaQueries {
+  private static final Logger logger = LoggerFactory.getLogger(ReplicaQueries.class);
+
   private final ReplicaTable table;
   private final CopySource copies;
   private final DiskReaders readers;
@@ -109,10 +114,11 @@ final class ReplicaQueries {
                 fsync.run();
                 answer.complete(null);
               } catch (IOException e) {
+                logger.warn("fsync failed chunk={} reason=\"{}\"", chunk, e.getMessage());
                 answer.completeExceptionally(
                     new LeaseFsException(
                         ErrorCode.UNREACHABLE,
-                        "cannot fsync chunk " + chunk + ": " + e.getMessage()));
+                        "cannot fsync chunk " + chunk + ": " + DiskErrors.describe(e)));
               }
             });
   }

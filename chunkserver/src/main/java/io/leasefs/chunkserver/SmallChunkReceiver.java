@@ -4,6 +4,7 @@ import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.SmallFiles;
@@ -159,7 +160,7 @@ final class SmallChunkReceiver {
     ErrorCode code =
         failure instanceof DiskFullException ? ErrorCode.NO_SPACE : ErrorCode.UNREACHABLE;
     return failure instanceof IOException
-        ? new LeaseFsException(code, "chunks cannot be stored: " + failure.getMessage())
+        ? new LeaseFsException(code, "chunks cannot be stored: " + DiskErrors.describe(failure))
         : failure;
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.chunkserver.store.journal.SnapshotCodec;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
@@ -198,7 +199,7 @@ public final class CopySource {
         if (e.code() != ErrorCode.CORRUPT || !request.partial()) {
           throw e;
         }
-        onCorruption.accept(String.valueOf(e.getMessage()));
+        onCorruption.accept(DiskErrors.detail(e));
         int[] checksum = {stored.blocks().crc((int) (offset / Frame.PIECE))};
         sink.accept(
             new CopyPart(false, offset, Checksums.owning(checksum), ByteBuffer.allocate(0)));
@@ -221,7 +222,7 @@ public final class CopySource {
     public Throwable failed(Exception failure) {
       if (failure instanceof LeaseFsException known) {
         if (known.code() == ErrorCode.CORRUPT) {
-          onCorruption.accept(String.valueOf(known.getMessage()));
+          onCorruption.accept(DiskErrors.detail(known));
         }
         return known;
       }

@@ -10,6 +10,7 @@ import io.leasefs.chunkserver.store.chunk.ChunkFile;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.common.api.ChunkApi.ReadPart;
@@ -82,7 +83,7 @@ public final class StoredChunk implements ReplicaContent {
     } catch (CorruptBlockException e) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          "chunk " + handle() + " is corrupt on this server: " + e.getMessage(),
+          "chunk " + handle() + " is corrupt on this server: " + DiskErrors.describe(e),
           null,
           e);
     }

@@ -3,12 +3,14 @@ package io.leasefs.server.disk;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Throwables;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.Charset;
 import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 import java.util.stream.Stream;
 
 /**
@@ -50,6 +52,11 @@ public enum Errno {
       cause = cause.getCause();
     }
     return false;
+  }
+
+  /** Whether a file does not exist. The JDK reports that by a class, and gives no reason. */
+  public static boolean isMissingFile(Throwable failure) {
+    return Throwables.getRootCause(failure) instanceof NoSuchFileException;
   }
 
   /** Whether the disk is full or the quota is used up. */
