@@ -65,6 +65,7 @@ final class ReplicaRepair {
         renewed -> {
           done.accept(renewed);
           if (renewed) {
+            loop.volume().corrupt().remove(stored.handle());
             context
                 .events()
                 .record(

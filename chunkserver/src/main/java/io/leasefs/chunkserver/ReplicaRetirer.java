@@ -5,6 +5,7 @@ import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.error.Causes;
@@ -156,6 +157,7 @@ final class ReplicaRetirer {
       List<Long> bad = sealed.badBlocks(0, Long.MAX_VALUE);
       if (bad.isEmpty()) {
         logger.info("replica resumed chunk={} why=\"it can be read again\"", loop.handle());
+        loop.volume().corrupt().remove(loop.handle());
         unloadAndReport(loop);
       } else {
         table.unload(loop);
@@ -182,7 +184,7 @@ final class ReplicaRetirer {
                   });
     } catch (IOException | RuntimeException e) {
       if (e instanceof LeaseFsException known && known.code() == ErrorCode.CORRUPT) {
-        table.corruptionFound(stored, String.valueOf(e.getMessage()));
+        table.corruptionFound(stored, DiskErrors.detail(known));
       }
       postpone(loop, e);
     }

@@ -102,7 +102,7 @@ final class ReplicaTable {
         ReplicaCore core =
             stored.queue().waitsForSpace()
                 ? ReplicaCore.withoutRoom(stored.image(), newTerms)
-                : restart(stored);
+                : restart(volume, stored);
         ReplicaLoop loop = new ReplicaLoop(context, core, volume, stored, stripe(stored.handle()));
         put(loop);
         volume
@@ -177,7 +177,9 @@ final class ReplicaTable {
    */
   ReplicaCore restore(SealedReplica sealed) {
     try {
-      return ReplicaCore.restarted(sealed.image(), terms);
+      return sealed.isCorrupt()
+          ? ReplicaCore.withBadBlocks(sealed.image(), terms)
+          : ReplicaCore.restarted(sealed.image(), terms);
     } catch (IOException e) {
       logger.error(
           "sealed replica cannot be read chunk={} reason=\"{}\"", sealed.handle(), e.toString());
@@ -266,6 +268,7 @@ final class ReplicaTable {
             () -> {
               ReplicaLoop loop = content.isMovedOrDeleted() ? null : find(content.handle());
               if (loop != null) {
+                loop.volume().corrupt().add(loop.handle());
                 loop.step(new ReplicaEvent.DamageFound(reason));
               }
             });
@@ -369,13 +372,13 @@ final class ReplicaTable {
 
   /** Starts a replica that has just been copied or reopened, and reports it to the master. */
   void adopt(ChunkStore volume, StoredChunk stored) {
-    ReplicaLoop loop = start(volume, stored, restart(stored));
+    ReplicaLoop loop = start(volume, stored, restart(volume, stored));
     context.news().accept(new HeartbeatUpdate.Changed(loop.report()));
   }
 
-  private ReplicaCore restart(StoredChunk stored) {
-    return stored.isPartial()
-        ? ReplicaCore.partial(stored.image(), terms)
+  private ReplicaCore restart(ChunkStore volume, StoredChunk stored) {
+    return stored.isPartial() || volume.corrupt().contains(stored.handle())
+        ? ReplicaCore.withBadBlocks(stored.image(), terms)
         : ReplicaCore.restarted(stored.image(), terms);
   }
 

@@ -183,8 +183,18 @@ final class VolumeMonitor {
     if (!knownFailed.get() && !stopped) {
       volume.maintain();
       drainer.tick();
+      verifySuspect();
       stalled = volume.report(table.terms().stallNanos()).stalled();
       volume.health().failure().ifPresentOrElse(this::failed, this::checkSpace);
+    }
+  }
+
+  private void verifySuspect() {
+    if (table.isServing()) {
+      volume
+          .corrupt()
+          .verifyNext()
+          .ifPresent(content -> table.corruptionFound(content, "it is still corrupt"));
     }
   }
 

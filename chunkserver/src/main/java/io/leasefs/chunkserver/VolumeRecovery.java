@@ -69,6 +69,7 @@ final class VolumeRecovery {
     if (!volumes.beginReturn(volume)) {
       throw new IOException("another disk is returning");
     }
+    volume.corrupt().verifyAll();
     return volumes.removeReplaced(volume, this::loaded);
   }
 

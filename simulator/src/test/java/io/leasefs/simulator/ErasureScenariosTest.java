@@ -4,6 +4,7 @@ import static io.leasefs.simulator.Script.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.client.edge.ClientEdges;
@@ -338,6 +339,30 @@ class ErasureScenariosTest {
     script.pass(10 * SECOND);
     assertThat(holder(0)).isNotSameAs(drained);
     readAll();
+  }
+
+  @Test
+  void corruptMemberThatCannotBeRepairedIsStillKnownAfterARestart() throws Exception {
+    badBlocks = true;
+    convert(5);
+    script.pass(20 * SECOND);
+    ChunkNode node = holder(0);
+    kill(holder(1), holder(2));
+    corrupt(0, 1);
+    var _ = script.server(node).inspect(chunk(0).handle(), true);
+    script.pass(SECOND);
+
+    kill(node);
+    script.restart(node);
+    // The first event after which it serves the replica, before any read can find the corruption.
+    while (Optional.ofNullable(node.host().process())
+        .map(process -> process.service(ChunkServer.class))
+        .flatMap(server -> server.copy(chunk(0).handle()))
+        .isEmpty()) {
+      script.steps(1);
+    }
+
+    assertThat(script.report(node, chunk(0).handle()).mendable()).isTrue();
   }
 
   @Test

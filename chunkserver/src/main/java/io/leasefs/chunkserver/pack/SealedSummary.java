@@ -29,20 +29,25 @@ public record SealedSummary(
     boolean uncertain,
     boolean packed) {
 
-  /** The replica as it is reported to the master. */
+  /** The replica as it is reported to the master, if it is intact. */
   public ReplicaReport report(DiskId disk) {
+    return report(disk, /* corrupt= */ false);
+  }
+
+  /** A corrupt replica is reported as damaged and repairable. */
+  public ReplicaReport report(DiskId disk, boolean corrupt) {
     return new ReplicaReport(
         spec,
         replica,
         disk,
-        Heartbeat.ReplicaState.SEALED,
+        corrupt ? Heartbeat.ReplicaState.DAMAGED : Heartbeat.ReplicaState.SEALED,
         promised,
         accepted,
         serial,
         serial,
         seal.lengthBytes(),
         Optional.of(seal),
-        false,
+        corrupt,
         false);
   }
 

@@ -192,16 +192,19 @@ final class Replica {
     if (certainty != Certainty.DAMAGED) {
       certainty = Certainty.DAMAGED;
       failure = reason;
-      waiters.refuseAbove(log.committedSerial(), ErrorCode.STALE_VERSION, reason);
+      waiters.refuseAbove(
+          log.committedSerial(),
+          ErrorCode.STALE_VERSION,
+          "this replica is damaged or its disk is full");
       emit(new ReplicaAction.ReportReplica(report()));
     }
   }
 
   /** Starts the replica with corrupt blocks, before its first report. */
-  void startPartial() {
+  void startWithBadBlocks() {
     if (healthy()) {
       certainty = Certainty.DAMAGED;
-      failure = "it was copied without some blocks";
+      failure = "some of its blocks are corrupt or missing";
     }
   }
 

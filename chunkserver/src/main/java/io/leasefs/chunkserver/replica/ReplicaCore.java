@@ -136,10 +136,10 @@ public final class ReplicaCore {
     return core;
   }
 
-  /** Restores a replica that was copied without some of its blocks. */
-  public static ReplicaCore partial(ReplicaImage image, LeaseTerms terms) {
+  /** Restores a replica that is known to be corrupt, or was copied without some blocks. */
+  public static ReplicaCore withBadBlocks(ReplicaImage image, LeaseTerms terms) {
     ReplicaCore core = restarted(image, terms);
-    core.replica.startPartial();
+    core.replica.startWithBadBlocks();
     return core;
   }
 

@@ -126,6 +126,7 @@ public final class ChunkStore {
   private final PackStore packs;
   private final Flusher flusher;
   private final ScrubRecord scrubRecord;
+  private final CorruptReplicas corrupt;
   private final Executor threads;
   private volatile long quarantinedFiles;
 
@@ -152,6 +153,7 @@ public final class ChunkStore {
         new PackStore(
             with.disk(), openFiles::lazy, with.executor(), with.queues(), with.clock()::nanos);
     this.scrubRecord = new ScrubRecord(with.disk(), with.clock());
+    this.corrupt = new CorruptReplicas(this, with.disk(), with.clock());
     this.flusher = new Flusher(openFiles, packs, this::chunks, given.executor(), with.clock());
     this.files = new ReplicaFiles(with, openFiles, record, flusher.writeBack);
   }
@@ -177,6 +179,7 @@ public final class ChunkStore {
     store.chunks.putAll(scan.recovered);
     store.unreadable.putAll(scan.unreadable);
     store.record.write(false);
+    store.corrupt.load();
     LOG.info(
         "disk opened disk={} chunks={} journals={} unreadable={} withoutRoom={} powerCut={}",
         store.diskId(),
@@ -231,6 +234,10 @@ public final class ChunkStore {
     refusesNew = false;
   }
 
+  public CorruptReplicas corrupt() {
+    return corrupt;
+  }
+
   ScrubRecord scrubRecord() {
     return scrubRecord;
   }
@@ -280,6 +287,7 @@ public final class ChunkStore {
   public void maintain() {
     chunks().forEach(chunk -> chunk.queue().maintain(IDLE_NANOS));
     record.writeIfOutdated();
+    corrupt.save();
     packs.maintain();
     flusher.tick();
   }
@@ -295,6 +303,7 @@ public final class ChunkStore {
       return;
     }
     scrubRecord.save();
+    corrupt.save();
     try {
       flusher.flushAtStop();
     } catch (IOException e) {
@@ -498,7 +507,12 @@ public final class ChunkStore {
   }
 
   SealedReplica viewOf(PackEntry entry) {
-    return new SealedReplica(packs, openFiles, member(entry.summary().replica()), entry);
+    return new SealedReplica(
+        packs,
+        openFiles,
+        member(entry.summary().replica()),
+        entry,
+        corrupt.contains(entry.handle()));
   }
 
   /**
@@ -675,6 +689,7 @@ public final class ChunkStore {
     synchronized (this) {
       chunk = chunks.remove(handle);
       PackEntry entry = packs.remove(handle);
+      corrupt.remove(handle);
       hasFiles =
           unreadable.remove(handle) != null
               || chunk != null
@@ -721,6 +736,7 @@ public final class ChunkStore {
         .markDirty(); // Flush it again: a flush that began before the reopen would report its
     // failure only to the old queue.
     record.settled(register(chunk).handle());
+    corrupt.verifyBeforeUse(chunk.handle());
     return chunk;
   }
 
@@ -761,6 +777,6 @@ public final class ChunkStore {
   }
 
   private List<ReplicaReport> reports(List<PackEntry> entries) {
-    return entries.stream().map(entry -> entry.summary().report(diskId())).toList();
+    return entries.stream().map(entry -> viewOf(entry).report()).toList();
   }
 }

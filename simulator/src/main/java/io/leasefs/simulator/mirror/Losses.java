@@ -6,6 +6,7 @@ import static io.leasefs.simulator.mirror.MirrorPlan.SECOND;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -13,10 +14,12 @@ import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Destroys chunks, and knows from the disks which chunks no server can read. */
@@ -24,15 +27,26 @@ final class Losses {
   /** Within this time a chunkserver has reported what it knows, or else its session has ended. */
   private static final long REPORT_NANOS = 2 * SECOND;
 
+  /** Within this time a chunkserver has stored that a replica is corrupt. */
+  private static final long STORE_NANOS = SECOND;
+
   private static final long POLL_NANOS = 100 * MILLI;
 
   private record Chunk(MirroredDirectory side, ChunkHandle handle) {}
+
+  private record Replica(Chunk chunk, Member member) {}
 
   private final EventLoop loop;
   private final Random random;
 
   /** For each destroyed chunk, the time from which its master can know that; at first never. */
   private final Map<Chunk, Long> knownNanos = new HashMap<>();
+
+  /** When each replica was first seen to be known as corrupt. */
+  private final Map<Replica, Long> foundNanos = new HashMap<>();
+
+  /** The replicas that their server must know as corrupt, also after a restart. */
+  private final Set<Replica> remembered = new HashSet<>();
 
   private final Map<MirroredDirectory, Long> wipedNanos = new HashMap<>();
   private List<ChunkHandle> wiped = List.of();
@@ -130,13 +144,13 @@ final class Losses {
     awaitNotice(side, chunks);
   }
 
-  /** A loss is noticed when all servers run, and none wrongly takes its replica for intact. */
+  /** A loss is noticed when all servers run, and none has an excuse for trusting its replica. */
   private void awaitNotice(MirroredDirectory side, List<ChunkHandle> chunks) {
     List<ChunkServer> servers = servers(side);
     boolean all = servers.size() == side.world().chunkServers().nodes().size();
     List<ChunkHandle> left =
         chunks.stream()
-            .filter(chunk -> !all || servers.stream().anyMatch(server -> trusts(server, chunk)))
+            .filter(chunk -> isUnnoticed(servers, new Chunk(side, chunk)) || !all)
             .toList();
     chunks.stream()
         .filter(chunk -> !left.contains(chunk))
@@ -148,12 +162,26 @@ final class Losses {
     }
   }
 
-  private static boolean trusts(ChunkServer server, ChunkHandle chunk) {
-    return ReplicaProbe.find(server, chunk)
-        .filter(copy -> copy.core().report().state() != ReplicaState.DAMAGED)
-        .filter(copy -> copy.stored().committedLength() > 0)
-        .filter(_ -> !ReplicaProbe.hasFirstBlock(server, chunk))
-        .isPresent();
+  /** Whether a server trusts a corrupt replica that it has never found corrupt. */
+  private boolean isUnnoticed(List<ChunkServer> servers, Chunk chunk) {
+    boolean unnoticed = false;
+    for (ChunkServer server : servers) {
+      ChunkServer.Copy copy = ReplicaProbe.find(server, chunk.handle()).orElse(null);
+      if (copy == null) {
+        continue;
+      }
+      Replica replica = new Replica(chunk, copy.core().self());
+      if (copy.core().isRepairable()
+          && loop.now() - foundNanos.computeIfAbsent(replica, _ -> loop.now()) >= STORE_NANOS) {
+        remembered.add(replica);
+      }
+      unnoticed |=
+          copy.core().report().state() != ReplicaState.DAMAGED
+              && !remembered.contains(replica)
+              && copy.stored().committedLength() > 0
+              && !ReplicaProbe.hasFirstBlock(server, chunk.handle());
+    }
+    return unnoticed;
   }
 
   private static List<ChunkServer> servers(MirroredDirectory side) {

@@ -11,6 +11,7 @@ import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.ChunkContent;
 import io.leasefs.chunkserver.store.journal.CorruptBlockException;
@@ -49,15 +50,18 @@ public final class SealedReplica implements ReplicaContent {
   private final DescriptorCache openFiles;
   private final Member self;
   private final SealedSummary summary;
+  private final boolean corrupt;
   private volatile PackEntry entry;
   private volatile @Nullable Checkpoint checkpoint;
 
-  public SealedReplica(PackStore packs, DescriptorCache openFiles, Member self, PackEntry entry) {
+  public SealedReplica(
+      PackStore packs, DescriptorCache openFiles, Member self, PackEntry entry, boolean corrupt) {
     this.packs = packs;
     this.openFiles = openFiles;
     this.self = self;
     this.summary = entry.summary();
     this.entry = entry;
+    this.corrupt = corrupt;
   }
 
   /**
@@ -85,7 +89,12 @@ public final class SealedReplica implements ReplicaContent {
   }
 
   public ReplicaReport report() {
-    return summary.report(self.disk());
+    return summary.report(self.disk(), corrupt);
+  }
+
+  /** Whether the replica was known to be corrupt when this view was made. */
+  public boolean isCorrupt() {
+    return corrupt;
   }
 
   /** Reads the persistent state from which the replica's state machine can be restored. */
@@ -139,7 +148,7 @@ public final class SealedReplica implements ReplicaContent {
       }
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          "chunk " + handle() + " is corrupt on this server: " + e.getMessage(),
+          "chunk " + handle() + " is corrupt on this server: " + DiskErrors.describe(e),
           null,
           e);
     }

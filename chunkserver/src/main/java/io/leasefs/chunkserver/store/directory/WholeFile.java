@@ -27,17 +27,19 @@ public final class WholeFile {
    */
   public static void replace(Disk disk, String name, ByteBuffer content) throws IOException {
     try {
-      write(disk, name, content.duplicate());
+      replaceWithoutSpare(disk, name, content.duplicate());
     } catch (DiskFullException e) {
       if (!disk.exists(SPARE)) {
         throw e;
       }
       disk.delete(SPARE);
-      write(disk, name, content.duplicate());
+      replaceWithoutSpare(disk, name, content.duplicate());
     }
   }
 
-  private static void write(Disk disk, String name, ByteBuffer content) throws IOException {
+  /** Durably replaces a file that the server can do without, so a full disk is an error. */
+  public static void replaceWithoutSpare(Disk disk, String name, ByteBuffer content)
+      throws IOException {
     String temporary = name + ChunkNames.NEW;
     disk.delete(temporary);
     try (DiskFile file = disk.open(temporary, true)) {
