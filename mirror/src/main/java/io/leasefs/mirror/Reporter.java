@@ -24,11 +24,15 @@ final class Reporter {
   private String error = "";
   private String gaps = "";
 
+  /** The gaps of a round that is being logged, which a check of the last round cannot find. */
+  private String nextGaps = "";
+
   synchronized void sending(TreeTransfer current, long nowNanos) {
     transfer = Optional.of(current);
     running = true;
     startNanos = nowNanos;
     earlyBytes = 0;
+    nextGaps = "";
   }
 
   synchronized void succeeded(Gaps found) {
@@ -36,6 +40,22 @@ final class Reporter {
     running = false;
     error = "";
     gaps = found.describe();
+    nextGaps = "";
+  }
+
+  /**
+   * Tells both leaders of a round's gaps. Call it before the round is logged, so that neither says
+   * that all is well afterwards, even if this process dies.
+   */
+  CompletableFuture<Void> announce(Gaps found, Side source, Side standby, Attempt attempt) {
+    if (found.isEmpty()) {
+      return Async.done();
+    }
+    synchronized (this) {
+      nextGaps = found.describe();
+    }
+    return CompletableFuture.allOf(
+        source.site.named(send(source, attempt)), standby.site.named(send(standby, attempt)));
   }
 
   synchronized void failed(LeaseFsException failure) {
@@ -63,7 +83,8 @@ final class Reporter {
     } else if (running && bytesSent > earlyBytes) {
       error = "";
     }
-    String text = error.isEmpty() || gaps.isEmpty() ? error + gaps : error + "; " + gaps;
+    String known = nextGaps.isEmpty() ? gaps : nextGaps;
+    String text = error.isEmpty() || known.isEmpty() ? error + known : error + "; " + known;
     return new Report(
         totals.map(TreeTransfer.Totals::bytesLeft).orElse(0L),
         Ascii.truncate(text, MirrorApi.MAX_TEXT, "..."));
@@ -72,9 +93,7 @@ final class Reporter {
   /** Aborts the attempt if the side no longer admits it, which an idle mirror would not notice. */
   CompletableFuture<Void> report(Side side, Attempt attempt) {
     long token = side.state().token();
-    return side.site
-        .mirrors()
-        .report(side.state(), current(attempt.now()))
+    return send(side, attempt)
         .exceptionallyCompose(
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
@@ -84,5 +103,9 @@ final class Reporter {
               }
               return Async.done();
             });
+  }
+
+  private CompletableFuture<Void> send(Side side, Attempt attempt) {
+    return side.site.mirrors().report(side.state(), () -> current(attempt.now()));
   }
 }

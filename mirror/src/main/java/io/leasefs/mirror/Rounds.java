@@ -283,6 +283,9 @@ final class Rounds {
                     .thenApply(unreadable -> new Gaps(transfer.skipped(), unreadable))
                     .thenCompose(
                         gaps ->
+                            reporter.announce(gaps, source, standby, attempt).thenApply(_ -> gaps))
+                    .thenCompose(
+                        gaps ->
                             complete(
                                     sent,
                                     received,

@@ -13,6 +13,7 @@ import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -56,9 +57,11 @@ public final class RoutedMirrors {
     return change(transition(from, new MirrorStep.End())).thenAccept(token -> {});
   }
 
-  public CompletableFuture<Void> report(State of, Report report) {
+  /** Each attempt sends a new report, because a leader dates a report by its arrival. */
+  public CompletableFuture<Void> report(State of, Supplier<Report> current) {
     return router.ask(
-        of.directory().text(), master -> master.reportMirror(of.directory(), of.token(), report));
+        of.directory().text(),
+        master -> master.reportMirror(of.directory(), of.token(), current.get()));
   }
 
   /** Returns a ticket of the leader, and of each other listed master that answers promptly. */
