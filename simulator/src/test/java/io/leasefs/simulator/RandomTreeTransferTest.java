@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -66,6 +67,29 @@ class RandomTreeTransferTest {
         }
       }
       assertThat(sentBytes).isLessThanOrEqualTo(allowedBytes * 12 / 10);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void runsThatDisagreeOnTheLostFilesEndWithEqualTrees(long seed) {
+    Random random = new SplitMixRandom(seed);
+    try (var script = new TransferScript(seed)) {
+      var changes = new RandomTreeChanges(script.source, random);
+      changes.make(30);
+      script.round();
+      for (int round = 0; round < 3; round++) {
+        Set<String> names = script.standby.entries().tailMap("", false).keySet();
+        changes.make(random.nextInt(10));
+        TransferScript.Job job = script.nextRound();
+        for (int run = 0; run < 3; run++) {
+          script.again = names.stream().filter(_ -> random.nextInt(3) == 0).toList();
+          interrupt(script, job, random);
+        }
+        script.again = List.of();
+        job.finish();
+        script.assertEqual();
+      }
     }
   }
 

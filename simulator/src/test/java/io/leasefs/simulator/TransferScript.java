@@ -58,11 +58,6 @@ final class TransferScript implements AutoCloseable {
     return new Job(from, base.get(), false);
   }
 
-  /** The latest round again, with the present list of files to send again. */
-  Job sameRoundFrom(Optional<String> from) {
-    return new Job(from, base.orElseThrow(), false);
-  }
-
   /** The job that takes the standby back to one of its snapshots. */
   Job rollbackTo(String snapshot) {
     return new Job(Optional.of(standby.snapshot()), snapshot, true);
@@ -109,22 +104,28 @@ final class TransferScript implements AutoCloseable {
 
   /** A job with its saved phase. */
   final class Job {
-    private final TreeTransfer.Job job;
+    private final Optional<String> from;
+    private final String to;
     private final boolean local;
     private final List<Run> runs = new ArrayList<>();
     private TreeTransfer.Phase phase = firstPhase;
 
     private Job(Optional<String> from, String to, boolean local) {
+      this.from = from;
+      this.to = to;
+      this.local = local;
+    }
+
+    /** As in a mirror, each run gets the present list of files to send again. */
+    private TreeTransfer.Job forNextRun() {
       FilePath root = ScriptedTree.ROOT;
       Optional<TreeTransfer.Base> shared =
           from.flatMap(
               original ->
                   copyOfBase.map(copy -> new TreeTransfer.Base(original, copy, Set.copyOf(again))));
-      this.job =
-          local
-              ? new TreeTransfer.Job(root, from, to, root)
-              : new TreeTransfer.Job(root, from, to, root, again, earlier, shared, Set.of());
-      this.local = local;
+      return local
+          ? new TreeTransfer.Job(root, from, to, root)
+          : new TreeTransfer.Job(root, from, to, root, again, earlier, shared, Set.of());
     }
 
     /** What each run has sent. */
@@ -176,8 +177,8 @@ final class TransferScript implements AutoCloseable {
       router = target.router();
       transfer =
           of.local
-              ? TreeTransfer.within(target, of.job)
-              : TreeTransfer.between(files(sites.main), target, of.job, bytesPerSecond);
+              ? TreeTransfer.within(target, of.forNextRun())
+              : TreeTransfer.between(files(sites.main), target, of.forNextRun(), bytesPerSecond);
       result =
           transfer.run(
               of.phase,

@@ -176,16 +176,55 @@ class TreeTransferTest {
   void aRunWithNothingLeftToSendAgainRemovesTheStagingDirectory() {
     source.create("f", 3, CHUNK);
     script.round();
-    Optional<String> from = script.base;
     script.again = List.of("f");
     script.bytesPerSecond = CHUNK;
-    TransferScript.Run first = script.nextRound().start();
+    TransferScript.Job job = script.nextRound();
+    TransferScript.Run first = job.start();
     first.runUntil(() -> first.bytesSent() > 0);
     first.cancel();
 
     script.again = List.of();
-    script.sameRoundFrom(from).finish();
+    job.finish();
 
+    script.assertEqual();
+  }
+
+  @Test
+  void aDirectoryGetsItsTimeBackAlthoughItsFileNoLongerCountsAsLost() {
+    source.mkdirs("d");
+    source.put("d/f", 100);
+
+    replaceAndThenTrust("d/f");
+  }
+
+  @Test
+  void hardLinksAreJoinedAgainAlthoughTheirFileNoLongerCountsAsLost() {
+    source.put("f", 100);
+    source.link("f", "g");
+
+    replaceAndThenTrust("f");
+  }
+
+  /** The chunkserver of a lost file returns after the first run has replaced one of its names. */
+  private void replaceAndThenTrust(String file) {
+    script.round();
+    FilePath path = ScriptedTree.path(file);
+    FileId old = standby.stat(file).id();
+    script.again = List.of(file);
+    TransferScript.Job job = script.nextRound();
+    TransferScript.Run first = job.start();
+    first.runUntil(
+        () ->
+            script
+                .sites
+                .dr
+                .world
+                .state()
+                .read(view -> view.exists(path) && !view.stat(path).id().equals(old)));
+    first.kill();
+
+    script.again = List.of();
+    assertThat(job.finish().bytesSent()).isZero();
     script.assertEqual();
   }
 
@@ -249,10 +288,10 @@ class TreeTransferTest {
     script.round();
     FilePath file = ScriptedTree.path("f");
     ByteBuffer previous = script.sites.await(standby.client.read(file));
-    Optional<String> from = script.base;
     source.write("f", 0, 100);
     source.setMode("f", 0644);
-    TransferScript.Run first = script.nextRound().start();
+    TransferScript.Job job = script.nextRound();
+    TransferScript.Run first = job.start();
     first.runUntil(() -> first.transfer.totals().files() > 0);
     first.kill();
     assertThat(standby.stat("f").mode()).isEqualTo(0644);
@@ -260,7 +299,7 @@ class TreeTransferTest {
     Script site = script.sites.main;
     site.world.chunkServers().nodes().forEach(node -> site.world.kill(node.host()));
 
-    assertThat(script.sameRoundFrom(from).finish().transfer.skipped()).containsExactly("f");
+    assertThat(job.finish().transfer.skipped()).containsExactly("f");
 
     assertThat(script.sites.await(standby.client.read(file))).isEqualTo(previous);
     assertThat(standby.stat("f").mode()).isEqualTo(0600);

@@ -23,9 +23,11 @@ record Change(Optional<Side> entry, boolean sameOrigin) {
     return new Change(Optional.of(entry), false);
   }
 
-  /** A name that the comparison has left out, but whose copy is not trusted. */
+  /**
+   * A name that the comparison has left out, but that is or contains one of the {@link Suspects}.
+   */
   static Change unchanged(FileStatus now, FileStatus old) {
-    var entry = new Side(now, now.id().value(), Optional.of(old), /* sameChunks= */ false);
+    var entry = new Side(now, now.id().value(), Optional.of(old), /* sameChunks= */ true);
     return new Change(Optional.of(entry), true);
   }
 

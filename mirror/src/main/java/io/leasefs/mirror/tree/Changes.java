@@ -92,7 +92,8 @@ final class Changes {
       found.add(
           source
               .stat(directory.child(name))
-              .thenCombine(source.stat(old.child(name)), Change::unchanged));
+              .thenCombine(source.stat(old.child(name)), Change::unchanged)
+              .thenApply(this::distrusting));
     }
     Optional<String> next = names.stream().findFirst();
     return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))

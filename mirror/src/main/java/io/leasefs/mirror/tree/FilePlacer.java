@@ -32,6 +32,7 @@ final class FilePlacer {
   private final ClusterCalls target;
   private final Staging staging;
   private final FileContents contents;
+  private final Suspects suspects;
   private final ReplicationRule replication;
   private final SkippedFiles skippedFiles;
   private final Turns linkTurns = new Turns();
@@ -39,11 +40,13 @@ final class FilePlacer {
   /** For a file with the most names possible, the one that the extra name must make way for. */
   private final Map<Long, Name> lastNames = new TreeMap<>();
 
-  FilePlacer(Transfer transfer, FileContents contents, ReplicationRule replication) {
+  FilePlacer(
+      Transfer transfer, FileContents contents, Suspects suspects, ReplicationRule replication) {
     this.transfer = transfer;
     this.target = transfer.target();
     this.staging = transfer.staging();
     this.contents = contents;
+    this.suspects = suspects;
     this.skippedFiles = new SkippedFiles(transfer);
     this.replication = replication;
   }
@@ -70,8 +73,9 @@ final class FilePlacer {
     if (skippedFiles.isKnown(wanted) && skippedFiles.add(wanted)) {
       return keepOutdated(entry, path);
     }
-    return placing
-        .get()
+    return suspects
+        .note(entry)
+        .thenCompose(_ -> placing.get())
         .thenRun(() -> transfer.counters().files.incrementAndGet())
         .exceptionallyCompose(
             failure ->

@@ -1,5 +1,7 @@
 package io.leasefs.mirror.tree;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.primitives.Longs;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.FilePath;
@@ -9,10 +11,14 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Keeps numbers for later runs of a job, each in an empty file in the staging directory. */
+/**
+ * Keeps numbers and paths for later runs of a job, each in an empty file in the staging directory.
+ */
 final class Notes {
   /** Release 0.6 stored only offsets. */
   private static final String XATTR = "mirror.offset";
+
+  private static final String PATH_XATTR = "mirror.path";
 
   private Notes() {}
 
@@ -23,13 +29,26 @@ final class Notes {
         .thenApply(value -> value.map(Longs::fromByteArray));
   }
 
-  /** The note takes the settings of the file that it is about, which the cluster has accepted. */
+  static Optional<String> pathIn(FileStatus note) {
+    return note.details().xattrs().get(PATH_XATTR).map(value -> new String(value, UTF_8));
+  }
+
   static CompletableFuture<Void> write(
       ClusterCalls target, FilePath note, FileStatus about, long number) {
+    return put(target, note, about, Xattrs.NONE.with(XATTR, Longs.toByteArray(number)));
+  }
+
+  static CompletableFuture<Void> writePath(
+      ClusterCalls target, FilePath note, FileStatus about, String path) {
+    return put(target, note, about, Xattrs.NONE.with(PATH_XATTR, path.getBytes(UTF_8)));
+  }
+
+  /** The note takes the settings of the file that it is about, which the cluster has accepted. */
+  private static CompletableFuture<Void> put(
+      ClusterCalls target, FilePath note, FileStatus about, Xattrs value) {
     var file =
         new SmallFiles.Create(
             note, false, 1, about.chunkBytes(), about.durability(), Staging.PRIVATE_MODE);
-    Xattrs value = Xattrs.NONE.with(XATTR, Longs.toByteArray(number));
     return target.call(files -> files.put(file, ByteBuffer.allocate(0), value)).thenAccept(_ -> {});
   }
 }

@@ -9,6 +9,8 @@ record Staging(FilePath directory) {
   /** Only the mirror may see an entry until it has its final owner and mode. */
   static final int PRIVATE_MODE = 0700;
 
+  private static final String SUSPECT_PREFIX = "suspect-";
+
   /** An entry that has left its old name, or is about to get another. */
   FilePath moved(Side entry) {
     return directory.child(Long.toHexString(entry.origin()));
@@ -47,6 +49,15 @@ record Staging(FilePath directory) {
   /** Records the id of the file in the target that has the content of a new version. */
   FilePath provided(FileStatus wanted) {
     return name("provided-", wanted);
+  }
+
+  /** Records a path of one of the {@link Suspects}, before a run changes its copy. */
+  FilePath suspect(FileStatus wanted) {
+    return name(SUSPECT_PREFIX, wanted);
+  }
+
+  static boolean namesASuspect(FileStatus entry) {
+    return entry.path().name().startsWith(SUSPECT_PREFIX);
   }
 
   private FilePath name(String prefix, FileStatus file) {

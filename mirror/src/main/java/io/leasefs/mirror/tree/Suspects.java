@@ -1,8 +1,10 @@
 package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.mirror.tree.Steps.tolerate;
 
 import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -16,6 +18,10 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The files whose copies a run does not trust: those of {@link TreeTransfer.Job#again}, which it
  * sends again, and those of {@link TreeTransfer.Base#unusable}, which it does not clone.
+ *
+ * <p>A file may cease to be a suspect between two runs of a job, for example because its
+ * chunkserver returns. The first run may by then have replaced only some of its names, or changed
+ * the time of its directory. Later runs therefore still visit the file, but they trust its copy.
  */
 final class Suspects {
   private static final int LOOKUPS_IN_FLIGHT = 64;
@@ -25,7 +31,13 @@ final class Suspects {
   /** Their ids in the snapshots. */
   private final Set<FileId> files = new HashSet<>();
 
-  /** For each directory of a snapshot, the entries that are or contain such files. */
+  /** Those that this run or an earlier one has noted in the staging directory. */
+  private final Set<FileId> noted = new HashSet<>();
+
+  /** The files of both sets. */
+  private final Set<FileId> toVisit = new HashSet<>();
+
+  /** For each directory of a snapshot, the entries that are or contain files to visit. */
   private final Map<FilePath, Set<String>> entries = new HashMap<>();
 
   /** For each file with hard links, how many of its names are not known yet. */
@@ -38,10 +50,11 @@ final class Suspects {
     this.transfer = transfer;
   }
 
-  static CompletableFuture<Suspects> of(Transfer transfer) {
+  static CompletableFuture<Suspects> of(Transfer transfer, TreeTransfer.Phase resumeAt) {
     var suspects = new Suspects(transfer);
     Cursor<String> paths = Cursor.of(transfer.job().again().iterator());
     return ForEach.run(transfer.steps(), paths, LOOKUPS_IN_FLIGHT, suspects::lookUp)
+        .thenCompose(_ -> resumeAt.isDetach() ? done() : suspects.readNotes())
         .thenCompose(_ -> suspects.findOtherNames())
         .thenCompose(_ -> suspects.findUnusable())
         .thenApply(_ -> suspects);
@@ -62,6 +75,44 @@ final class Suspects {
 
   Set<String> entriesOf(FilePath directory) {
     return entries.getOrDefault(directory, Set.of());
+  }
+
+  /** Call it before a copy is changed. Every run visits a new or emptied file anyway. */
+  CompletableFuture<Void> note(Side entry) {
+    FileStatus wanted = entry.status();
+    if (!contains(entry)
+        || entry.counterpart().isEmpty()
+        || wanted.chunkCount() == 0
+        || noted.contains(wanted.id())) {
+      return done();
+    }
+    String path = Transfer.relative(transfer.job().newRoot(), wanted.path());
+    return Notes.writePath(transfer.target(), transfer.staging().suspect(wanted), wanted, path)
+        .thenRun(() -> noted.add(wanted.id()));
+  }
+
+  private CompletableFuture<Void> readNotes() {
+    Cursor<FileStatus> staged = transfer.target().list(transfer.staging().directory());
+    return tolerate(
+            ForEach.run(transfer.steps(), staged, LOOKUPS_IN_FLIGHT, this::readNote)
+                .thenApply(_ -> true),
+            ErrorCode.NOT_FOUND)
+        .thenAccept(_ -> {});
+  }
+
+  private CompletableFuture<Void> readNote(FileStatus staged) {
+    if (!Staging.namesASuspect(staged)) {
+      return done();
+    }
+    FilePath root = transfer.job().newRoot();
+    return transfer
+        .source()
+        .stat(root.child(Notes.pathIn(staged).orElseThrow()))
+        .thenAccept(
+            file -> {
+              noted.add(file.id());
+              add(root, file);
+            });
   }
 
   private CompletableFuture<Void> findUnusable() {
@@ -88,14 +139,19 @@ final class Suspects {
     return transfer
         .source()
         .findFile(root.child(path))
-        .thenAccept(file -> file.ifPresent(found -> add(root, found)));
+        .thenAccept(file -> file.ifPresent(found -> distrust(root, found)));
+  }
+
+  private void distrust(FilePath root, FileStatus file) {
+    files.add(file.id());
+    add(root, file);
   }
 
   private void add(FilePath root, FileStatus file) {
     if (entriesOf(file.path().parent()).contains(file.path().name())) {
       return;
     }
-    if (files.add(file.id()) && file.hasOtherNames()) {
+    if (toVisit.add(file.id()) && file.hasOtherNames()) {
       unknownNames.put(file.id(), file.details().links());
     }
     unknownNames.computeIfPresent(file.id(), (_, left) -> left > 1 ? left - 1 : null);
@@ -123,7 +179,7 @@ final class Suspects {
             transfer.source().list(directory),
             FileStatus::isDirectory,
             entry -> {
-              if (contains(entry)) {
+              if (toVisit.contains(entry.id())) {
                 add(root, entry);
               }
               return entry.isDirectory() ? search(root, entry.path()) : done();

@@ -225,7 +225,7 @@ public final class TreeTransfer {
               var walk = new TreeWalk(steps);
               var transfer =
                   new Transfer(job, sameCluster, steps, walk, source, target, staging, counters);
-              return Suspects.of(transfer)
+              return Suspects.of(transfer, resumeAt)
                   .thenCompose(suspects -> runPhases(transfer, root, suspects, resumeAt, save))
                   .thenCompose(_ -> transfer.copyAttributes(root, job.target()));
             })
@@ -289,7 +289,7 @@ public final class TreeTransfer {
               var sender = new FileSender(transfer, throttle, rule);
               var donors = new Donors(transfer, suspects, phase);
               return new FilePlacer(
-                  transfer, new FileContents(transfer, sender, donors, suspects), rule);
+                  transfer, new FileContents(transfer, sender, donors, suspects), suspects, rule);
             });
   }
 
