@@ -13,7 +13,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * A directory tree with the chunks of its files, read from a master's state.
@@ -36,6 +38,10 @@ record StoredTree(Map<String, Entry> entries) {
     boolean hasChunk(Predicate<ChunkHandle> test) {
       return chunks.stream().map(ChunkEntry::handle).anyMatch(test);
     }
+
+    private List<ChunkHandle> handles() {
+      return chunks.stream().map(ChunkEntry::handle).toList();
+    }
   }
 
   static StoredTree of(StateView view, FilePath root) {
@@ -55,6 +61,15 @@ record StoredTree(Map<String, Entry> entries) {
         .filter(named -> named.getValue().hasChunk(test))
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  /** Leaves out the files that have exactly the chunks of a file of the other tree. */
+  StoredTree withoutFilesOf(StoredTree other) {
+    Set<List<ChunkHandle>> known =
+        other.entries.values().stream().map(Entry::handles).collect(Collectors.toSet());
+    Map<String, Entry> rest = new LinkedHashMap<>(entries);
+    rest.values().removeIf(entry -> !entry.chunks.isEmpty() && known.contains(entry.handles()));
+    return new StoredTree(rest);
   }
 
   Optional<Entry> find(String path) {

@@ -21,7 +21,8 @@ import java.util.Set;
  *
  * <p>The standby has a chunk of the source if it has a file with that chunk from the last round, or
  * has received such a file whole since then, and has lost no part of that file. The first transfer
- * of a range of any other chunk is new data.
+ * of a range of any other chunk is new data. A copy that still has the chunks of the last round has
+ * not been received, even if it has the time, length and checksum of the new version.
  *
  * <p>A range of a file that had not arrived whole when an attempt ended was in flight. Each later
  * attempt may send it once more, which counts neither as sent nor as new.
@@ -100,7 +101,7 @@ final class TrafficRules implements RoundRules.Observer {
   public void standbyStepped(MirroredDirectory side, StateView view) {
     Epoch epoch = rounds.epoch();
     if (side.equals(epoch.standby) && !read.isEmpty()) {
-      StoredTree present = StoredTree.of(view, side.path());
+      StoredTree present = StoredTree.of(view, side.path()).withoutFilesOf(epoch.copy);
       epoch.snapshots.values().stream()
           .filter(snapshot -> snapshot.takenNanos() > epoch.lastRoundTakenNanos)
           .forEach(snapshot -> recordCopies(snapshot.stored(), present));
