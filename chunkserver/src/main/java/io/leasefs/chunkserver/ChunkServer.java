@@ -152,6 +152,7 @@ public final class ChunkServer implements ChunkApi {
   private final ClientActivity clients = new ClientActivity();
   private final CopyThrottle throttle;
   private final ChunkCopier copier;
+  private final CopyReceiver copyReceiver;
   private final BlockRepairer repairer;
   private final ReadService reads;
   private final DegradedReads degraded;
@@ -231,15 +232,11 @@ public final class ChunkServer implements ChunkApi {
             toPeers::directReads);
     Decoding decoding = new Decoding(toServers, edges.disk, edges.scheduler);
     throttle = new CopyThrottle(edges.scheduler, edges.clock);
+    copyReceiver = new CopyReceiver(table, volumes, this::reportToMaster);
     copier =
         new ChunkCopier(
             new ChunkCopier.Dependencies(
-                toServers,
-                decoding,
-                new CopyReceiver(table, volumes, this::reportToMaster),
-                table::stripe,
-                throttle,
-                edges.clock));
+                toServers, decoding, copyReceiver, table::stripe, throttle, edges.clock));
     repairer = new BlockRepairer(toPeers, decoding, edges.disk, edges.clock);
     ReplicaRepair repair = new ReplicaRepair(context, table, repairer);
     MasterCommands commands =
@@ -606,6 +603,11 @@ public final class ChunkServer implements ChunkApi {
   /** Returns the payload bytes in flight, for metrics and tests. */
   public long flightBytes() {
     return frames.usedBytes() + forwards.usedBytes();
+  }
+
+  /** The bytes that copies on write have shared with their originals instead of writing them. */
+  public long reflinkedBytes() {
+    return copyReceiver.sharedBytes();
   }
 
   long forwardedChunks() {

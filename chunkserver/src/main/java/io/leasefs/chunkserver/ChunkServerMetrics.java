@@ -47,6 +47,10 @@ final class ChunkServerMetrics {
             .description("small chunks passed to the next server of a chain")
             .register(metrics);
     var _ =
+        FunctionCounter.builder("leasefs.reflinked.bytes", server, ChunkServer::reflinkedBytes)
+            .description("bytes that copies on write have shared instead of writing them")
+            .register(metrics);
+    var _ =
         Gauge.builder("leasefs.payload.buffers", PayloadPool::buffersInUse)
             .description("pooled payload buffers in use")
             .register(metrics);

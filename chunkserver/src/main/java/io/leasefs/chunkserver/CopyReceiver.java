@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,11 +36,17 @@ final class CopyReceiver implements CopyTarget.Factory {
   private final ReplicaTable table;
   private final VolumeSet volumes;
   private final Consumer<HeartbeatUpdate> updates;
+  private final LongAdder sharedBytes = new LongAdder();
 
   CopyReceiver(ReplicaTable table, VolumeSet volumes, Consumer<HeartbeatUpdate> updates) {
     this.table = table;
     this.volumes = volumes;
     this.updates = updates;
+  }
+
+  /** The bytes that finished copies have shared with their originals. Any thread. */
+  long sharedBytes() {
+    return sharedBytes.sum();
   }
 
   @Override
@@ -130,6 +137,14 @@ final class CopyReceiver implements CopyTarget.Factory {
           replaced == null
               ? volume.install(command.spec(), command.learner().replica())
               : volume.stage(command.spec(), command.learner().replica());
+      try {
+        if (command.original().isPresent()) {
+          install.shareBlocksOf(command.original().get());
+        }
+      } catch (IOException e) {
+        install.abandon();
+        throw e;
+      }
     }
 
     @Override
@@ -209,6 +224,7 @@ final class CopyReceiver implements CopyTarget.Factory {
       if (table.hasDeleted(command.chunk(), stored.replica())) {
         deleteCancelled(command);
       } else if (volume.chunk(command.chunk()).isPresent()) {
+        sharedBytes.add(install.sharedBytes());
         table.adopt(volume, stored);
       }
     }

@@ -68,6 +68,12 @@ public final class FaultyDisk implements Disk {
   }
 
   @Override
+  public boolean reflink(String from, String to) throws IOException {
+    beforeChange(true);
+    return inner.reflink(from, to);
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     inner.createFolder(name);
   }

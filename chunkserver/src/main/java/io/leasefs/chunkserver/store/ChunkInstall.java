@@ -14,9 +14,11 @@ import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replica that is being copied to this disk: first the data, in order, then its snapshot. There
@@ -34,6 +36,11 @@ public final class ChunkInstall {
   private boolean partial;
   private boolean closed;
 
+  /** Holds one block of the data file, if that began as a reflink. */
+  private @Nullable ByteBuffer sharedBlock;
+
+  private long sharedBytes;
+
   /**
    * @param staged whether the data has a temporary name, and the chunk is not reserved yet
    */
@@ -48,6 +55,26 @@ public final class ChunkInstall {
         staged
             ? files.createStaged(header.spec().handle())
             : files.beginCopy(header.spec().handle());
+  }
+
+  /**
+   * Begins with the blocks of another chunk's data file, if this disk has one and can share them.
+   * Call it before the first part. Nothing in that file is trusted, because it may be corrupt or
+   * lack the newest overwrites. All parts must still arrive, and they replace the blocks that
+   * differ.
+   */
+  public void shareBlocksOf(ChunkHandle original) throws IOException {
+    if (staged || !store.contains(original)) {
+      return;
+    }
+    if (files.reflink(original, header.spec().handle())) {
+      sharedBlock = ByteBuffer.allocate(BLOCK);
+    }
+  }
+
+  /** The number of received bytes that were not written, because a shared block has them. */
+  public long sharedBytes() {
+    return sharedBytes;
   }
 
   /** The number of bytes received. */
@@ -70,8 +97,34 @@ public final class ChunkInstall {
           ErrorCode.CORRUPT,
           "copied data of chunk " + header.spec().handle() + " at " + offset + " is corrupt");
     }
-    SparseWrites.write(data, payload, offset);
+    if (sharedBlock == null) {
+      SparseWrites.write(data, payload, offset);
+    } else {
+      writeDifferences(offset, payload.slice(), sharedBlock);
+    }
     table.append(payload.remaining(), Fragments.of(offset, payload, checksums));
+  }
+
+  private void writeDifferences(long offset, ByteBuffer payload, ByteBuffer scratch)
+      throws IOException {
+    for (int at = 0; at < payload.limit(); at += BLOCK) {
+      ByteBuffer block = payload.slice(at, Math.min(BLOCK, payload.limit() - at));
+      if (isStored(offset + at, block, scratch)) {
+        sharedBytes += block.remaining();
+      } else {
+        SparseWrites.write(data, block, offset + at);
+      }
+    }
+  }
+
+  /** Reads the copy and not the original, whose cached pages could hide damage on the device. */
+  private boolean isStored(long offset, ByteBuffer block, ByteBuffer scratch) {
+    try {
+      int count = data.read(scratch.clear().limit(block.remaining()), offset);
+      return count == block.remaining() && scratch.flip().equals(block);
+    } catch (IOException badSector) {
+      return false;
+    }
   }
 
   /** Makes this many zeros the whole content. */
@@ -136,6 +189,10 @@ public final class ChunkInstall {
     if (closed || snapshot.lengthBytes() != table.length()) {
       throw new IllegalStateException(
           table.length() + " of " + snapshot.lengthBytes() + " bytes have arrived");
+    }
+    // The original's data file may be longer than its content.
+    if (data.size() > table.length()) {
+      data.truncate(table.length());
     }
     data.force();
     data.close();

@@ -102,6 +102,11 @@ final class ReplicaFiles {
     return createData(handle);
   }
 
+  /** Makes the empty data file of a copy share the blocks of another chunk's, if the disk can. */
+  boolean reflink(ChunkHandle original, ChunkHandle copy) throws IOException {
+    return disk.reflink(new ChunkNames(original).data(), new ChunkNames(copy).data());
+  }
+
   void markCopying(ChunkHandle handle) throws IOException {
     disk.open(new ChunkNames(handle).copying(), true).close();
   }

@@ -28,6 +28,17 @@ public interface Disk {
   /** Atomically replaces {@code to} by {@code from}, within this disk. */
   void rename(String from, String to) throws IOException;
 
+  /**
+   * Makes the existing, empty file {@code to} share the blocks of {@code from}, if the file system
+   * can. That counts as a write to {@code to}. A later write to either file leaves the other as it
+   * is, and needs free space even if it only overwrites. Damage to a shared block shows in both.
+   *
+   * @return false if it has failed for any reason; {@code to} may then have any content
+   */
+  default boolean reflink(String from, String to) throws IOException {
+    return false;
+  }
+
   /** Creates a directory and its missing parents. */
   void createFolder(String name) throws IOException;
 

@@ -25,10 +25,11 @@ public enum SpaceReserve {
   /**
    * The bytes to leave on a disk of this capacity.
    *
-   * @param load the server's replica bytes divided by its capacity
+   * @param load the server's replica bytes divided by its capacity. Replicas with holes or shared
+   *     blocks can take it far above 1, and the reserve must not then fill an empty disk.
    */
   public long bytes(long totalBytes, double load) {
-    return FULL_BYTES + (long) (totalBytes * (ofReplicas * load + ofCapacity));
+    return FULL_BYTES + (long) (totalBytes * (ofReplicas * Math.min(load, 1) + ofCapacity));
   }
 
   /** The bytes that this work may add to the candidate's disk; negative within the reserve. */

@@ -118,6 +118,11 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
+  public boolean reflink(String from, String to) {
+    return Reflinks.tryClone(path(from), path(to));
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     Path path = path(name);
     try {

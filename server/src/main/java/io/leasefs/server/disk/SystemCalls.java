@@ -101,6 +101,14 @@ final class SystemCalls {
                 (int) Rare.FALLOCATE.invokeExact(state, descriptor, mode, position, count));
   }
 
+  /** The argument is a number or an address. */
+  static void ioctl(int descriptor, long request, long argument) throws IOException {
+    var _ =
+        call(
+            "ioctl",
+            (_, state) -> (int) Rare.IOCTL.invokeExact(state, descriptor, request, argument));
+  }
+
   static void adviseWillNeed(int descriptor, long position, long count) throws IOException {
     var _ =
         call(
@@ -118,6 +126,16 @@ final class SystemCalls {
 
   /** Linked at the first use instead of at start-up. */
   private static final class Rare {
+    static final MethodHandle IOCTL =
+        function(
+            "ioctl",
+            FunctionDescriptor.of(
+                ValueLayout.JAVA_INT,
+                ValueLayout.JAVA_INT,
+                ValueLayout.JAVA_LONG,
+                ValueLayout.JAVA_LONG),
+            ERRNO,
+            Linker.Option.firstVariadicArg(2));
     static final MethodHandle FALLOCATE =
         function(
             "fallocate",

@@ -12,6 +12,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.EventLoop;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,12 +21,15 @@ import java.util.Set;
 
 /**
  * I17: a file gives up a shared chunk only for a copy with enough members. Each of them has
- * reported the source's seal, and none was told to delete its replica.
+ * reported the source's seal, and none was told to delete its replica. A new copy is intact, even
+ * if it shares blocks with a corrupt source.
  */
 final class CopyOnWriteRules {
   static final String NAME = "I17.copy";
 
   private final EventLoop loop;
+  private final ClusterView cluster;
+  private final DiskDamage damage;
   private final Set<ChunkHandle> ordered = new HashSet<>();
   private final Map<ReplicaName, ChunkSeal> stored = new HashMap<>();
   private final Set<ReplicaName> deleted = new HashSet<>();
@@ -33,7 +37,9 @@ final class CopyOnWriteRules {
   /** The servers that have ever reported a replica of each chunk. */
   private final SetMultimap<ChunkHandle, ServerId> holders = HashMultimap.create();
 
-  CopyOnWriteRules(EventLoop loop) {
+  CopyOnWriteRules(EventLoop loop, ClusterView cluster, DiskDamage damage) {
+    this.cluster = cluster;
+    this.damage = damage;
     this.loop = loop;
   }
 
@@ -54,8 +60,22 @@ final class CopyOnWriteRules {
       holders.put(chunk, request.server());
       if (report.state() == Heartbeat.ReplicaState.SEALED && ordered.contains(chunk)) {
         ReplicaName name = new ReplicaName(request.server(), chunk, report.replica());
+        if (!stored.containsKey(name)) {
+          checkIntact(name);
+        }
         report.seal().ifPresent(seal -> stored.put(name, seal));
       }
+    }
+  }
+
+  /** A fault that hit the source before the copy was begun does not excuse the copy. */
+  private void checkIntact(ReplicaName name) {
+    if (damage.isHit(name.server(), name.chunk())) {
+      return;
+    }
+    BitSet corrupt = VerificationRules.corruptBlocks(cluster, name);
+    if (!corrupt.isEmpty()) {
+      loop.violated(NAME, name + " is a new copy on write with the corrupt blocks " + corrupt);
     }
   }
 

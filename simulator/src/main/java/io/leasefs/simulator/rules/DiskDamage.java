@@ -158,7 +158,7 @@ public final class DiskDamage {
                         .anyMatch(member -> isHit(member.server(), entry.handle())));
   }
 
-  private boolean isHit(ServerId id, ChunkHandle chunk) {
+  boolean isHit(ServerId id, ChunkHandle chunk) {
     return of(id).wholeDisk || isFaulty(id, chunk);
   }
 

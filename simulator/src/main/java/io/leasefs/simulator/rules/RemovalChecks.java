@@ -37,7 +37,7 @@ public final class RemovalChecks implements Checks.LogObserver {
     this.deletions = new DeletionRules(loop, cluster, redundancy, margins);
     this.localDeletions = new LocalDeletionRules(loop, cluster, damage);
     this.readmissions = new ReadmissionRules(loop, cluster, verifications);
-    this.copies = new CopyOnWriteRules(loop);
+    this.copies = new CopyOnWriteRules(loop, cluster, damage);
     this.stripes = new StripeRules(loop, cluster, margins);
   }
 

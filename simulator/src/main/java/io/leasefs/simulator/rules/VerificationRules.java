@@ -44,7 +44,8 @@ final class VerificationRules {
     for (Heartbeat.Command command : response.commands()) {
       if (command instanceof Heartbeat.VerifyCommand verify) {
         corruptBefore.computeIfAbsent(
-            new ReplicaName(server, verify.chunk(), verify.replica()), this::corruptBlocks);
+            new ReplicaName(server, verify.chunk(), verify.replica()),
+            name -> corruptBlocks(cluster, name));
       }
     }
   }
@@ -55,7 +56,7 @@ final class VerificationRules {
       if (loop.evaluates(NAME, answer.intact())) {
         verifiedAt.put(name, loop.now());
         BitSet before = corruptBefore.getOrDefault(name, new BitSet());
-        if (!before.isEmpty() && before.intersects(corruptBlocks(name))) {
+        if (!before.isEmpty() && before.intersects(corruptBlocks(cluster, name))) {
           loop.violated(NAME, name + " is called intact, and has the corrupt blocks " + before);
         }
         before.clear();
@@ -89,7 +90,7 @@ final class VerificationRules {
     return at != null && loop.now() - at < VALID_NANOS;
   }
 
-  private BitSet corruptBlocks(ReplicaName name) {
+  static BitSet corruptBlocks(ClusterView cluster, ReplicaName name) {
     BitSet corrupt = new BitSet();
     Optional.ofNullable(cluster.servers.get(name.server()))
         .flatMap(server -> ReplicaProbe.find(server, name.chunk()))

@@ -41,6 +41,11 @@ public record SecondDisk(SimulatedDisk disk) implements Disk {
   }
 
   @Override
+  public boolean reflink(String from, String to) throws IOException {
+    return disk.reflink(path(from), path(to));
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     disk.createFolder(path(name));
   }

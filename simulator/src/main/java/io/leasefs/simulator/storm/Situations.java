@@ -161,12 +161,37 @@ final class Situations {
     }
     driver.pass(random.nextLong(2 * SECOND));
     List<ChunkHandle> before = Inventory.chunks(world).stream().map(ChunkEntry::handle).toList();
+    boolean damagedFirst = unable.isEmpty() && members.size() > 2 && random.nextBoolean();
+    if (damagedFirst) {
+      damage.flipBit(members.getLast(), target.dataFile());
+    }
     driver
         .failureOf("a copy on write", writers.overwrite(random.nextBoolean() ? clone : target.file))
         .filter(why -> why.code() != ErrorCode.NO_SPACE || !hasCopyOn(unable, before))
         .ifPresent(
             why -> driver.fail(Aftermath.NAME, "a copy on write fails: " + why.getMessage()));
     unable.forEach(world.disks()::restoreCapacity);
+    if (!damagedFirst) {
+      strikeSharedBlocks(target, members.getLast(), clone);
+    }
+  }
+
+  /** If the server's disk can reflink, its original and its copy now have most blocks in common. */
+  private void strikeSharedBlocks(Target target, ChunkNode node, StormFile clone) {
+    if (random.nextBoolean()) {
+      damage.flipBit(node, target.dataFile());
+      return;
+    }
+    world.disks().fill(node);
+    writers.write(target.file);
+    writers.write(clone);
+    driver.pass(random.nextLong(SECOND));
+    if (random.nextBoolean()) {
+      kill(node);
+      world.chunkServers().restart(node);
+      driver.pass(SECOND);
+    }
+    world.disks().restoreCapacity(node);
   }
 
   /** A copy may still fit on a disk that is nearly full, which then refuses overwrites. */

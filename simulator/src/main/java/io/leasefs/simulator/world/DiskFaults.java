@@ -164,8 +164,12 @@ public final class DiskFaults {
       int length = node.disk.bytes(name).length;
       if (length > 0) {
         int position = loop.random().nextInt(length);
-        loop.note("FLIP at " + node.host + " in " + name + " at " + position);
-        corruptedFiles.put(SecondDisk.relative(name), node);
+        List<String> sharers = node.disk.sharers(name, position);
+        if (!names.containsAll(sharers)) {
+          return;
+        }
+        loop.note("FLIP at " + node.host + " in " + String.join(", ", sharers) + " at " + position);
+        sharers.forEach(sharer -> corruptedFiles.put(SecondDisk.relative(sharer), node));
         node.disk.flipBit(name, position, loop.random().nextInt(8));
         if (position % 2 == 0) {
           loop.note("BAD SECTOR there");
@@ -187,6 +191,7 @@ public final class DiskFaults {
     }
     loop.note("FLIP at " + node.host + " in " + first.file() + " at " + first.offset());
     try {
+      node.disk.unshare(first.file(), first.offset());
       node.disk.flipBit(first.file(), first.offset(), 0);
       // In a pack, the sector also holds other chunks.
       if (badSector && first.file().endsWith(ChunkNode.CONTENT)) {

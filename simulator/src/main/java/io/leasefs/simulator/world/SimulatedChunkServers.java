@@ -83,7 +83,11 @@ public final class SimulatedChunkServers {
   /** Adds a machine with an empty disk, and does not start it. */
   public ChunkNode add() {
     ServerId id = new ServerId(machines.qualify("cs" + (nodes.size() + 1)));
-    SimulatedDisk disk = new SimulatedDisk(loop.random().nextLong(), ChunkNode.DISK_BYTES);
+    long seed = loop.random().nextLong();
+    SimulatedDisk disk = new SimulatedDisk(seed, ChunkNode.DISK_BYTES);
+    if (seed % 3 != 0) {
+      disk.enableReflinks();
+    }
     ChunkNode node = new ChunkNode(id, machines.add(id.name(), Host.Role.CHUNKSERVER), disk);
     disk.setHook(new DiskHook(node));
     machines.onEnd(node.host, () -> ended(node));

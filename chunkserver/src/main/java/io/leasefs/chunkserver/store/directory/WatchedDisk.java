@@ -55,6 +55,15 @@ final class WatchedDisk implements Disk {
   }
 
   @Override
+  public boolean reflink(String from, String to) throws IOException {
+    try (var _ = progress.beginCall()) {
+      return disk.reflink(from, to);
+    } catch (IOException e) {
+      throw progress.failed(e);
+    }
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     try (var _ = progress.beginCall()) {
       disk.createFolder(name);

@@ -3,9 +3,13 @@ package io.leasefs.simulator.disk;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +23,7 @@ final class SimulatedContent {
   static final int SECTOR = 512;
 
   /** The unit of copy-on-write sharing, a multiple of the sector size. */
-  private static final int PAGE = 4096;
+  static final int PAGE = 4096;
 
   private static final byte[] ZEROS = new byte[PAGE];
 
@@ -41,6 +45,12 @@ final class SimulatedContent {
   /** Sectors that cannot be read until they are written again. */
   private final BitSet bad = new BitSet();
 
+  /**
+   * The disk's block for each page that was reflinked and has not changed since. Files that have
+   * the same number at a page share its space and its damage.
+   */
+  private final NavigableMap<Integer, Long> blocks = new TreeMap<>();
+
   private long length;
   private long oldLength;
 
@@ -60,12 +70,45 @@ final class SimulatedContent {
     old = (BitSet) that.old.clone();
     dirty = (BitSet) that.dirty.clone();
     bad.or(that.bad);
+    blocks.putAll(that.blocks);
     length = that.length;
     oldLength = that.oldLength;
   }
 
   SimulatedContent copy() {
     return new SimulatedContent(this);
+  }
+
+  /** Fills this empty file with the source's bytes, and shares its whole pages. */
+  void reflink(SimulatedContent source, LongSupplier newBlocks) {
+    ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(source.length));
+    source.read(0, bytes, bytes.capacity());
+    write(0, bytes.flip(), bytes.capacity());
+    bad.or(source.bad);
+    for (int page = 0; page < length / PAGE; page++) {
+      blocks.put(page, source.blocks.computeIfAbsent(page, _ -> newBlocks.getAsLong()));
+    }
+  }
+
+  /** The blocks that other files may have too. */
+  Collection<Long> reflinkedBlocks() {
+    return blocks.values();
+  }
+
+  boolean isReflinked(long position) {
+    return blocks.containsKey((int) (position / PAGE));
+  }
+
+  /** Whether both have the same block at this position. A file does so with itself. */
+  boolean sharesWith(SimulatedContent other, long position) {
+    Long block = blocks.get((int) (position / PAGE));
+    return other == this
+        || (block != null && block.equals(other.blocks.get((int) (position / PAGE))));
+  }
+
+  /** Gives the pages in a range blocks of their own. */
+  void unshare(long from, long to) {
+    blocks.subMap((int) (from / PAGE), (int) Math.ceilDiv(to, PAGE)).clear();
   }
 
   long length() {
@@ -172,6 +215,7 @@ final class SimulatedContent {
     old.set(first, end);
     dirty.set(first, end);
     bad.clear(first, end);
+    unshare(from, to);
   }
 
   void force() {
@@ -216,11 +260,13 @@ final class SimulatedContent {
     length = keepLength ? length : oldLength;
     // Bytes beyond the end must read as zeros when the file grows again.
     clear(length, (long) pages.length * PAGE);
+    blocks.tailMap((int) (length / PAGE)).clear();
     settle();
   }
 
   private void restore(int sector) {
     long start = (long) sector * SECTOR;
+    unshare(start, start + SECTOR);
     byte[] before = platter.get(sector);
     if (before == null) {
       clear(start, start + SECTOR);

@@ -6,6 +6,7 @@ import io.leasefs.common.edge.DiskFullException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -122,12 +123,34 @@ public final class SimulatedDisk implements Disk {
   private boolean dead;
   private volatile Hook hook = (operation, name) -> {};
   private boolean readsFail;
+  private boolean reflinks;
+  private long lastBlock;
 
   /** The seed decides what a power cut keeps and where a write is torn. */
   public SimulatedDisk(long seed, long totalBytes) {
     // Consecutive small seeds give similar first values in java.util.Random, so spread them.
     this.random = new Random(seed * 0x9E3779B97F4A7C15L);
     this.totalBytes = totalBytes;
+  }
+
+  /** Lets {@link #reflink} succeed, as on XFS. */
+  public synchronized void enableReflinks() {
+    reflinks = true;
+  }
+
+  /** The names of the files that have the same block as this one at a position, with its own. */
+  public synchronized List<String> sharers(String name, long position) throws IOException {
+    SimulatedContent content = content(name);
+    return files.entrySet().stream()
+        .filter(file -> content.sharesWith(file.getValue(), position))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Gives a file its own block at a position, so that a fault there hits no other file. */
+  public synchronized void unshare(String name, long position) throws IOException {
+    content(name).unshare(position, position + 1);
+    usedBytes = UNKNOWN;
   }
 
   // ---- faults -------------------------------------------------------------------------------
@@ -194,20 +217,24 @@ public final class SimulatedDisk implements Disk {
     writesToLose = count;
   }
 
-  /** Flips one bit of a file, both on the platter and in the cache. */
+  /** Flips one bit of a file and its {@link #sharers}, both on the platter and in the cache. */
   public synchronized void flipBit(String name, long position, int bit) throws IOException {
     SimulatedContent content = content(name);
     if (position < 0 || position >= content.length()) {
       throw new IllegalArgumentException("not in " + name + ": " + position);
     }
-    content.flipBit(position, bit);
-    hook.damaged(Damage.CORRUPTION, name);
+    for (String sharer : sharers(name, position)) {
+      content(sharer).flipBit(position, bit);
+      hook.damaged(Damage.CORRUPTION, sharer);
+    }
   }
 
   /** Makes reads of the sector at this position fail with EIO, until it is written again. */
   public synchronized void breakSector(String name, long position) throws IOException {
-    content(name).breakSector(position);
-    hook.damaged(Damage.CORRUPTION, name);
+    for (String sharer : sharers(name, position)) {
+      content(sharer).breakSector(position);
+      hook.damaged(Damage.CORRUPTION, sharer);
+    }
   }
 
   /** Makes every read fail with EIO, or ends that fault. */
@@ -251,6 +278,8 @@ public final class SimulatedDisk implements Disk {
               copies.computeIfAbsent(naming.content(), SimulatedContent::copy)));
     }
     other.directories.addAll(directories);
+    other.reflinks = reflinks;
+    other.lastBlock = lastBlock;
     return other;
   }
 
@@ -373,6 +402,27 @@ public final class SimulatedDisk implements Disk {
   }
 
   @Override
+  public boolean reflink(String from, String to) throws IOException {
+    synchronized (this) {
+      if (!reflinks) {
+        return false;
+      }
+    }
+    hook.before(Operation.WRITE, to);
+    synchronized (this) {
+      change("reflink", to);
+      SimulatedContent source = files.get(from);
+      if (source == null || freeBytes() < SimulatedContent.PAGE) {
+        return false;
+      }
+      content(to).reflink(source, () -> ++lastBlock);
+      usedBytes = UNKNOWN;
+    }
+    hook.after(Operation.WRITE, to);
+    return true;
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     hook.before(Operation.CREATE_FOLDER, name);
     synchronized (this) {
@@ -482,9 +532,39 @@ public final class SimulatedDisk implements Disk {
 
   private long usedBytes() {
     if (usedBytes == UNKNOWN) {
-      usedBytes = files.values().stream().mapToLong(SimulatedContent::length).sum();
+      usedBytes = 0;
+      Set<Long> counted = new HashSet<>();
+      for (SimulatedContent content : files.values()) {
+        usedBytes += content.length();
+        for (Long block : content.reflinkedBlocks()) {
+          usedBytes -= counted.add(block) ? 0 : SimulatedContent.PAGE;
+        }
+      }
     }
     return usedBytes;
+  }
+
+  /**
+   * Takes a new block for each shared one in a range, as long as there is space. Returns how many
+   * of the bytes can then be written.
+   */
+  private int unshareForWrite(SimulatedContent content, long position, int count) {
+    int page = SimulatedContent.PAGE;
+    for (long at = position; at < position + count; at += page - at % page) {
+      if (content.isReflinked(at) && isShared(content, at)) {
+        if (freeBytes() < page) {
+          return (int) (at - position);
+        }
+        content.unshare(at, at + 1);
+        usedBytes += page;
+      }
+    }
+    return count;
+  }
+
+  private boolean isShared(SimulatedContent content, long position) {
+    return files.values().stream()
+        .anyMatch(other -> other != content && content.sharesWith(other, position));
   }
 
   /**
@@ -617,6 +697,12 @@ public final class SimulatedDisk implements Disk {
           return;
         }
         long before = content.length();
+        int unshared = unshareForWrite(content, position, count);
+        if (unshared < count) {
+          content.write(position, source, unshared);
+          source.position(end);
+          throw new DiskFullException("write " + name + ": No space left on device");
+        }
         long growth = Math.max(0, position + count - before);
         long free = totalBytes - usedBytes();
         if (growth > free) {
@@ -652,6 +738,9 @@ public final class SimulatedDisk implements Disk {
         checkOpen("truncate");
         change("truncate", name);
         long before = content.length();
+        if (!content.reflinkedBlocks().isEmpty()) {
+          usedBytes = UNKNOWN;
+        }
         content.truncate(length);
         resized(name, content, before);
       }
