@@ -5,7 +5,8 @@ import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.model.ChunkHandle;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
+import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.Optional;
 import javax.crypto.Mac;
@@ -22,6 +23,9 @@ public record Claims(long keyId, long marginNanos, byte access, Range chunks, lo
   private static final int FIELD_BYTES = 4 * Long.BYTES + 1 + Integer.BYTES;
   private static final int BYTES = FIELD_BYTES + 32;
   private static final int CHARS = BYTES / 3 * 4;
+
+  /** Every write checks a token, and finding the algorithm costs far more than running it. */
+  private static final ThreadLocal<Mac> MACS = ThreadLocal.withInitial(Claims::newMac);
 
   /** Reads a token without verifying it; empty if it is malformed. */
   public static Optional<Claims> parse(String text) {
@@ -64,13 +68,21 @@ public record Claims(long keyId, long marginNanos, byte access, Range chunks, lo
             .putInt(chunks.count())
             .putLong(session);
     try {
-      Mac mac = Mac.getInstance(ALGORITHM);
+      Mac mac = MACS.get();
       mac.init(new SecretKeySpec(Base64.getDecoder().decode(secret), ALGORITHM));
       mac.update(out.array(), 0, FIELD_BYTES);
       out.put(mac.doFinal(holder.getBytes(StandardCharsets.UTF_8)));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK provides " + ALGORITHM, e);
+    } catch (InvalidKeyException e) {
+      throw new IllegalStateException(ALGORITHM + " accepts every key", e);
     }
     return Base64.getEncoder().encodeToString(out.array());
+  }
+
+  private static Mac newMac() {
+    try {
+      return Mac.getInstance(ALGORITHM);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK provides " + ALGORITHM, e);
+    }
   }
 }

@@ -155,13 +155,14 @@ final class CallAudit {
   private static Map<String, Object> fields(Message message) {
     Map<String, Object> fields = new LinkedHashMap<>();
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      Object value = message.getField(field);
       boolean absent = field.hasPresence() && !message.hasField(field);
       boolean secret =
           field.getType() == FieldDescriptor.Type.BYTES || field.getName().equals("access_token");
-      if (!absent
-          && !secret
-          && !(value instanceof RequestIdProto || value instanceof CacheReleaseProto)) {
+      if (absent || secret) {
+        continue;
+      }
+      Object value = message.getField(field);
+      if (!(value instanceof RequestIdProto || value instanceof CacheReleaseProto)) {
         fields.put(field.getJsonName(), plain(value));
       }
     }
