@@ -119,6 +119,7 @@ public final class RatisOperationLog implements OperationLog {
           (server, _) ->
               service
                   .addTo(RaftTls.server(server, settings.tls()))
+                  .intercept(new AppendReadAhead())
                   .intercept(receiver)
                   .intercept(new RevokedPeers(state)));
       raft =
@@ -259,6 +260,8 @@ public final class RatisOperationLog implements OperationLog {
     to.set(
         RaftServerConfigKeys.Log.Appender.RETRY_POLICY_KEY,
         "10ms,3, 150ms," + Integer.MAX_VALUE / 2);
+    // Ratis would leave 1 ms between two messages to a follower. GroupCommit batches already.
+    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(to, TimeDuration.ZERO);
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(to, SizeInBytes.valueOf("1MB"));
     RaftServerConfigKeys.setStagingTimeout(to, seconds(30));
     return to;

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.ExecutionException;
 import java.util.zip.CRC32C;
-import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServer;
@@ -21,25 +20,12 @@ import org.slf4j.LoggerFactory;
  * Sends the leader's log and checkpoint to one follower. If either is corrupt on disk, it has a new
  * checkpoint written from memory, which Ratis sends in its next attempt.
  */
-final class VerifyingAppender extends GrpcLogAppender {
+final class VerifyingAppender extends PacedAppender {
   private static final Logger logger = LoggerFactory.getLogger(VerifyingAppender.class);
   private static final Duration PAUSE_AFTER_REPAIR = Duration.ofSeconds(1);
 
-  /** Ratis would use half of the election timeout, but followers notice a dead leader sooner. */
-  private static final long MAX_HEARTBEAT_MILLIS = 200;
-
   VerifyingAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
     super(server, leader, follower);
-  }
-
-  @Override
-  public long getHeartbeatWaitTimeMs() {
-    // As in Ratis, an unanswered heartbeat is repeated after half of the interval.
-    long wait =
-        Math.max(
-            MAX_HEARTBEAT_MILLIS - getFollower().getLastRpcResponseTime().elapsedTimeMs(),
-            MAX_HEARTBEAT_MILLIS / 2 - getFollower().getLastHeartbeatSendTime().elapsedTimeMs());
-    return Math.min(wait, super.getHeartbeatWaitTimeMs());
   }
 
   /** After a failure, Ratis starts a new appender, which begins with the latest checkpoint. */

@@ -3,6 +3,7 @@ package io.leasefs.master.log.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Streams;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.common.api.MastersApi.Backup;
 import io.leasefs.common.api.PathChange;
@@ -29,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.FileUtils;
@@ -192,6 +196,61 @@ class RatisGroupTest {
     assertThat(late.<Object>read(StateView::sessions)).isEqualTo(first.read(StateView::sessions));
     late.invariant();
     assertThat(fatal).isEmpty();
+  }
+
+  @Test
+  void appenderIsWokenOnlyWhenItHasSomethingToSend() throws Exception {
+    checkpointEvery = Long.MAX_VALUE;
+    openAll();
+    mkdir(1);
+    awaitThreeVoters();
+    RatisOperationLog leader = lead("a");
+    List<LogAppender> appenders = appenders(leader);
+    long before = appenders.stream().mapToLong(LogAppender::getCallId).sum();
+    long start = System.nanoTime();
+
+    int entries = 200;
+    for (int i = 0; i < entries; i++) {
+      leader.append(new Operation.Barrier()).get();
+    }
+
+    // An appender takes a call id whenever it wakes and finds the follower behind.
+    long turns = appenders.stream().mapToLong(LogAppender::getCallId).sum() - before;
+    long heartbeats = 1 + Duration.ofNanos(System.nanoTime() - start).toMillis() / 100;
+    assertThat(turns).isBetween((long) entries, appenders.size() * (2L * entries + heartbeats));
+  }
+
+  @Test
+  void followerThatGetsBatchesReceivesTheLastEntryAndCanCompleteAMajority() throws Exception {
+    openAll();
+    mkdir(1);
+    awaitThreeVoters();
+    RatisOperationLog leader = lead("a");
+    for (String lost : List.of("b", "c")) {
+      for (int i = 0; i < 50; i++) {
+        leader.append(new Operation.Barrier()).get();
+      }
+      awaitThreeVoters();
+
+      var closing = CompletableFuture.runAsync(() -> close(lost), Thread::startVirtualThread);
+      for (int i = 0; i < 50 || !closing.isDone(); i++) {
+        leader.append(new Operation.Barrier()).get();
+      }
+      open(lost);
+      awaitThreeVoters();
+    }
+
+    assertThat(logs).allMatch(log -> log.lastApplied() == leader.lastApplied());
+    assertThat(fatal).isEmpty();
+  }
+
+  private static List<LogAppender> appenders(RatisOperationLog leader)
+      throws ReflectiveOperationException {
+    Object state =
+        ((AtomicReference<?>) field(field(leader.division(), "role"), "leaderState")).get();
+    return Streams.stream((Iterable<?>) field(Objects.requireNonNull(state), "senders"))
+        .map(LogAppender.class::cast)
+        .toList();
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys.LeaderElection;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.Appender;
 import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,13 @@ class RatisSettingsTest {
     var peers =
         Map.of(self, new ServerAddress("a", 1), new ServerId("b"), new ServerAddress(host, 1));
     return new RatisSettings(self, Path.of("log"), new TreeMap<>(peers), 10);
+  }
+
+  @Test
+  void entriesWaitForNoTimerOfRatis() {
+    RaftProperties properties = RatisOperationLog.properties(withPeer("b.example"));
+
+    assertThat(Appender.waitTimeMin(properties).isPositive()).isFalse();
   }
 
   @Test
