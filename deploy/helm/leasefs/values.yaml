@@ -116,7 +116,7 @@ csi:
     name: leasefs
     reclaimPolicy: Delete
     allowVolumeExpansion: true
-    # See docs/reference/deployment.md. The values are strings: {maxFiles: "100000"}, or use --set-string.
+    # See docs/reference/deployment.md. The values are strings: {maxFiles: "100000", chunkSize: 2MiB}, or use --set-string.
     parameters: {}
     mountOptions: []
   # Answers the kubelet. Run it on the same nodes as the mounter.

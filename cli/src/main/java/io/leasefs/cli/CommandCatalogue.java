@@ -82,6 +82,7 @@ public final class CommandCatalogue {
             "namespace.Getfacl",
             "namespace.Setfacl",
             "namespace.Setrep",
+            "namespace.Defaults",
             "namespace.Du",
             "namespace.Quota",
             "admin.Df",

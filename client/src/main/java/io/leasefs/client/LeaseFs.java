@@ -57,6 +57,7 @@ import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.AclSpec;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
@@ -686,6 +687,14 @@ public final class LeaseFs implements AutoCloseable {
             Optional.of(acl.access()).filter(entries -> !entries.equals(access)),
             Optional.of(acl.defaults()).filter(entries -> !entries.equals(entry.acl().defaults())));
     return apply(List.of(same.at(entry.path()), change.at(entry.path()))).orElseThrow();
+  }
+
+  /**
+   * Replaces the settings that a directory gives to its new files and subdirectories. Existing ones
+   * keep theirs. {@link FileStatus#fileDefaults} returns them. Needs feature level 4.
+   */
+  public FileStatus setFileDefaults(String directory, FileDefaults defaults) {
+    return change(directory, new PathChange.SetFileDefaults(defaults.checked()));
   }
 
   /**

@@ -112,6 +112,7 @@ final class SnapshotChanges extends Spliterators.AbstractSpliterator<SnapshotCha
     return before.mode() != after.mode()
         || !before.acl().equals(after.acl())
         || before.replication() != after.replication()
+        || !before.fileDefaults().equals(after.fileDefaults())
         || !before.owner().equals(after.owner())
         || !before.group().equals(after.group())
         || !before.details().xattrs().equals(after.details().xattrs());

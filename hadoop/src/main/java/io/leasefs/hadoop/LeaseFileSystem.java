@@ -366,14 +366,20 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     return umask.apply(permission == null ? FsPermission.getFileDefault() : permission, getConf());
   }
 
-  /** Tools pass on the block sizes of other file systems, so the nearest chunk size is used. */
+  /**
+   * Tools pass on the block sizes of other file systems, so the nearest chunk size is used. Hadoop
+   * fills in the cluster's defaults if its caller names no value, so those are left to the
+   * directory.
+   */
   CreateOptions options(int mode, short replication, long blockSize, boolean parents) {
     return newFiles
         .withParents(parents)
         .withMode(mode)
-        .withReplication(replication)
+        .withReplication(replication == defaults.getReplication() ? 0 : replication)
         .withChunkBytes(
-            blockSize <= 0 ? 0 : Math.max(MIN_CHUNK_BYTES, Math.min(MAX_CHUNK_BYTES, blockSize)));
+            blockSize <= 0 || blockSize == defaults.getBlockSize()
+                ? 0
+                : Math.max(MIN_CHUNK_BYTES, Math.min(MAX_CHUNK_BYTES, blockSize)));
   }
 
   FSDataOutputStream openForWrite(

@@ -12,12 +12,16 @@ import static io.leasefs.s3.TestGateways.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.primitives.Bytes;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.store.UploadExpiry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -76,6 +80,55 @@ class MultipartTest {
     assertThat(other.completeMultipartUpload(completion(first, last).build()).eTag())
         .isEqualTo(completed.eTag());
     assertThat(entries(bucket)).isEqualTo(1);
+  }
+
+  @Test
+  void uploadsAndCopiesGetTheFileDefaultsOfTheirDirectory() {
+    String target = newBucket();
+    var defaults = new FileDefaults(0, 3 << 20, Durability.SYNCED);
+    fs.setFileDefaults("/" + target, defaults);
+    put(bucket, "source", LAST);
+    put(target, "a/small", LAST);
+    put(target, "b/large", FIRST);
+    s3.copyObject(
+        to ->
+            to.sourceBucket(bucket)
+                .sourceKey("source")
+                .destinationBucket(target)
+                .destinationKey("copy"));
+    String upload = s3.createMultipartUpload(to -> to.bucket(target).key("c/parts")).uploadId();
+    CompletedPart first = uploadPart(target, upload, 1, FIRST);
+    // The parts can be joined even if a recursive change reaches the upload's directory.
+    fs.entries("/" + target)
+        .forEach(
+            entry -> {
+              if (entry.isDirectory()) {
+                fs.setFileDefaults(entry.path().text(), FileDefaults.NONE.withChunkBytes(3 << 20));
+              }
+            });
+    CompletedPart last = uploadPart(target, upload, 2, LAST);
+    s3.completeMultipartUpload(
+        to ->
+            to.bucket(target)
+                .key("c/parts")
+                .uploadId(upload)
+                .multipartUpload(all -> all.parts(first, last)));
+
+    for (String key : List.of("a/small", "b/large", "copy", "c/parts")) {
+      FileStatus file = fs.stat("/" + target + "/" + key);
+      assertThat(new FileDefaults(0, file.chunkBytes(), file.durability()))
+          .as(key)
+          .isEqualTo(defaults);
+    }
+  }
+
+  private static CompletedPart uploadPart(
+      String bucket, String upload, int number, byte[] content) {
+    var stored =
+        s3.uploadPart(
+            to -> to.bucket(bucket).key("c/parts").uploadId(upload).partNumber(number),
+            RequestBody.fromBytes(content));
+    return CompletedPart.builder().partNumber(number).eTag(stored.eTag()).build();
   }
 
   @Test

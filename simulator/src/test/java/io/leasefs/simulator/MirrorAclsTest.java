@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -26,6 +28,26 @@ class MirrorAclsTest extends MirrorFixture {
       setAcl(mainUser, FIRST, acl);
       script.await(new Program(OPTIONS).once());
       assertThat(stat(drUser, FIRST).acl()).isEqualTo(Acl.parse(acl).stored());
+    }
+    assertSidesAreEqual();
+  }
+
+  @Test
+  void fileDefaultsAreCopiedAndDoNotApplyToTheCopiesOfOlderFiles() {
+    script.await(mainUser.mkdirs(DATA.child("sub")));
+    var defaults = new FileDefaults(2, 3 << 20, Durability.SYNCED);
+    for (FileDefaults wanted : List.of(defaults, FileDefaults.NONE)) {
+      String name = "before" + wanted.replication();
+      put(mainUser, name);
+      script.await(mainUser.change(DATA, new PathChange.SetFileDefaults(wanted)));
+      script.await(new Program(OPTIONS).once());
+
+      assertThat(stat(drUser, DATA).fileDefaults()).isEqualTo(wanted);
+      assertThat(stat(drUser, DATA.child("sub")).fileDefaults()).isEqualTo(FileDefaults.NONE);
+      assertThat(stat(drUser, DATA.child(name)).chunkBytes())
+          .isEqualTo(stat(mainUser, DATA.child(name)).chunkBytes());
+      assertThat(stat(drUser, DATA.child(name)).durability())
+          .isEqualTo(stat(mainUser, DATA.child(name)).durability());
     }
     assertSidesAreEqual();
   }

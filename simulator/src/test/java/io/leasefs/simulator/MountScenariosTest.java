@@ -9,6 +9,8 @@ import io.leasefs.client.lock.RangeSession;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -76,6 +78,22 @@ class MountScenariosTest {
     assertThat(shown.acl()).isEqualTo(Acl.parse("u::6,u:bob:6,g::5,m::4,o::0"));
     assertThat(shown.mode()).isEqualTo(0640);
     assertThat(await(other.stat(directory, "new")).acl()).isEqualTo(shown.acl());
+  }
+
+  @Test
+  void holderAppliesTheFileDefaultsThatAnotherClientSets() {
+    var defaults = new FileDefaults(2, 3 << 20, Durability.SYNCED);
+    await(other.change(directory, new PathChange.SetFileDefaults(defaults)));
+    for (int i = 0; i < 60 && holder.delegated().isEmpty(); i++) {
+      await(save("again" + i, 1));
+      script.pass(SECOND);
+    }
+    await(save("new", 1));
+    assertThat(holder.delegated()).containsExactly(directory.path());
+
+    FileStatus file = await(other.stat(directory, "new"));
+    assertThat(new FileDefaults(file.replication(), file.chunkBytes(), file.durability()))
+        .isEqualTo(defaults);
   }
 
   @Test

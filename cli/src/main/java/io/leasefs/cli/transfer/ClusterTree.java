@@ -16,6 +16,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -57,6 +58,7 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   private final LeaseFs client;
+  private final TargetDirectories directories;
   private final WriteMode writeMode;
   private final UnaryOperator<CreateOptions> settings;
   private final LongFunction<Optional<Long>> time;
@@ -77,10 +79,11 @@ final class ClusterTree implements FileTree<FilePath> {
       AttributeFailures attributeFailures) {
     this.attributeFailures = attributeFailures;
     this.client = client;
+    this.directories = new TargetDirectories(client);
     this.time = time;
     this.writeMode = writeMode;
     this.settings = settings;
-    this.acls = new CopiedAcls(client, /* exact= */ false);
+    this.acls = new CopiedAcls(directories, /* exact= */ false);
   }
 
   /** Makes atomic writes carry a fencing token, which batched ones cannot. */
@@ -104,7 +107,7 @@ final class ClusterTree implements FileTree<FilePath> {
 
   /** Makes the copy of an entry without an ACL have none, even under a default ACL. */
   void keepExactAcls() {
-    acls = new CopiedAcls(client, /* exact= */ true);
+    acls = new CopiedAcls(directories, /* exact= */ true);
   }
 
   /** What a new copy at this path needs besides its mode. */
@@ -203,16 +206,31 @@ final class ClusterTree implements FileTree<FilePath> {
             .put(
                 path.text(),
                 ByteBuffer.wrap(head),
-                settings.apply(source.options()),
+                settings.apply(optionsOf(path, source)),
                 writeMode == WriteMode.REPLACE,
                 modifiedMillis)
             .thenApply(_ -> length);
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
     }
-    CreateOptions options = source.options().withMode(source.acl().narrow(source.mode()));
+    CreateOptions options = optionsOf(path, source).withMode(source.acl().narrow(source.mode()));
     return CompletableFuture.completedFuture(
         put(path, options, initial, modifiedMillis, content, progress));
+  }
+
+  /** A copy of a file in the cluster keeps the settings that its new directory does not set. */
+  private CreateOptions optionsOf(FilePath path, TreeEntry<?> source) {
+    CreateOptions own = source.options();
+    if (!(source.path() instanceof FilePath)) {
+      return own;
+    }
+    FileDefaults all =
+        directories
+            .of(path.parent())
+            .fileDefaults()
+            .orElse(new FileDefaults(own.replication(), own.chunkBytes(), own.durability()));
+    return new CreateOptions(
+        own.parents(), all.replication(), all.chunkBytes(), all.durability(), own.creationMode());
   }
 
   /** Replacing takes two steps, because links cannot be published atomically. */
@@ -256,7 +274,9 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public Optional<Long> share(FilePath path, TreeEntry<?> source) {
-    if (!(source.path() instanceof FilePath from)) {
+    // A clone keeps the settings of its source.
+    if (!(source.path() instanceof FilePath from)
+        || (reflink == Reflink.AUTO && !optionsOf(path, source).equals(source.options()))) {
       return Optional.empty();
     }
     Optional<FileStatus> clone =

@@ -1,8 +1,5 @@
 package io.leasefs.cli.transfer;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
-import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
@@ -14,16 +11,13 @@ import java.util.List;
  * blocks.
  */
 final class CopiedAcls {
-  private static final int MAX_DIRECTORIES = 1_000;
   private static final int GROUP_AND_OTHERS = 077;
 
-  private final LeaseFs client;
+  private final TargetDirectories directories;
   private final boolean exact;
-  private final Cache<FilePath, Boolean> haveDefaults =
-      CacheBuilder.newBuilder().maximumSize(MAX_DIRECTORIES).build();
 
-  CopiedAcls(LeaseFs client, boolean exact) {
-    this.client = client;
+  CopiedAcls(TargetDirectories directories, boolean exact) {
+    this.directories = directories;
     this.exact = exact;
   }
 
@@ -53,17 +47,7 @@ final class CopiedAcls {
     return copy.withPermissions(mode, copy.acl().withMode(mode));
   }
 
-  /** A directory that has yet to be created will inherit the default entries of its parent. */
   private boolean hasDefaults(FilePath directory) {
-    Boolean has = haveDefaults.getIfPresent(directory);
-    if (has == null) {
-      has =
-          client
-              .find(directory.text())
-              .map(found -> !found.acl().defaults().isEmpty())
-              .orElseGet(() -> !directory.isRoot() && hasDefaults(directory.parent()));
-      haveDefaults.put(directory, has);
-    }
-    return has;
+    return directories.of(directory).hasDefaultAcl();
   }
 }

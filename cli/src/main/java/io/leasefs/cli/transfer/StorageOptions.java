@@ -12,13 +12,13 @@ final class StorageOptions {
   @Option(
       names = "--replication",
       paramLabel = "N",
-      description = "Number of replicas, 1 to 16. Default: the cluster's.")
+      description = "Number of replicas, 1 to 16. Default: the directory's or the cluster's.")
   int replication;
 
   @Option(
       names = "--chunk-size",
       paramLabel = "SIZE",
-      description = "Chunk size, 1MiB to 1GiB. Default: the cluster's.")
+      description = "Chunk size, 1MiB to 1GiB. Default: the directory's or the cluster's.")
   private String chunkSize = "0";
 
   @Option(names = "--sync", description = "Wait until every replica has fsynced the data.")

@@ -95,12 +95,15 @@ public final class ReleasedRpcs {
   /** Stops at the first failure. */
   CompletableFuture<Optional<FileStatus>> send(List<PathChange.At> changes) {
     for (PathChange.At at : changes) {
-      if (at.change() instanceof PathChange.SetAcl) {
+      if (at.change() instanceof PathChange.SetAcl
+          || at.change() instanceof PathChange.SetFileDefaults) {
+        Feature needed =
+            at.change() instanceof PathChange.SetAcl ? Feature.ACLS : Feature.FILE_DEFAULTS;
         return router
             .greeting()
             .thenApply(
                 master -> {
-                  master.featureLevel().require(Feature.ACLS);
+                  master.featureLevel().require(needed);
                   throw unsupported("'" + describe(at) + "'");
                 });
       }

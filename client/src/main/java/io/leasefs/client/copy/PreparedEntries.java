@@ -70,7 +70,8 @@ public final class PreparedEntries {
     FileStatus from = client.stat(source.text());
     var options =
         new CreateOptions(
-            false, from.replication(), from.chunkBytes(), from.durability(), OWNER_READ_WRITE);
+                false, from.replication(), from.chunkBytes(), from.durability(), OWNER_READ_WRITE)
+            .withDurability(from.durability());
     try (AtomicPut put = client.put(target.text(), options, replace)) {
       prepare(put);
       FileStatus empty = put.finish();

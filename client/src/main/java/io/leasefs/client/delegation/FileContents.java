@@ -317,11 +317,12 @@ final class FileContents {
   private static SmallFiles.Create request(Node file) {
     FileStatus status = file.status();
     return new SmallFiles.Create(
-        Objects.requireNonNull(file.parent).addressOf(file.name),
-        false,
-        status.replication(),
-        status.chunkBytes(),
-        status.durability(),
-        file.mode);
+            Objects.requireNonNull(file.parent).addressOf(file.name),
+            false,
+            status.replication(),
+            status.chunkBytes(),
+            status.durability(),
+            file.mode)
+        .exactly();
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.client.delegation;
 
+import io.leasefs.common.api.Choices;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
@@ -54,6 +55,7 @@ public record NewEntry(
   }
 
   public SmallFiles.Create fileAt(FilePath path) {
-    return new SmallFiles.Create(path, false, 0, 0, durability, mode);
+    return new SmallFiles.Create(path, false, 0, 0, durability, mode)
+        .withChoices(Optional.of(Choices.of(0, 0, durability)));
   }
 }

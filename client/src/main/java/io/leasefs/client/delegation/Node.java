@@ -5,6 +5,7 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -143,6 +144,10 @@ final class Node {
 
   boolean isDirectory() {
     return fetched.folder();
+  }
+
+  FileDefaults fileDefaults() {
+    return fetched.fileDefaults();
   }
 
   Node root() {

@@ -10,8 +10,10 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
@@ -33,6 +35,8 @@ import java.util.Set;
  */
 final class TreeChanges {
   private static final int CHANGE = FileMode.READ | FileMode.WRITE;
+  private static final FileDefaults LINK_SETTINGS =
+      new FileDefaults(1, ChunkSpec.MIN_CAPACITY, Durability.REPLICATED);
   private static final Acl.Inherited LINK_PERMISSIONS = new Acl.Inherited(0777, Acl.NONE);
 
   /** The master's versions are never negative, so these cannot be taken for one. */
@@ -111,14 +115,22 @@ final class TreeChanges {
     int mode = entry.mode() | (setgid ? parent.mode & FileMode.SETGID : 0);
     Acl.Inherited inherited =
         link.isPresent() ? LINK_PERMISSIONS : parent.acl.inherit(mode, directory);
+    FileDefaults settings =
+        file
+            ? parent
+                .fileDefaults()
+                .orElse(
+                    new FileDefaults(
+                        defaults.replication(), defaults.chunkBytes(), entry.durability()))
+            : directory ? parent.fileDefaults() : LINK_SETTINGS;
     return new FileStatus(
         checkedPath(parent, name),
         new FileId(nextId),
         directory,
         0,
-        file ? defaults.replication() : directory ? 0 : 1,
-        file ? defaults.chunkBytes() : directory ? 0 : ChunkSpec.MIN_CAPACITY,
-        entry.durability(),
+        settings.replication(),
+        settings.chunkBytes(),
+        settings.durability(),
         inherited.mode(),
         now,
         now,

@@ -221,6 +221,9 @@ final class StepPlanner {
       PathChange owner = new PathChange.SetOwner(Optional.of(wanted.owner()), Optional.of(group));
       steps.add(new Step(Kind.ADJUST, path, owner));
     }
+    if (!wanted.fileDefaults().equals(existing.fileDefaults())) {
+      steps.add(new Step(Kind.ADJUST, path, new PathChange.SetFileDefaults(wanted.fileDefaults())));
+    }
     Xattrs then = wanted.details().xattrs();
     Xattrs now = existing.details().xattrs();
     if (!wanted.details().xattrsHidden() && !then.equals(now)) {

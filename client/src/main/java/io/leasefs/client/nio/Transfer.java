@@ -18,6 +18,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -231,19 +232,26 @@ final class Transfer {
 
   /**
    * Whether a clone, which shares the source's chunks, has the same outcome as a copy. A clone
-   * keeps the source's replication, durability and extended attributes, always moves a replaced
-   * file to the trash, and makes the source's writers continue in a new chunk.
+   * keeps the source's replication, chunk size, durability and extended attributes, always moves a
+   * replaced file to the trash, and makes the source's writers continue in a new chunk.
    */
   private boolean canClone(boolean withAttributes) {
     ClusterFileSystem fileSystem = target.getFileSystem();
     Greeting cluster = target.client().greeting();
-    CreateOptions wanted = fileSystem.newFiles();
+    FileDefaults directory =
+        target
+            .client()
+            .find(FilePath.parse(to.path()).parent().text())
+            .map(FileStatus::fileDefaults)
+            .orElse(FileDefaults.NONE);
+    CreateOptions wanted = fileSystem.newFiles().following(directory);
     return source.getFileSystem() == fileSystem
         && cluster.fileDetails()
         && from.openWriters() == 0
         && from.replication()
             == (wanted.replication() == 0 ? cluster.replication() : wanted.replication())
         && from.durability() == wanted.durability()
+        && (directory.chunkBytes() == 0 || from.chunkBytes() == wanted.chunkBytes())
         && from.details().xattrs().names().stream()
             .allMatch(name -> withAttributes && name.startsWith(UserView.PREFIX))
         && to.status().map(old -> !old.isDirectory() && fileSystem.usesTrash()).orElse(true);

@@ -97,7 +97,8 @@ public final class WriterFactory {
             file.chunkBytes(),
             file.durability(),
             file.mode(),
-            firstChunk);
+            firstChunk,
+            file.choices());
     return opened(context.openings().create(request));
   }
 

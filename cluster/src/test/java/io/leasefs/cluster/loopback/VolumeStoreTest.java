@@ -3,10 +3,13 @@ package io.leasefs.cluster.loopback;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -84,6 +87,21 @@ class VolumeStoreTest {
     assertThatThrownBy(() -> copy("b", 7, "a", false)).hasMessageContaining("another source");
     assertThat(store.volumes("", 1)).extracting(StoredVolume::id).containsExactly("a");
     assertThat(store.volumes("a", 9)).extracting(StoredVolume::id).containsExactly("b");
+  }
+
+  @Test
+  void aClassGivesItsFileDefaultsToNewVolumesAndCopies() {
+    var databases = VolumeParameters.parse(Map.of("chunkSize", "2MiB", "durability", "synced"));
+    var size = new SizeRange(100, 0);
+    store.createVolume("new", size, databases, Optional.empty());
+    store.createVolume("copy", size, databases, Optional.of(new ContentSource("a", false)));
+    for (String path : List.of("/v/new/table", "/v/copy/table")) {
+      FileStatus file = fs.touch(path, CreateOptions.DEFAULT, 0);
+      assertThat(file.chunkBytes()).isEqualTo(2 << 20);
+      assertThat(file.durability()).isEqualTo(Durability.SYNCED);
+    }
+    assertThatThrownBy(() -> store.createVolume("a", size, databases, Optional.empty()))
+        .hasMessageContaining("other file defaults");
   }
 
   @Test
@@ -226,7 +244,7 @@ class VolumeStoreTest {
     store.createVolume(
         "b",
         new SizeRange(7, 0),
-        new VolumeParameters(0777, Quota.UNLIMITED, claim),
+        new VolumeParameters(0777, Quota.UNLIMITED, FileDefaults.NONE, claim),
         Optional.empty());
   }
 

@@ -33,8 +33,9 @@ public final class Caching {
    *     not accept releases.
    * @param cooperative in a delegation session, whether both sides know demands, conditions and
    *     allowances. The master sets it, and an older client does not send it back.
-   * @param knowsAcls likewise, whether both sides know ACLs. Otherwise nothing with an ACL is
-   *     delegated, because the holder would show wrong modes for the entries that it creates.
+   * @param knowsAcls likewise, whether both sides know ACLs and file defaults. Otherwise nothing
+   *     that has either is delegated, because the holder would give wrong modes or settings to the
+   *     entries that it creates.
    */
   public record Session(
       SessionId id,
@@ -55,6 +56,12 @@ public final class Caching {
     /** A session without releases. */
     public Session(SessionId id, ClientId client, long ttlNanos) {
       this(id, client, ttlNanos, 0);
+    }
+
+    /** Whether the holder of a delegation knows what this entry passes on to new ones. */
+    @Internal
+    public boolean understands(FileStatus entry) {
+      return knowsAcls || (entry.acl().isEmpty() && entry.fileDefaults().isEmpty());
     }
 
     /** The longest that the master delays the reply to a renewal. */

@@ -157,9 +157,10 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    * The parameters of a new file.
    *
    * @param parents whether to create missing parent directories
-   * @param replication 0 for the cluster's default
-   * @param chunkBytes 0 for the cluster's default
+   * @param replication 0 for the default of the directory, or else of the cluster
+   * @param chunkBytes likewise
    * @param firstChunk whether to allocate the first chunk; false for {@code touch}
+   * @param choices empty from a client that does not know file defaults
    */
   record CreateFile(
       FilePath path,
@@ -168,7 +169,20 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
       long chunkBytes,
       Durability durability,
       int mode,
-      boolean firstChunk) {}
+      boolean firstChunk,
+      Optional<Choices> choices) {
+    /** A request that does not say which settings are chosen. */
+    public CreateFile(
+        FilePath path,
+        boolean parents,
+        int replication,
+        long chunkBytes,
+        Durability durability,
+        int mode,
+        boolean firstChunk) {
+      this(path, parents, replication, chunkBytes, durability, mode, firstChunk, Optional.empty());
+    }
+  }
 
   /** Opens an existing file for appending. */
   CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token);

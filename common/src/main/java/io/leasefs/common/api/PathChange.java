@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -189,6 +190,9 @@ public sealed interface PathChange {
       return new Acl(access.orElse(List.of()), defaults.orElse(List.of())).sizeBytes();
     }
   }
+
+  /** Replaces a directory's file defaults. Only the owner may. Needs feature level 4. */
+  record SetFileDefaults(FileDefaults defaults) implements PathChange {}
 
   /** Replaces a directory's quota, even if it already holds more. */
   record SetQuota(Quota quota) implements PathChange {}

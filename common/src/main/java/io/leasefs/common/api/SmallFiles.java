@@ -12,6 +12,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -147,11 +148,13 @@ public final class SmallFiles {
   }
 
   /**
-   * Creates a file without a chunk and opens it. A replication or chunk size of 0 means the
-   * cluster's default.
+   * Creates a file without a chunk and opens it. A replication or chunk size of 0 means the default
+   * of the directory, or else of the cluster.
    *
    * @param exclusive keeps other writers out; ignored in a {@link Put}
    * @param overwrite permanently deletes an existing file; ignored in a {@link Put}
+   * @param choices empty from a client that does not know file defaults. In the log, empty means
+   *     that every setting is chosen.
    */
   public record Create(
       FilePath path,
@@ -161,8 +164,31 @@ public final class SmallFiles {
       Durability durability,
       int mode,
       boolean exclusive,
-      boolean overwrite)
+      boolean overwrite,
+      Optional<Choices> choices)
       implements Change {
+    /** A request that does not say which settings are chosen. */
+    public Create(
+        FilePath path,
+        boolean parents,
+        int replication,
+        long chunkBytes,
+        Durability durability,
+        int mode,
+        boolean exclusive,
+        boolean overwrite) {
+      this(
+          path,
+          parents,
+          replication,
+          chunkBytes,
+          durability,
+          mode,
+          exclusive,
+          overwrite,
+          Optional.empty());
+    }
+
     /** Creates a file that must not exist and may have several writers. */
     public Create(
         FilePath path,
@@ -177,7 +203,7 @@ public final class SmallFiles {
     /** Returns a copy for an exclusive writer. */
     public Create asExclusive(boolean overwriting) {
       return new Create(
-          path, parents, replication, chunkBytes, durability, mode, true, overwriting);
+          path, parents, replication, chunkBytes, durability, mode, true, overwriting, choices);
     }
 
     public Create withDefaults(int defaultReplication, long defaultChunkBytes) {
@@ -189,7 +215,47 @@ public final class SmallFiles {
           durability,
           mode,
           exclusive,
-          overwrite);
+          overwrite,
+          choices);
+    }
+
+    @Internal
+    public Create withChoices(Optional<Choices> chosen) {
+      return new Create(
+          path, parents, replication, chunkBytes, durability, mode, exclusive, overwrite, chosen);
+    }
+
+    /** Returns a copy whose settings no directory replaces. */
+    @Internal
+    public Create exactly() {
+      return withChoices(Optional.of(Choices.ALL));
+    }
+
+    /** Whether a directory's file defaults can replace any of its settings. */
+    @Internal
+    public boolean followsDirectory() {
+      return !choices.orElse(Choices.ALL).equals(Choices.ALL);
+    }
+
+    @Internal
+    public FileDefaults settings() {
+      return new FileDefaults(replication, chunkBytes, durability);
+    }
+
+    /** Returns a copy in which a directory's defaults replace the settings that are not chosen. */
+    @Internal
+    public Create following(FileDefaults directory) {
+      FileDefaults all = choices.orElse(Choices.ALL).remaining(directory).orElse(settings());
+      return new Create(
+          path,
+          parents,
+          all.replication(),
+          all.chunkBytes(),
+          all.durability(),
+          mode,
+          exclusive,
+          overwrite,
+          choices);
     }
 
     @Override

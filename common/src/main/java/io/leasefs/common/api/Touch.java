@@ -90,6 +90,7 @@ public sealed interface Touch {
     } else if (change instanceof PathChange.SetOwner || change instanceof PathChange.SetAcl) {
       return List.of(new ChangesAccess(path));
     } else if (change instanceof PathChange.SetTimes
+        || change instanceof PathChange.SetFileDefaults
         || change instanceof PathChange.SetXattr
         || change instanceof PathChange.RemoveXattr) {
       return List.of(new Modifies(path));

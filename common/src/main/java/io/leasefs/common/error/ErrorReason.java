@@ -22,6 +22,12 @@ public enum ErrorReason {
   /** The master has answered that the change waits for a chunk. It is carried only by name. */
   WAITING_FOR_CHUNK,
 
+  /**
+   * A small file was stored with other settings than its directory's file defaults. It is carried
+   * only by name.
+   */
+  OTHER_FILE_DEFAULTS,
+
   /** Too few masters are up to elect a leader. */
   NO_QUORUM(ErrorCode.NOT_LEADER, "no quorum", String::startsWith),
 

@@ -42,6 +42,7 @@ public enum Feature {
   ACLS(4, "access control lists"),
   PRIVILEGED_XATTRS(4, "extended attributes that only administrators may set"),
   INHERITED_SETGID(4, "passing the setgid bit on to new directories"),
+  FILE_DEFAULTS(4, "the defaults of a directory for its new files"),
   WHITEOUTS(4, "renames that leave a whiteout"),
   MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files");
 

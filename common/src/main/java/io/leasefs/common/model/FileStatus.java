@@ -9,7 +9,8 @@ import java.time.Instant;
  * @param id its id, which does not change on rename
  * @param folder true for a directory; see {@link #isDirectory}
  * @param lengthBytes the length of a file; a lower bound if {@code lengthIncomplete}
- * @param replication the target number of replicas
+ * @param replication the target number of replicas. For a directory, this and the next two are its
+ *     {@link #fileDefaults}.
  * @param chunkBytes the capacity of its chunks
  * @param durability what an acknowledged write to it guarantees
  * @param mode POSIX permission bits; enforced in secure mode
@@ -162,6 +163,11 @@ public record FileStatus(
    */
   public Acl acl() {
     return details.acl();
+  }
+
+  /** What a directory gives to its new files. A file has none. */
+  public FileDefaults fileDefaults() {
+    return folder ? new FileDefaults(replication, chunkBytes, durability) : FileDefaults.NONE;
   }
 
   /** Whether this file may have holes. */

@@ -2,21 +2,29 @@ package io.leasefs.csi.volume;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.config.DataSize;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.Quota;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parameters of a StorageClass. A volume that is a copy has the mode of its source instead.
  *
  * @param claim NAMESPACE/NAME, or empty unless the provisioner runs with --extra-create-metadata
  */
-public record VolumeParameters(int mode, long maxFiles, String claim) {
+public record VolumeParameters(int mode, long maxFiles, FileDefaults fileDefaults, String claim) {
   private static final String SIDECAR_PREFIX = "csi.storage.k8s.io/";
+
+  private static final List<String> KEYS =
+      List.of("mode", "maxFiles", "chunkSize", "replication", "durability");
 
   public static VolumeParameters parse(Map<String, String> parameters) {
     for (String key : parameters.keySet()) {
-      if (!key.equals("mode") && !key.equals("maxFiles") && !key.startsWith(SIDECAR_PREFIX)) {
-        throw invalid("unknown parameter '" + key + "'", "use mode or maxFiles");
+      if (!KEYS.contains(key) && !key.startsWith(SIDECAR_PREFIX)) {
+        throw invalid("unknown parameter '" + key + "'", "use one of " + String.join(", ", KEYS));
       }
     }
     String mode = parameters.getOrDefault("mode", "0777");
@@ -32,6 +40,35 @@ public record VolumeParameters(int mode, long maxFiles, String claim) {
     return new VolumeParameters(
         Integer.parseInt(mode, 8),
         maxFiles == null ? Quota.UNLIMITED : Long.parseLong(maxFiles),
+        new FileDefaults(
+                replication(parameters.get("replication")),
+                chunkBytes(parameters.get("chunkSize")),
+                durability(parameters.getOrDefault("durability", "replicated")))
+            .checked(),
         name == null ? "" : namespace + "/" + name);
+  }
+
+  private static int replication(@Nullable String text) {
+    if (text != null && !text.matches("[1-9][0-9]?")) {
+      throw invalid("replication '" + text + "' is not a number from 1 to 16");
+    }
+    return text == null ? 0 : Integer.parseInt(text);
+  }
+
+  private static long chunkBytes(@Nullable String text) {
+    try {
+      return text == null ? 0 : DataSize.parse(text).bytes();
+    } catch (IllegalArgumentException notASize) {
+      throw invalid("chunkSize '" + text + "' is not a size", "use 1MiB to 1GiB");
+    }
+  }
+
+  private static Durability durability(String text) {
+    return switch (text) {
+      case "replicated" -> Durability.REPLICATED;
+      case "synced" -> Durability.SYNCED;
+      default ->
+          throw invalid("durability '" + text + "' is not valid", "use replicated or synced");
+    };
   }
 }

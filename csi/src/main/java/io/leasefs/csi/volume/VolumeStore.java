@@ -9,6 +9,7 @@ import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -85,12 +86,18 @@ public final class VolumeStore {
         origin,
         Map.of(CLAIM, parameters.claim()),
         new Quota(size.quotaBytes(), parameters.maxFiles()),
+        parameters.fileDefaults(),
         draft ->
             from.ifPresentOrElse(
                 one -> copy(one, draft), () -> fs.mkdir(draft, false, parameters.mode())));
     Quota quota = fs.quota(path.text()).quota();
     if (!size.accepts(quota.maxBytes()) || quota.maxFiles() != parameters.maxFiles()) {
       throw LeaseFsException.at(path.text(), ErrorCode.ALREADY_EXISTS, "exists with another quota");
+    }
+    FileDefaults defaults = fs.stat(path.text()).fileDefaults();
+    if (!parameters.fileDefaults().orElse(defaults).equals(defaults)) {
+      throw LeaseFsException.at(
+          path.text(), ErrorCode.ALREADY_EXISTS, "exists with other file defaults");
     }
     return volume(path, quota);
   }
@@ -153,7 +160,7 @@ public final class VolumeStore {
         findDirectory(source)
             .map(entry -> Map.of(CAPACITY, Long.toString(capacityBytes(entry))))
             .orElse(Map.of());
-    create(path, volumeId, attributes, Quota.NONE, draft -> copy(source, draft));
+    create(path, volumeId, attributes, Quota.NONE, FileDefaults.NONE, draft -> copy(source, draft));
     return findSnapshot(path.name()).orElseThrow(() -> interfered(path));
   }
 
@@ -197,6 +204,7 @@ public final class VolumeStore {
       String origin,
       Map<String, String> attributes,
       Quota quota,
+      FileDefaults defaults,
       Consumer<String> begin) {
     FilePath draft =
         layout.draft(path + " " + origin + " " + quota.maxBytes() + " " + quota.maxFiles());
@@ -210,7 +218,7 @@ public final class VolumeStore {
         }
         // Another controller may complete the same draft, or create the directory first.
         Tolerated.run(
-            () -> complete(draft.text(), path, origin, attributes, quota),
+            () -> complete(draft.text(), path, origin, attributes, quota, defaults),
             ErrorCode.NOT_FOUND,
             ErrorCode.ALREADY_EXISTS);
       }
@@ -229,7 +237,12 @@ public final class VolumeStore {
   }
 
   private void complete(
-      String draft, FilePath path, String origin, Map<String, String> attributes, Quota quota) {
+      String draft,
+      FilePath path,
+      String origin,
+      Map<String, String> attributes,
+      Quota quota,
+      FileDefaults defaults) {
     QuotaUsage content = fs.quota(draft);
     if (exceeds(content.usedBytes(), quota.maxBytes())
         || exceeds(content.usedFiles(), quota.maxFiles())) {
@@ -242,6 +255,9 @@ public final class VolumeStore {
     fs.setXattr(draft, ORIGIN, origin.getBytes(UTF_8));
     attributes.forEach((name, value) -> fs.setXattr(draft, name, value.getBytes(UTF_8)));
     fs.setQuota(draft, quota);
+    if (!defaults.isEmpty()) {
+      fs.setFileDefaults(draft, defaults.orElse(fs.stat(draft).fileDefaults()));
+    }
     fs.rename(draft, path.text(), false);
     LOG.info("created path={} origin={}", path, origin);
   }

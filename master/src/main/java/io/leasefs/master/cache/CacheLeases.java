@@ -364,7 +364,7 @@ public final class CacheLeases {
                   .filter(root -> view.isPlain(canonical, root))
                   .isPresent()
               && (session.cooperative() || conditions.isEmpty())
-              && (session.knowsAcls() || view.stat(canonical).acl().isEmpty());
+              && (session.knowsAcls() || session.understands(view.stat(canonical)));
       return new Caching.Lookup(found, held, holder.revocations(), conditions);
     }
     table.release(holder, session.releases(), List.of()); // A late release must not end this lease.

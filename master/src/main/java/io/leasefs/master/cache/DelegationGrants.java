@@ -99,7 +99,7 @@ public final class DelegationGrants {
             && sites.mayDelegate(path)
             && view.mayDelegate(path, caller)
             && (session.cooperative() || view.conditions(path).isEmpty())
-            && (session.knowsAcls() || view.stat(path).acl().isEmpty())
+            && session.understands(view.stat(path))
             && table.mayDelegate(holder, path, clock.nanos());
     return grantable ? Optional.of(path) : Optional.empty();
   }

@@ -7,6 +7,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.rpc.codec.DetailsCodec;
+import io.leasefs.common.rpc.codec.FileDefaultsCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.proto.v1.OperationProto;
@@ -38,8 +39,9 @@ final class FileOperationCodec {
   }
 
   private static OperationProto.CreateFile toProto(Operation.CreateFile o) {
-    return OperationProto.CreateFile.newBuilder()
-        .setCall(SharedFieldsCodec.toProto(o.call()))
+    var to = OperationProto.CreateFile.newBuilder();
+    o.choices().map(FileDefaultsCodec::toProto).ifPresent(to::setChoices);
+    return to.setCall(SharedFieldsCodec.toProto(o.call()))
         .setPath(o.path().text())
         .setParents(o.parents())
         .setReplication(o.replication())
@@ -61,6 +63,7 @@ final class FileOperationCodec {
         from.getChunkBytes(),
         ProtoCodec.toModel(from.getDurability()),
         from.getMode(),
+        FileDefaultsCodec.toModel(from.hasChoices(), from.getChoices()),
         each(from.getFirstChunkList(), SharedFieldsCodec::toModel),
         from.getWallMillis(),
         from.getTerm());

@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.Choices;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -304,6 +305,7 @@ public sealed interface Operation {
       long chunkBytes,
       Durability durability,
       int mode,
+      Optional<Choices> choices,
       List<Placement> firstChunk,
       long wallMillis,
       long term)
@@ -314,7 +316,8 @@ public sealed interface Operation {
 
     /** The change that it makes, apart from the first chunk. */
     public SmallFiles.Create change() {
-      return new SmallFiles.Create(path, parents, replication, chunkBytes, durability, mode);
+      return new SmallFiles.Create(path, parents, replication, chunkBytes, durability, mode)
+          .withChoices(choices);
     }
   }
 

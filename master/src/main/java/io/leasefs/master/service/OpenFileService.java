@@ -4,6 +4,7 @@ import io.leasefs.common.api.MasterApi.AddedChunk;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -85,9 +86,17 @@ final class OpenFileService {
         id,
         (leader, call) -> {
           leader.heap.requireRoom();
+          var files =
+              new NewFiles(
+                  settings.replication(),
+                  settings.chunkBytes(),
+                  leader.metadata.read(StateView::featureLevel));
+          SmallFiles.Create file = files.prepare(changeOf(request));
+          SmallFiles.Create expected = leader.metadata.read(view -> view.withFileDefaults(file));
+          // If the directory sets another replication, the first write asks for a chunk.
           List<Placement> places =
-              request.firstChunk()
-                  ? leader.placer.places(goal, capacity, Set.of(), writer)
+              request.firstChunk() && expected.replication() == goal
+                  ? leader.placer.places(goal, expected.chunkBytes(), Set.of(), writer)
                   : List.of();
           return new Operation.CreateFile(
               call,
@@ -97,11 +106,23 @@ final class OpenFileService {
               capacity,
               request.durability(),
               request.mode(),
+              file.choices(),
               places,
               wallMillis.getAsLong(),
               leader.term.number());
         },
         (leader, value) -> state.read(view -> created(leader, view, (Opened) value)));
+  }
+
+  private static SmallFiles.Create changeOf(CreateFile request) {
+    return new SmallFiles.Create(
+            request.path(),
+            request.parents(),
+            request.replication(),
+            request.chunkBytes(),
+            request.durability(),
+            request.mode())
+        .withChoices(request.choices());
   }
 
   /**

@@ -77,9 +77,17 @@ final class SmallFileService {
           if (Loops.any(batch.changes(), SmallFileService::needsChangeGroups)) {
             leader.features.require(Feature.CHANGE_GROUPS, call);
           }
+          if (Loops.any(batch.members(), SmallFileService::setsFileDefaults)) {
+            leader.features.require(Feature.FILE_DEFAULTS);
+          }
+          var files =
+              new NewFiles(
+                  settings.replication(),
+                  settings.chunkBytes(),
+                  leader.metadata.read(StateView::featureLevel));
           return new Operation.WriteFiles(
               call,
-              new Batch(withDefaults(batch.changes()), batch.released(), batch.endSession()),
+              new Batch(prepare(batch.changes(), files), batch.released(), batch.endSession()),
               noSpace(leader.heap),
               leader.clock.wallMillis(),
               leader.term.number());
@@ -93,6 +101,10 @@ final class SmallFileService {
         || change instanceof Delegating.Changes;
   }
 
+  private static boolean setsFileDefaults(Change change) {
+    return change instanceof PathChange.At(_, PathChange.SetFileDefaults _);
+  }
+
   private static List<Placement> place(
       ReplicaPlacer placer, int replication, List<ServerId> avoid, Locality writer) {
     Set<ServerId> without = Set.copyOf(avoid);
@@ -101,21 +113,15 @@ final class SmallFileService {
         replication, SmallFiles.MAX_BATCH_BYTES, enough ? without : Set.of(), writer);
   }
 
-  private List<Change> withDefaults(List<Change> all) {
-    return Loops.map(all, this::withDefaults);
+  private static List<Change> prepare(List<Change> all, NewFiles files) {
+    return Loops.map(all, change -> prepare(change, files));
   }
 
-  private Change withDefaults(Change change) {
+  private static Change prepare(Change change, NewFiles files) {
     return switch (change) {
-      case Create create -> create.withDefaults(settings.replication(), settings.chunkBytes());
-      case Put put ->
-          new Put(
-              put.file().withDefaults(settings.replication(), settings.chunkBytes()),
-              put.content(),
-              put.replace(),
-              put.modifiedMillis(),
-              put.options());
-      case ChangeGroup group -> new ChangeGroup(withDefaults(group.members()));
+      case Create create -> files.prepare(create);
+      case Put put -> files.prepare(put);
+      case ChangeGroup group -> new ChangeGroup(prepare(group.members(), files));
       case Delegating.Changes held ->
           new Delegating.Changes(
               held.session(),
@@ -123,7 +129,7 @@ final class SmallFileService {
                   held.steps(),
                   step ->
                       new Delegating.Step(
-                          withDefaults(step.change()), step.wallMillis(), step.created())));
+                          prepare(step.change(), files), step.wallMillis(), step.created())));
       case Close _, PathChange.At _, Delegating.Rewrite _ -> change;
     };
   }

@@ -154,7 +154,11 @@ public final class ChangeRules {
       case PathChange.SetOwner c ->
           reversible(may -> may.checkSetOwner(path, c), (to, in) -> to.paths.setOwner(path, c, in));
       case PathChange.SetAcl c ->
-          reversible(may -> may.checkSetAcl(path), (to, in) -> to.paths.setAcl(path, c, in));
+          reversible(may -> may.checkOwns(path), (to, in) -> to.paths.setAcl(path, c, in));
+      case PathChange.SetFileDefaults c ->
+          reversible(
+              may -> may.checkOwns(path),
+              (to, in) -> to.paths.setFileDefaults(path, c.defaults(), in));
       case PathChange.SetXattr c ->
           reversible(
               may -> may.checkChangeXattrs(path, c.xattr().names()),

@@ -116,7 +116,8 @@ final class FileApplier {
 
   /** Creates and opens a file, with a first chunk if there are placements and room for it. */
   Inode.File create(
-      Create create, List<Placement> firstChunk, int maxReplication, ChangeContext in) {
+      Create request, List<Placement> firstChunk, int maxReplication, ChangeContext in) {
+    Create create = namespace.withFileDefaults(request);
     checkNewFile(create, maxReplication, in);
     boolean replaces = create.overwrite() && namespace.findOrNull(create.path()) != null;
     if (replaces) {
@@ -130,6 +131,7 @@ final class FileApplier {
     // Without room to spare, the first write asks for a chunk that fits.
     boolean withChunk =
         !firstChunk.isEmpty()
+            && create.replication() == request.replication() // The servers were chosen for that.
             && (!namespace.has(Feature.REVISED_RULES)
                 || ChunkSizing.mayReserve(
                     create.chunkBytes(), namespace.quotas().room(slot.existing())));

@@ -10,6 +10,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -228,6 +229,14 @@ final class PathChangeApplier {
     namespace.setPermissions(inode, set.modeAfter(inode.attributes.mode(), old), acl);
     inode.changedMillis = in.wallMillis();
     return entry(path, inode);
+  }
+
+  Inode setFileDefaults(FilePath path, FileDefaults defaults, ChangeContext in) {
+    namespace.featureLevel().require(Feature.FILE_DEFAULTS);
+    Inode.Directory directory = namespace.requireDirectory(path);
+    namespace.setFileDefaults(directory, defaults.checked());
+    directory.changedMillis = in.wallMillis();
+    return directory;
   }
 
   Inode setQuota(FilePath path, Quota quota) {

@@ -10,6 +10,7 @@ import io.leasefs.common.api.SmallFiles.Content;
 import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
@@ -156,7 +157,8 @@ final class SmallFileApplier {
   }
 
   Inode.File put(Put put, ChangeContext in) {
-    Create create = put.file();
+    Create wanted = namespace.withFileDefaults(put.file());
+    Create create = put.content().isEmpty() ? wanted : checkStoredAs(wanted, put.file());
     FileApplier.checkNewFile(create, MAX_REPLICATION, in);
     long ordinal = in.trashOrdinal();
     Optional<Reserved> reservation =
@@ -175,11 +177,34 @@ final class SmallFileApplier {
             ordinal,
             in.wallMillis());
     reservation.ifPresent(reserved -> attach(file, put.content().orElseThrow(), reserved));
+    if (wanted.replication() != create.replication()) {
+      namespace.setReplication(file, wanted.replication());
+    }
     namespace.edit(file).modifiedMillis = put.modifiedMillis().orElse(in.wallMillis());
     if (!put.options().xattrs().isEmpty()) {
       namespace.setXattrs(file, namespace.privileged.admitted(put.options().xattrs()));
     }
     return file;
+  }
+
+  /**
+   * The chunk size and durability of stored replicas cannot change, so the client must store them
+   * again. If it has left only the replication to the directory, as older clients do, then replicas
+   * are added or removed after the commit instead.
+   */
+  private static Create checkStoredAs(Create wanted, Create stored) {
+    if (!wanted.equals(stored)
+        && stored
+            .choices()
+            .filter(chosen -> !chosen.chunkBytes() || !chosen.durability())
+            .isPresent()) {
+      throw LeaseFsException.at(
+          stored.path().text(),
+          ErrorCode.INVALID_ARGUMENT,
+          ErrorReason.OTHER_FILE_DEFAULTS,
+          "was not stored with the file defaults of its directory");
+    }
+    return stored;
   }
 
   Inode.File rewrite(Delegating.Rewrite rewrite, ChangeContext in) {

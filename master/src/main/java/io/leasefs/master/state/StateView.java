@@ -10,6 +10,7 @@ import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -420,6 +421,11 @@ public abstract sealed class StateView permits MetadataState {
 
   public FileStatus stat(FilePath path) {
     return files.status(namespace.canonical(path), namespace.require(path));
+  }
+
+  /** The request with the settings that the file would get now. */
+  public SmallFiles.Create withFileDefaults(SmallFiles.Create create) {
+    return namespace.withFileDefaults(create);
   }
 
   /** The status by id. A deleted file has the path that it had before deletion. */

@@ -112,6 +112,7 @@ class LeaseScenariosTest {
                         1 << 20,
                         Durability.REPLICATED,
                         0644,
+                        Optional.empty(),
                         first.firstChunk(),
                         0,
                         0))

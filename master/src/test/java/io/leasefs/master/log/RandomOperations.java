@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.Choices;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.LockApi.ClaimId;
@@ -26,6 +27,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -586,6 +588,7 @@ public final class RandomOperations {
         random.nextInt(30) == 0 ? 5 : 1L << (20 + random.nextInt(11)),
         random.nextBoolean() ? Durability.SYNCED : Durability.REPLICATED,
         0644,
+        choices(),
         random.nextInt(4) == 0 ? List.of() : placements(),
         wall,
         term());
@@ -672,7 +675,8 @@ public final class RandomOperations {
 
   private SmallFiles.Change member() {
     FilePath path = path();
-    return switch (random.nextInt(33)) {
+    return switch (random.nextInt(35)) {
+      case 33, 34 -> new PathChange.SetFileDefaults(fileDefaults()).at(existingEntry().parent());
       case 30, 31, 32 -> setAcl();
       case 27, 28, 29 -> versionChange();
       case 0, 1 ->
@@ -700,6 +704,20 @@ public final class RandomOperations {
       case 16 -> new PathChange.Delete(true, random.nextBoolean(), false).at(existingEntry());
       default -> smallChange();
     };
+  }
+
+  private FileDefaults fileDefaults() {
+    return new FileDefaults(
+        random.nextInt(4),
+        (long) random.nextInt(3) << 20,
+        random.nextBoolean() ? Durability.SYNCED : Durability.REPLICATED);
+  }
+
+  private Optional<Choices> choices() {
+    return random.nextBoolean()
+        ? Optional.empty()
+        : Optional.of(
+            new Choices(random.nextBoolean(), random.nextBoolean(), random.nextBoolean()));
   }
 
   private SmallFiles.Change setAcl() {
@@ -781,7 +799,13 @@ public final class RandomOperations {
   private SmallFiles.Change smallChange() {
     var create =
         new SmallFiles.Create(
-            path(), random.nextBoolean(), random.nextInt(4), 1 << 20, Durability.REPLICATED, 0644);
+                path(),
+                random.nextBoolean(),
+                random.nextInt(4),
+                1 << 20,
+                Durability.REPLICATED,
+                0644)
+            .withChoices(choices());
     var content =
         Optional.of(
                 new SmallFiles.Content(

@@ -209,6 +209,7 @@ final class FullHeap {
                     1 << 20,
                     Durability.REPLICATED,
                     0644,
+                    Optional.empty(),
                     List.of(),
                     0,
                     0))

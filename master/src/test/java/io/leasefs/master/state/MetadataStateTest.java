@@ -154,7 +154,17 @@ class MetadataStateTest {
 
   private Operation creation(ClientCall call, FilePath path, long term, ServerId... servers) {
     return new Operation.CreateFile(
-        call, path, false, 3, 1 << 20, Durability.REPLICATED, 0644, places(servers), 0, term);
+        call,
+        path,
+        false,
+        3,
+        1 << 20,
+        Durability.REPLICATED,
+        0644,
+        Optional.empty(),
+        places(servers),
+        0,
+        term);
   }
 
   private Opened create(FilePath path, ServerId... servers) {

@@ -125,6 +125,7 @@ final class StateClient {
                 CHUNK,
                 Durability.REPLICATED,
                 mode,
+                Optional.empty(),
                 withChunk ? places : List.of(),
                 0,
                 TERM));

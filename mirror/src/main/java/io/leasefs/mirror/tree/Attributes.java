@@ -60,6 +60,9 @@ final class Attributes {
   static List<PathChange.At> changesExceptAccess(FileStatus wanted, FileStatus copy) {
     List<PathChange> changes =
         new ArrayList<>(xattrChanges(S3Stamp.xattrsFor(wanted, copy), copy.details().xattrs()));
+    if (!wanted.fileDefaults().equals(copy.fileDefaults())) {
+      changes.add(new PathChange.SetFileDefaults(wanted.fileDefaults()));
+    }
     var times =
         new ExactTimes(
             ifDifferent(wanted.accessedTime(), copy.accessedTime())

@@ -150,12 +150,13 @@ final class FileSender {
   private CompletableFuture<FileStatus> put(FileStatus wanted, ByteBuffer content) {
     var file =
         new SmallFiles.Create(
-            transfer.staging().part(wanted),
-            false,
-            replication.of(wanted),
-            wanted.chunkBytes(),
-            wanted.durability(),
-            wanted.mode());
+                transfer.staging().part(wanted),
+                false,
+                replication.of(wanted),
+                wanted.chunkBytes(),
+                wanted.durability(),
+                wanted.mode())
+            .exactly();
     return target.call(files -> files.put(file, content, Xattrs.NONE));
   }
 

@@ -41,6 +41,7 @@ public final class TreeComparison {
     MODE("has another mode"),
     ACL("has another ACL"),
     TIMES("has other times"),
+    FILE_DEFAULTS("has other file defaults"),
     XATTRS("has other extended attributes"),
     UNREADABLE_ORIGINAL("cannot be read in the original"),
     UNREADABLE_COPY("cannot be read in the copy");
@@ -191,6 +192,7 @@ public final class TreeComparison {
         original.modifiedTime().equals(copy.modifiedTime())
             && (!Attributes.hasAccessTime(original)
                 || original.accessedTime().equals(copy.accessedTime())));
+    expect(path, Kind.FILE_DEFAULTS, original.fileDefaults().equals(copy.fileDefaults()));
     expect(path, Kind.XATTRS, S3Stamp.comparable(original).equals(S3Stamp.comparable(copy)));
   }
 

@@ -25,8 +25,12 @@ final class InheritedModes {
   /** In a sticky directory only its owner may replace an object, so nobody else may write it. */
   static CreateOptions fileIn(FileStatus parent) {
     boolean sticky = (parent.mode() & FileMode.STICKY) != 0;
-    return CreateOptions.DEFAULT.withMode(
-        sticky ? 0644 : FileMode.withUmask(0666, umaskIn(parent)));
+    CreateOptions options =
+        CreateOptions.DEFAULT.withMode(sticky ? 0644 : FileMode.withUmask(0666, umaskIn(parent)));
+    return Upload.durabilityOfParts(parent)
+        .map(options::withDurability)
+        .orElse(options)
+        .following(parent.fileDefaults());
   }
 
   /** Gives a file that was made elsewhere or earlier the permissions of a new object. */
@@ -40,11 +44,13 @@ final class InheritedModes {
     }
   }
 
-  /** Whether a directory has the mode and ACL of a new one. */
+  /** Whether a directory has the mode and ACL of a new one, and no file defaults of its own. */
   static boolean isAsCreated(FileStatus directory, FileStatus parent) {
     Acl.Inherited created = parent.acl().inherit(directoryIn(parent), true);
     return (directory.mode() & ~(parent.mode() & FileMode.SETGID)) == created.mode()
-        && directory.acl().equals(created.acl());
+        && directory.acl().equals(created.acl())
+        && (directory.fileDefaults().isEmpty()
+            || directory.fileDefaults().equals(parent.fileDefaults()));
   }
 
   static boolean isShared(FileStatus directory) {

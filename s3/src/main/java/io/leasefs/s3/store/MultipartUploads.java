@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
@@ -39,11 +40,15 @@ public final class MultipartUploads {
     if (key.isDirectory()) {
       throw ObjectStore.directoryWithContent();
     }
-    Fields fields = Upload.toFields(key, headers, tags, algorithm, fullObject);
     FileStatus directory =
         publisher.inNearestDirectory(
             key,
-            nearest -> Staging.create(fs, key, ownPrefix, nearest, S3Attributes.ofUpload(fields)));
+            nearest -> {
+              Durability durability = nearest.fileDefaults().durability();
+              Fields fields =
+                  Upload.toFields(key, headers, tags, algorithm, fullObject, durability);
+              return Staging.create(fs, key, ownPrefix, nearest, S3Attributes.ofUpload(fields));
+            });
     return new Upload(key, directory, headers, tags, algorithm, fullObject);
   }
 

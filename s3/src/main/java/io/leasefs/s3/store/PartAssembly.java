@@ -3,6 +3,7 @@ package io.leasefs.s3.store;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.S3Exception;
@@ -61,7 +62,11 @@ final class PartAssembly {
     ObjectMetadata metadata = parts.describe(upload, selected);
     long chunkBytes =
         selected.stream().mapToLong(part -> part.status().chunkBytes()).max().orElseThrow();
-    fs.touch(path, options.withChunkBytes(chunkBytes), System.currentTimeMillis());
+    Durability durability = selected.getFirst().status().durability();
+    fs.touch(
+        path,
+        options.withChunkBytes(chunkBytes).withDurability(durability),
+        System.currentTimeMillis());
     S3Attributes.setPlannedMetadata(fs, path, metadata);
     // By id, so that a part that has been replaced since it was checked is not used.
     List<String> sources =

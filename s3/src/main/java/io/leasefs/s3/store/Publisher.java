@@ -5,6 +5,7 @@ import io.leasefs.client.BulkWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -91,7 +92,7 @@ final class Publisher {
             key, nearest -> Staging.create(fs, key, ownPrefix, nearest, Xattrs.NONE));
     String path = staging.path().child("copy").text();
     try {
-      if (!tryClone(source.status(), path)) {
+      if (!suits(source.status(), staging.fileDefaults()) || !tryClone(source.status(), path)) {
         return Optional.empty();
       }
       InheritedModes.giveTo(fs, fs.stat(path), inNearestDirectory(key, nearest -> nearest));
@@ -104,6 +105,12 @@ final class Publisher {
     } finally {
       Staging.abandon(fs, key, staging);
     }
+  }
+
+  /** A clone keeps its source's settings, which must not be weaker than those of a new object. */
+  private boolean suits(FileStatus source, FileDefaults defaults) {
+    return defaults.areMetBy(source)
+        && (defaults.replication() != 0 || source.replication() >= fs.greeting().replication());
   }
 
   /**

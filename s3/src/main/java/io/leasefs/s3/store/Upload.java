@@ -1,5 +1,6 @@
 package io.leasefs.s3.store;
 
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Checksum;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
@@ -41,13 +42,28 @@ public record Upload(
                     fields.get("type").equals(Checksum.FULL_OBJECT)));
   }
 
+  /**
+   * Only parts of one durability can be joined, so it is fixed when the upload begins. Returns
+   * empty if the entry is not the directory of an upload.
+   */
+  static Optional<Durability> durabilityOfParts(FileStatus directory) {
+    return S3Attributes.upload(directory)
+        .map(
+            fields ->
+                fields.get("durability").equals(Durability.SYNCED.name())
+                    ? Durability.SYNCED
+                    : Durability.REPLICATED);
+  }
+
   static Fields toFields(
       ObjectKey key,
       SortedMap<String, String> headers,
       Tags tags,
       Optional<ChecksumAlgorithm> algorithm,
-      boolean fullObject) {
+      boolean fullObject,
+      Durability durability) {
     return new Fields()
+        .put("durability", durability.name())
         .put("key", PercentEncoding.encodePath(key.text()))
         .putHeaders(headers)
         .put("tags", tags.toHeader())

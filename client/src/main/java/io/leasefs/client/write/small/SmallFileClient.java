@@ -62,6 +62,7 @@ public final class SmallFileClient {
   private final ClientSession session;
   private final ChangeBatcher batcher;
   private final BatchPacer pacer;
+  private final DefaultsLookup defaults;
   private final Function<Integer, ChunkUploader> newUploader;
 
   /** Closes that their callers did not wait for. */
@@ -80,6 +81,7 @@ public final class SmallFileClient {
     this.router = router;
     this.openFiles = openFiles;
     this.session = session;
+    this.defaults = new DefaultsLookup(router);
     this.pacer = new BatchPacer(serial, edges);
     this.batcher = new ChangeBatcher(serial, edges.scheduler(), router, pacer);
     this.newUploader =
@@ -254,13 +256,26 @@ public final class SmallFileClient {
             file.durability(),
             content,
             synced);
-    Write write =
-        new Write(
-            file.path(),
-            upload,
-            stored -> new Put(file, stored, replace, modifiedMillis, options),
-            false);
-    return FileErrors.withPath(file.path(), write.start().thenApply(Answer::statusOrThrow));
+    Function<Create, CompletableFuture<Answer>> write =
+        as ->
+            new Write(
+                    file.path(),
+                    upload.map(one -> one.withSettings(as.settings())),
+                    stored -> new Put(as, stored, replace, modifiedMillis, options),
+                    false)
+                .start();
+    CompletableFuture<Answer> answer =
+        upload.isPresent() && defaults.shouldPrecede(file)
+            ? defaults.resolve(file).thenCompose(write)
+            : write
+                .apply(file)
+                .thenCompose(
+                    first ->
+                        first.outcome() instanceof Failed failed
+                                && failed.reason() == ErrorReason.OTHER_FILE_DEFAULTS
+                            ? defaults.resolve(file).thenCompose(write)
+                            : CompletableFuture.completedFuture(first));
+    return FileErrors.withPath(file.path(), answer.thenApply(Answer::statusOrThrow));
   }
 
   /**

@@ -3,6 +3,7 @@ package io.leasefs.client.write.small;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -45,6 +46,18 @@ record Upload(
             Crc32c.of(copy),
             synced,
             ChunkOrigin.NONE));
+  }
+
+  Upload withSettings(FileDefaults all) {
+    return new Upload(
+        file,
+        all.replication(),
+        all.chunkBytes(),
+        all.durability(),
+        content,
+        checksum,
+        synced,
+        origin);
   }
 
   Upload asRewrite() {

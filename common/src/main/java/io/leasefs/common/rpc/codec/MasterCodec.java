@@ -124,8 +124,9 @@ public final class MasterCodec {
 
   /** The caller adds the request id. */
   public static CreateRequest.Builder toProto(MasterApi.CreateFile value) {
-    return CreateRequest.newBuilder()
-        .setPath(value.path().text())
+    var to = CreateRequest.newBuilder();
+    value.choices().map(FileDefaultsCodec::toProto).ifPresent(to::setChoices);
+    return to.setPath(value.path().text())
         .setParents(value.parents())
         .setReplication(value.replication())
         .setChunkBytes(value.chunkBytes())
@@ -142,7 +143,8 @@ public final class MasterCodec {
         value.getChunkBytes(),
         ProtoCodec.toModel(value.getDurability()),
         value.getMode(),
-        value.getFirstChunk());
+        value.getFirstChunk(),
+        FileDefaultsCodec.toModel(value.hasChoices(), value.getChoices()));
   }
 
   public static OpenFileProto toProto(MasterApi.OpenFile value) {

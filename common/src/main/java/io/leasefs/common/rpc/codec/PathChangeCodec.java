@@ -81,6 +81,8 @@ public final class PathChangeCodec {
       var proto = to.getSetAclBuilder();
       set.access().map(AclCodec::toProto).ifPresent(proto::setAccess);
       set.defaults().map(AclCodec::toProto).ifPresent(proto::setDefaults);
+    } else if (value instanceof PathChange.SetFileDefaults set) {
+      to.setSetFileDefaults(FileDefaultsCodec.toProto(set.defaults()));
     } else if (value instanceof PathChange.SetOwner set) {
       var proto = to.getSetOwnerBuilder();
       set.owner().ifPresent(proto::setOwner);
@@ -132,6 +134,8 @@ public final class PathChangeCodec {
               from.getCopyVersion().getReplace(),
               from.getCopyVersion().getKeepParentTime());
       case SET_ATTRIBUTES -> toModel(from.getSetAttributes());
+      case SET_FILE_DEFAULTS ->
+          new PathChange.SetFileDefaults(FileDefaultsCodec.toModel(from.getSetFileDefaults()));
       case SET_ACL -> toModel(from.getSetAcl());
       case SET_OWNER -> toModel(from.getSetOwner());
       case SET_QUOTA -> new PathChange.SetQuota(ProtoCodec.toModel(from.getSetQuota()));

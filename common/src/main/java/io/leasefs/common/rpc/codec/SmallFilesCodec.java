@@ -192,8 +192,9 @@ public final class SmallFilesCodec {
   }
 
   private static FileBatchProto.Create toProto(Create value) {
-    return FileBatchProto.Create.newBuilder()
-        .setPath(value.path().text())
+    var to = FileBatchProto.Create.newBuilder();
+    value.choices().map(FileDefaultsCodec::toProto).ifPresent(to::setChoices);
+    return to.setPath(value.path().text())
         .setParents(value.parents())
         .setReplication(value.replication())
         .setChunkBytes(value.chunkBytes())
@@ -213,7 +214,8 @@ public final class SmallFilesCodec {
         ProtoCodec.toModel(from.getDurability()),
         from.getMode(),
         from.getExclusive(),
-        from.getOverwrite());
+        from.getOverwrite(),
+        FileDefaultsCodec.toModel(from.hasChoices(), from.getChoices()));
   }
 
   private static FileBatchProto.Close toProto(Close value) {

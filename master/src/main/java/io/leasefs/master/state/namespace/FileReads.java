@@ -10,7 +10,6 @@ import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -63,9 +62,9 @@ public final class FileReads {
               id,
               true,
               0,
-              0,
-              0,
-              Durability.REPLICATED,
+              inode.attributes.replication(),
+              inode.attributes.chunkBytes(),
+              inode.attributes.durability(),
               inode.modeBits(),
               inode.modifiedMillis,
               inode.createdMillis,

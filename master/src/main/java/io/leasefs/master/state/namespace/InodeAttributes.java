@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.master.state.format.SharedAcls;
 
 /**
@@ -11,8 +12,7 @@ import io.leasefs.master.state.format.SharedAcls;
  * @param acl as {@link Acl#stored} returns it, and in agreement with the mode
  * @param owner empty if not set
  * @param group empty if not set
- * @param replication 0 for a directory
- * @param chunkBytes 0 for a directory
+ * @param replication for a directory, this and the next two are its {@link #fileDefaults}
  * @param sparse whether the file has ever had a hole
  */
 public record InodeAttributes(
@@ -38,7 +38,9 @@ public record InodeAttributes(
   }
 
   static InodeAttributes ofDirectory(int creationMode, Inode.Directory parent) {
-    return ofDirectory(0).inheriting(parent.attributes.acl, creationMode, true);
+    return ofDirectory(0)
+        .withFileDefaults(parent.attributes.fileDefaults())
+        .inheriting(parent.attributes.acl, creationMode, true);
   }
 
   static InodeAttributes ofFile(SmallFiles.Create file, Inode.Directory parent) {
@@ -65,6 +67,24 @@ public record InodeAttributes(
   /** The mode that grants nobody more than the ACL does. */
   public int narrowedMode() {
     return acl.narrow(mode);
+  }
+
+  /** Only for a directory. */
+  public FileDefaults fileDefaults() {
+    return new FileDefaults(replication, chunkBytes, durability);
+  }
+
+  /** Only for a directory. */
+  public InodeAttributes withFileDefaults(FileDefaults files) {
+    return new InodeAttributes(
+        mode,
+        acl,
+        owner,
+        group,
+        files.replication(),
+        files.durability(),
+        files.chunkBytes(),
+        sparse);
   }
 
   InodeAttributes withReplication(int newReplication) {

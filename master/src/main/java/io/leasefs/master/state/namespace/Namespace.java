@@ -14,6 +14,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -443,6 +444,10 @@ public final class Namespace {
     edit(inode).attributes = inodes.share(inode.attributes.withPermissions(mode, acl));
   }
 
+  public void setFileDefaults(Inode.Directory directory, FileDefaults defaults) {
+    edit(directory).attributes = inodes.share(directory.attributes.withFileDefaults(defaults));
+  }
+
   public void setOwner(Inode inode, String owner, String group) {
     edit(inode).attributes = inodes.share(inode.attributes.withOwner(owner, group));
   }
@@ -512,6 +517,21 @@ public final class Namespace {
 
   /** The position of a new entry, once {@link #make} has created the missing directories. */
   public record Slot(Inode.Directory existing, List<String> missing, String name) {}
+
+  /** The request with the file defaults of the nearest directory above its path. */
+  public Create withFileDefaults(Create create) {
+    if (!create.followsDirectory()) {
+      return create;
+    }
+    Inode.Directory nearest = root;
+    for (String name : canonical(create.path()).parent().names()) {
+      if (!(nearest.children.get(bytes(name)) instanceof Inode.Directory next)) {
+        break;
+      }
+      nearest = next;
+    }
+    return create.following(nearest.attributes.fileDefaults());
+  }
 
   /** Checks that an entry can be created at this path. */
   public Slot slotFor(FilePath requested, boolean parents) {

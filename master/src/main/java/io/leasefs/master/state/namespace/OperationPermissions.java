@@ -67,7 +67,7 @@ public final class OperationPermissions {
     }
   }
 
-  public void checkSetAcl(FilePath path) {
+  public void checkOwns(FilePath path) {
     Inode inode = access.resolve(path).inode();
     if (inode != null && !access.owns(inode)) {
       throw access.denied(path, "does not own " + access.describe(inode));

@@ -268,7 +268,8 @@ public final class SnapshotApplier {
 
   /**
    * Like any new inode, a clone belongs to its creator and to the group of its directory, and
-   * inherits that directory's default ACL. Without one, it keeps the ACL of its source.
+   * inherits that directory's default ACL and file defaults. Without them, it keeps those of its
+   * source.
    */
   private InodeAttributes asNew(Inode source, String user, InodeAttributes parent) {
     int setgid = source instanceof Inode.Directory ? namespace.inheritedBits(parent) : 0;
@@ -277,6 +278,9 @@ public final class SnapshotApplier {
             .attributes
             .withOwner(user, parent.group())
             .withMode(source.attributes.mode() | setgid);
+    if (source instanceof Inode.Directory) {
+      owned = owned.withFileDefaults(parent.fileDefaults().orElse(owned.fileDefaults()));
+    }
     return parent.acl().defaults().isEmpty() || source.linkTarget().isPresent()
         ? owned
         : owned.inheriting(parent.acl(), owned.narrowedMode(), source instanceof Inode.Directory);

@@ -100,6 +100,7 @@ final class BulkLoader {
                     ChunkRange.CHUNK_BYTES,
                     Durability.REPLICATED,
                     0644,
+                    Optional.empty(),
                     List.of(),
                     wallMillis,
                     group.term()));
