@@ -47,6 +47,10 @@ public final class FileHandle implements AutoCloseable {
   private @Nullable FileReader reader;
   private long readerGeneration;
   private long nextOffset;
+  private @Nullable LeasedReader leased;
+
+  /** A reader whose layout is current while the lease and the file's generation stay the same. */
+  private record LeasedReader(Object lease, long generation, FileReader reader) {}
 
   FileHandle(
       Descriptor descriptor,
@@ -150,24 +154,47 @@ public final class FileHandle implements AutoCloseable {
    * @param readers opens a new reader of the file, which this call closes
    */
   public int readThrough(long offset, ByteBuffer target, Supplier<FileReader> readers) {
+    return readThrough(offset, target, Optional::empty, readers);
+  }
+
+  /** See {@link InternalAccess#readThrough}. */
+  int readThrough(
+      long offset, ByteBuffer target, Supplier<Optional<?>> leases, Supplier<FileReader> readers) {
     int before = target.position();
     OptionalLong length = file.readInMemory(offset, target);
     if (length.isPresent()) {
       return offset >= length.getAsLong() ? -1 : target.position() - before;
     }
     boolean unused = Waits.join(file.beforeRead());
+    Optional<?> lease = leases.get();
+    if (lease.isPresent()) {
+      return readerUnder(lease.get(), readers).read(offset, target);
+    }
     try (FileReader fresh = readers.get()) {
       return fresh.read(offset, target);
     }
   }
 
+  /** Reads at an offset leave no buffers in a reader, so a replaced one needs no close. */
+  private synchronized FileReader readerUnder(Object lease, Supplier<FileReader> readers) {
+    long generation = file.generation();
+    if (leased == null || !leased.lease().equals(lease) || leased.generation() != generation) {
+      leased = new LeasedReader(lease, generation, readers.get());
+    }
+    return leased.reader();
+  }
+
   /** Returns the exact length. */
   public long length() {
+    return lengthUpTo(Long.MAX_VALUE);
+  }
+
+  private long lengthUpTo(long limit) {
     OptionalLong length = file.readInMemory(0, ByteBuffer.allocate(0));
     if (length.isPresent()) {
-      return length.getAsLong();
+      return Math.min(limit, length.getAsLong());
     }
-    return flushedReader().length();
+    return flushedReader().lengthUpTo(limit);
   }
 
   /** As {@link FileReader#findData}. */
@@ -195,7 +222,7 @@ public final class FileHandle implements AutoCloseable {
     if (offset < 0 || length < 0) {
       throw new IllegalArgumentException(length + " bytes at offset " + offset);
     }
-    long end = offset + Math.min(length, length() - offset);
+    long end = lengthUpTo(offset + Math.min(length, Long.MAX_VALUE - offset));
     if (end - offset < Frame.PIECE) {
       writeZeros(offset, end);
     } else {

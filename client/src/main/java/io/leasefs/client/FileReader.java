@@ -64,6 +64,10 @@ public final class FileReader implements AutoCloseable {
     return Waits.join(reader.length());
   }
 
+  long lengthUpTo(long limit) {
+    return Waits.join(reader.lengthUpTo(limit));
+  }
+
   /**
    * Returns the first bytes from the offset on that are in no hole; empty if only zeros follow. The
    * next range may begin where this one ends. A stored block of 64 KiB of zeros counts as a hole.

@@ -10,7 +10,10 @@ import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Gives LeaseFS's own modules the parts of a client. Not an API: any release may change it. */
 public final class InternalAccess {
@@ -63,6 +66,21 @@ public final class InternalAccess {
         .table()
         .find(status.id())
         .ifPresent(file -> file.shown(status.modifiedMillis()));
+  }
+
+  /**
+   * Like {@link FileHandle#readThrough}, but may keep a reader for later calls.
+   *
+   * @param leases returns equal values only if no other client has changed the file in between, and
+   *     empty if that is not known
+   */
+  public static int readThrough(
+      FileHandle handle,
+      long offset,
+      ByteBuffer target,
+      Supplier<Optional<?>> leases,
+      Supplier<FileReader> readers) {
+    return handle.readThrough(offset, target, leases, readers);
   }
 
   public static RangeSession session(RangeLocks locks) {

@@ -209,7 +209,8 @@ final class ExtentSender {
   CompletableFuture<Void> resize(long wanted, Resize direction, long nowMillis) {
     return endStream(null)
         .thenCompose(ended -> settle())
-        .thenCompose(settled -> length())
+        .thenCompose(
+            settled -> direction == Resize.AT_LEAST ? reader().lengthUpTo(wanted) : length())
         .thenCompose(this::afterWriteGate)
         .thenCompose(
             length -> {
@@ -218,7 +219,7 @@ final class ExtentSender {
               }
               users.checkMayWrite();
               writtenMillis = Optional.of(nowMillis);
-              return wanted > length ? grow(wanted) : shrink(wanted, direction);
+              return wanted > length ? growFrom(length, wanted) : shrink(wanted, direction);
             });
   }
 
@@ -245,6 +246,11 @@ final class ExtentSender {
     return editor(true).thenCompose(open -> Growth.extend(context, open, address, 0, wanted));
   }
 
+  private CompletableFuture<Void> growFrom(long length, long wanted) {
+    return editor(true)
+        .thenCompose(open -> Growth.extendFrom(context, open, address, 0, length, wanted));
+  }
+
   /** Frees the chunks within a range. The caller overwrites what is left of it. */
   CompletableFuture<Void> freeChunks(HoleChange.Punch range, long nowMillis) {
     return endStream(null)
@@ -269,8 +275,11 @@ final class ExtentSender {
 
   /** The exact length, or a failure. */
   private CompletableFuture<Long> length() {
-    return new AsyncReader(file.id(), file.path(), context.reads().get(), context.readMode())
-        .length();
+    return reader().length();
+  }
+
+  private AsyncReader reader() {
+    return new AsyncReader(file.id(), file.path(), context.reads().get(), context.readMode());
   }
 
   /** Completes when every extent that was sent has been acknowledged or has failed. */

@@ -22,17 +22,31 @@ public final class Growth {
   /** Completes when the editor's file has had at least this length. */
   public static CompletableFuture<Void> extend(
       FileContext context, AsyncEditor editor, FilePath address, long token, long wanted) {
-    AsyncReader reader =
-        new AsyncReader(editor.file(), editor.path(), context.reads().get(), context.readMode());
+    return reader(context, editor)
+        .lengthUpTo(wanted)
+        .thenCompose(length -> extendFrom(context, editor, address, token, length, wanted));
+  }
+
+  /** Like {@link #extend}, for a caller that has just measured the file. */
+  static CompletableFuture<Void> extendFrom(
+      FileContext context,
+      AsyncEditor editor,
+      FilePath address,
+      long token,
+      long length,
+      long wanted) {
     return Futures.ifUnsupported(
-        reader
-            .length()
-            .thenCompose(length -> length >= wanted ? Steps.done() : editor.extend(length, wanted)),
+        length >= wanted ? Steps.done() : editor.extend(length, wanted),
         () ->
             context
                 .openings()
                 .openForWrite(address, token)
-                .thenCompose(appender -> appendZeros(context, reader, appender, wanted)));
+                .thenCompose(
+                    appender -> appendZeros(context, reader(context, editor), appender, wanted)));
+  }
+
+  private static AsyncReader reader(FileContext context, AsyncEditor editor) {
+    return new AsyncReader(editor.file(), editor.path(), context.reads().get(), context.readMode());
   }
 
   private static CompletableFuture<Void> appendZeros(

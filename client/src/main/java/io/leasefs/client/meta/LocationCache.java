@@ -152,16 +152,22 @@ public final class LocationCache {
   }
 
   private static Optional<ChunkLayout> within(FileLayout layout, long offset) {
-    for (ChunkLayout chunk : layout.chunks()) {
-      boolean holds =
-          chunk.fileOffset() <= offset
-              && (chunk.seal().isEmpty()
-                  || offset < chunk.fileOffset() + chunk.seal().get().lengthBytes());
-      if (holds) {
-        return Optional.of(chunk);
+    List<ChunkLayout> chunks = layout.chunks();
+    int low = 0;
+    int high = chunks.size();
+    while (low < high) { // Finds the first chunk that ends after the offset.
+      int middle = (low + high) >>> 1;
+      ChunkLayout chunk = chunks.get(middle);
+      if (chunk.seal().isEmpty()
+          || offset < chunk.fileOffset() + chunk.seal().get().lengthBytes()) {
+        high = middle;
+      } else {
+        low = middle + 1;
       }
     }
-    return Optional.empty();
+    return low < chunks.size() && chunks.get(low).fileOffset() <= offset
+        ? Optional.of(chunks.get(low))
+        : Optional.empty();
   }
 
   /** Returns the end of the last known sealed chunk, or 0 if there is none. */

@@ -135,8 +135,15 @@ final class FileOpener {
       return client.handles().open(directory);
     }
     FileHandle handle = client.handles().open(first.status());
-    handle.readWith(first, () -> client.open(stablePath(first.status())));
+    handle.readWith(first, () -> reopen(first.status()));
     return handle;
+  }
+
+  /** Each write of this client needs a new reader, and one by id may do without the master. */
+  private FileReader reopen(FileStatus file) {
+    return client.handles().pendingWrites(file.id()).isPresent()
+        ? client.open(file.id(), file.path())
+        : client.open(stablePath(file));
   }
 
   /** As on Linux, opening with truncation sets the time even if the file was empty. */

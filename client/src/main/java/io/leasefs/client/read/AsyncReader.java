@@ -25,6 +25,8 @@ import io.leasefs.common.peer.FailureDetector;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The non-blocking interface for reading a file across its chunks. Thread-safe. */
@@ -83,6 +85,7 @@ public final class AsyncReader {
             throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
           }
           source.cache().put(layout, 0, askedAt);
+          source.reads().openChunks().remember(layout, 0, askedAt);
           return new AsyncReader(
               layout.file(), path, source, mode, askedAt, Optional.of(layout.status()));
         });
@@ -134,6 +137,8 @@ public final class AsyncReader {
       @Nullable ServerAddress server, long position, ByteBuffer target) {
     RangeRead read = new RangeRead(position, target, new ReadCancellation());
     read.preferred = server;
+    // A long sequential read needs the layout, to read ahead.
+    read.triesOpenChunks &= target.remaining() < ReadWindow.PART;
     read.go();
     return read.result;
   }
@@ -167,12 +172,20 @@ public final class AsyncReader {
 
   /** Returns the current length. If the last chunk is open, asks its primary. */
   public CompletableFuture<Long> length() {
+    return lengthUpTo(Long.MAX_VALUE);
+  }
+
+  /** Returns the smaller of the current length and a limit, which may need fewer requests. */
+  public CompletableFuture<Long> lengthUpTo(long limit) {
+    if (limit <= 0) {
+      return CompletableFuture.completedFuture(limit);
+    }
     long started = now();
     RangeRead probe = new RangeRead(Long.MAX_VALUE, ByteBuffer.allocate(0), new ReadCancellation());
     probe.notBefore = started;
     CompletableFuture<Long> result = new CompletableFuture<>();
-    probe.length(result);
-    return result;
+    probe.length(limit, result);
+    return result.thenApply(length -> Math.min(length, limit));
   }
 
   /** Returns the first bytes from the position on that are in no hole. More may follow at once. */
@@ -205,6 +218,7 @@ public final class AsyncReader {
     private final ReadCancellation cancellation;
     private long notBefore = oldestUsable();
     private int failures;
+    private boolean triesOpenChunks = mode == ReadMode.DEFAULT;
     private @Nullable ServerAddress preferred;
     private long progressAt = startedAt;
 
@@ -229,10 +243,73 @@ public final class AsyncReader {
       if (found.chunk().isPresent()) {
         readChunk(found.chunk().get(), found.askedAt(), at);
       } else if (!found.isEnd()) {
-        fetch(found.missingPage(), this::go, result);
+        openChunk(at)
+            .ifPresentOrElse(
+                chunk -> readOpenChunk(chunk, mode),
+                () -> fetch(found.missingPage(), this::go, result));
       } else {
         endsAsOf(found.askedAt());
       }
+    }
+
+    /** Returns a chunk that can replace a current layout if its replicas confirm it. */
+    private Optional<ChunkLayout> openChunk(long at) {
+      return triesOpenChunks ? source.reads().openChunks().find(file, at) : Optional.empty();
+    }
+
+    /** If the reply does not confirm the chunk, begins the step again, this time at the master. */
+    private void confirm(
+        Function<ReadCancellation, CompletableFuture<ReadEnd>> read,
+        Consumer<ReadEnd> confirmed,
+        Runnable again,
+        CompletableFuture<?> answer) {
+      Futures.onDone(
+          source.reads().openChunks().confirm(file, cancellation, read),
+          reply -> {
+            triesOpenChunks = reply.isPresent();
+            reply.ifPresentOrElse(confirmed, again);
+          },
+          answer::completeExceptionally);
+    }
+
+    /** The mode for a request whose reply may show where the file ends. */
+    private static ReadMode modeToFindEnd(ChunkLayout open) {
+      return open.seal().isEmpty() ? ReadMode.STRICT : ReadMode.DEFAULT;
+    }
+
+    private void readOpenChunk(ChunkLayout chunk, ReadMode how) {
+      long at = from + total();
+      ByteBuffer part = partIn(chunk, at);
+      confirm(
+          attempt ->
+              source
+                  .reads()
+                  .read(chunk.withoutPlaceholder(), at - chunk.fileOffset(), part, how, attempt),
+          end -> {
+            target.position(part.position());
+            progressAt = now();
+            if (!part.hasRemaining()) {
+              go();
+            } else if (chunk.seal().isPresent()) {
+              failed(endedEarly(chunk), this::go, result);
+            } else if (how != modeToFindEnd(chunk)) {
+              readOpenChunk(chunk, modeToFindEnd(chunk));
+            } else {
+              result.complete(total() > 0 ? total() : -1);
+            }
+          },
+          this::go,
+          result);
+    }
+
+    /** Returns a view of as much of the target as the chunk can fill. */
+    private ByteBuffer partIn(ChunkLayout chunk, long at) {
+      ByteBuffer part = target.duplicate();
+      if (chunk.seal().isPresent()) {
+        long left = chunk.fileOffset() + chunk.seal().get().lengthBytes() - at;
+        part.limit((int) Math.min(part.limit(), part.position() + left));
+      }
+      return part;
     }
 
     /**
@@ -250,11 +327,7 @@ public final class AsyncReader {
     }
 
     private void readChunk(ChunkLayout chunk, long askedAt, long at) {
-      ByteBuffer part = target.duplicate();
-      if (chunk.seal().isPresent()) {
-        long left = chunk.fileOffset() + chunk.seal().get().lengthBytes() - at;
-        part.limit((int) Math.min(part.limit(), part.position() + left));
-      }
+      ByteBuffer part = partIn(chunk, at);
       Futures.onDone(
           source
               .reads()
@@ -297,27 +370,64 @@ public final class AsyncReader {
       }
     }
 
-    /** Finds the end of the last chunk, from its seal or from its primary. */
-    void length(CompletableFuture<Long> answer) {
-      LocationCache.Found found = source.cache().find(file, Long.MAX_VALUE - 1, notBefore);
-      if (found.chunk().isPresent()) {
-        ChunkLayout last = found.chunk().get();
-        Futures.onDone(
-            source.reads().read(last, 0, target, mode, cancellation),
-            end -> answer.complete(last.fileOffset() + end.committedLength()),
-            failure -> failed(failure, () -> length(answer), answer));
-      } else if (!found.isEnd()) {
-        fetch(found.missingPage(), () -> length(answer), answer);
-      } else {
+    /** Finds the end of the last chunk, or of an earlier one that reaches the limit. */
+    void length(long limit, CompletableFuture<Long> answer) {
+      Runnable again = () -> length(limit, answer);
+      LocationCache.Found found = source.cache().find(file, limit - 1, notBefore);
+      ChunkLayout chunk = found.chunk().orElse(null);
+      if (found.isEnd()) {
         answer.complete(found.sealedEnd());
+      } else if (chunk == null) {
+        openChunk(limit - 1)
+            .ifPresentOrElse(
+                open ->
+                    confirm(
+                        attempt ->
+                            source
+                                .reads()
+                                .read(
+                                    open.withoutPlaceholder(),
+                                    0,
+                                    target,
+                                    modeToFindEnd(open),
+                                    attempt),
+                        reply -> answer.complete(endOf(open, reply)),
+                        again,
+                        answer),
+                () -> fetch(found.missingPage(), again, answer));
+      } else if (chunk.seal().isPresent()) {
+        answer.complete(WritableChunks.end(chunk));
+      } else {
+        Futures.onDone(
+            source.reads().read(chunk, 0, target, mode, cancellation),
+            reply -> answer.complete(endOf(chunk, reply)),
+            failure -> failed(failure, again, answer));
       }
+    }
+
+    private static long endOf(ChunkLayout chunk, ReadEnd reply) {
+      return chunk.fileOffset()
+          + chunk.seal().map(ChunkSeal::lengthBytes).orElse(reply.committedLength());
     }
 
     void findData(long at, CompletableFuture<Optional<DataRange>> answer) {
       LocationCache.Found found = source.cache().find(file, at, notBefore);
       ChunkLayout chunk = found.chunk().orElse(null);
       if (chunk == null && !found.isEnd()) {
-        fetch(found.missingPage(), () -> findData(at, answer), answer);
+        Runnable again = () -> findData(at, answer);
+        openChunk(at)
+            .ifPresentOrElse(
+                open ->
+                    confirm(
+                        attempt ->
+                            source
+                                .reads()
+                                .findData(
+                                    open, at - open.fileOffset(), modeToFindEnd(open), attempt),
+                        reply -> searched(open, now(), at, reply, answer),
+                        again,
+                        answer),
+                () -> fetch(found.missingPage(), again, answer));
       } else if (chunk == null) {
         noDataAsOf(found.askedAt(), at, answer);
       } else if (chunk.isHole()) {
@@ -325,19 +435,19 @@ public final class AsyncReader {
       } else {
         Futures.onDone(
             source.reads().findData(chunk, at - chunk.fileOffset(), mode),
-            end -> searched(found, at, end, answer),
+            end -> searched(chunk, found.askedAt(), at, end, answer),
             failure -> failed(failure, () -> findData(at, answer), answer));
       }
     }
 
     private void searched(
-        LocationCache.Found found,
+        ChunkLayout chunk,
+        long askedAt,
         long at,
         ReadEnd reply,
         CompletableFuture<Optional<DataRange>> answer) {
-      ChunkLayout chunk = found.chunk().orElseThrow();
       long base = chunk.fileOffset();
-      long limit = base + chunk.seal().map(ChunkSeal::lengthBytes).orElse(reply.committedLength());
+      long limit = endOf(chunk, reply);
       long first = Math.min(limit, reply.data().map(run -> base + run.start()).orElse(at));
       long end = Math.min(limit, reply.data().map(run -> base + run.end()).orElse(limit));
       if (first < end) {
@@ -346,7 +456,7 @@ public final class AsyncReader {
         progressAt = now();
         findData(first, answer);
       } else if (chunk.seal().isEmpty()) {
-        noDataAsOf(found.askedAt(), at, answer);
+        noDataAsOf(askedAt, at, answer);
       } else {
         failed(endedEarly(chunk), () -> findData(at, answer), answer);
       }
@@ -387,6 +497,7 @@ public final class AsyncReader {
                       master -> master.layout(file, page, LocationCache.PAGE))),
           (FileLayout layout) -> {
             source.cache().put(layout, page, askedAt);
+            source.reads().openChunks().remember(layout, page, askedAt);
             if (failures > 0
                 && now() - startedAt < FailureDetector.MAX_WAIT_NANOS
                 && layout.chunks().stream().anyMatch(ChunkLayout::recovering)) {
@@ -400,6 +511,7 @@ public final class AsyncReader {
     /** Retries with a new layout after a pause, unless the failure is final or time has run out. */
     private void failed(LeaseFsException failure, Runnable then, CompletableFuture<?> answer) {
       failures++;
+      triesOpenChunks = false;
       preferred = null;
       if (source.metadata() != null) {
         source.metadata().forget(path);

@@ -47,17 +47,23 @@ public final class ChunkReads {
   private final MasterRouter router;
   private final ReplicaSelector selector;
   private final PrefetchedChunks prefetched;
+  private final OpenChunkReads openChunks;
 
   public ChunkReads(ClientEdges edges, MasterRouter router) {
     this.edges = edges;
     this.router = router;
     this.selector = new ReplicaSelector(edges, router);
     this.prefetched = new PrefetchedChunks(edges, selector);
+    this.openChunks = new OpenChunkReads(edges);
   }
 
   /** The chunks that direct reads find in memory. */
   public PrefetchedChunks prefetched() {
     return prefetched;
+  }
+
+  OpenChunkReads openChunks() {
+    return openChunks;
   }
 
   ReplicaSelector selector() {
@@ -117,14 +123,14 @@ public final class ChunkReads {
 
   /** Asks a replica for {@link ReadEnd#data}, which an older one leaves out. */
   CompletableFuture<ReadEnd> findData(ChunkLayout chunk, long offset, ReadMode mode) {
+    return findData(chunk, offset, mode, new ReadCancellation());
+  }
+
+  CompletableFuture<ReadEnd> findData(
+      ChunkLayout chunk, long offset, ReadMode mode, ReadCancellation cancellation) {
     Reading reading =
         new Reading(
-            chunk.withoutPlaceholder(),
-            offset,
-            ByteBuffer.allocate(0),
-            mode,
-            true,
-            new ReadCancellation());
+            chunk.withoutPlaceholder(), offset, ByteBuffer.allocate(0), mode, true, cancellation);
     reading.next();
     return reading.result;
   }

@@ -2,9 +2,12 @@ package io.leasefs.fuse.fs;
 
 import io.leasefs.client.CacheLeases;
 import io.leasefs.client.FileReader;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
@@ -13,7 +16,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -114,10 +116,10 @@ final class Lookups {
     }
   }
 
-  /** Opens a reader, without a request to the master if the file is leased. */
+  /** Opens a reader, without a request to the master if the file is leased or written here. */
   FileReader reader(Inode inode) {
-    if (delegatedStatus(inode).isPresent()) {
-      return fs.open(inode.id, inode.path);
+    if (isWrittenHere(inode) || delegatedStatus(inode).isPresent()) {
+      return newReader(inode);
     }
     FileStatus status = status(inode);
     Optional<FileReader> leased = leasedReader(status);
@@ -145,19 +147,49 @@ final class Lookups {
     return Optional.empty();
   }
 
-  /**
-   * Runs a read with a way to open a reader that has seen nothing of the file yet. That takes no
-   * request to the master while the file is leased and as it was opened, and otherwise one.
-   */
-  void withNewReader(Inode inode, FileStatus openedAs, Consumer<Supplier<FileReader>> read) {
+  /** Opens a reader that has seen nothing of the file yet. Opening it takes no request. */
+  FileReader newReader(Inode inode) {
+    return fs.open(inode.id, inode.path);
+  }
+
+  /** Runs a call, and repeats it if the file has just been removed and can still be held. */
+  void reclaiming(Inode inode, Runnable call) {
     try {
-      read.accept(() -> leasedReader(openedAs).orElseGet(() -> fs.open(inode.id, inode.path)));
+      call.run();
     } catch (LeaseFsException failure) {
       if (failure.code() != ErrorCode.NOT_FOUND) {
         throw failure;
       }
-      read.accept(() -> reader(inode)); // This reclaims a file that has just been removed.
+      var _ = reclaim.test(inode.id);
+      call.run();
     }
+  }
+
+  boolean isWrittenHere(Inode inode) {
+    return fs.handles().pendingWrites(inode.id).isPresent();
+  }
+
+  /**
+   * Returns a value that stays equal only while no other client changes the file. It is empty
+   * without a delegation or a cache lease.
+   */
+  Optional<?> contentLease(Inode inode) {
+    long tenure = delegations.tenure(inode.id);
+    return tenure != 0
+        ? Optional.of(tenure)
+        : Optional.ofNullable(cache().cachedStatus(inode.path.text()))
+            .filter(status -> status.id().equals(inode.id));
+  }
+
+  /** Starts a lookup that gives the mount a {@link #contentLease} if nobody is writing the file. */
+  void requestLease(Inode inode) {
+    if (!inode.isUnlinked() && delegatedStatus(inode).isEmpty()) {
+      Futures.ignore(cache().layout(inode.path));
+    }
+  }
+
+  private MetadataCache cache() {
+    return InternalAccess.cache(fs.cacheLeases().orElseThrow());
   }
 
   /**
@@ -165,7 +197,7 @@ final class Lookups {
    */
   PageCache.Content content(Inode inode) {
     try {
-      boolean pending = fs.handles().pendingWrites(inode.id).isPresent();
+      boolean pending = isWrittenHere(inode);
       FileStatus status = status(inode);
       return new PageCache.Content(
           pending ? null : ContentStamp.ofSettled(status),

@@ -27,6 +27,8 @@ final class OpenHandle {
   volatile FileClones.@Nullable Prefix cloned;
 
   private final Lookups lookups;
+  private final DirectReader direct;
+  private volatile boolean knownSparse;
   private final SplitAppends appends = new SplitAppends(CallingThread::writeBytes);
   private final ShortWrites shortWrites = new ShortWrites(CallingThread::writeBytes);
 
@@ -37,22 +39,30 @@ final class OpenHandle {
     this.data = data;
     this.opening = opening;
     this.lookups = lookups;
+    this.direct = new DirectReader(file.inode, data, lookups);
+    this.knownSparse = data.status().isSparse();
   }
 
   void read(long offset, ByteBuffer target, Operations.Route route) {
     checkLocks();
     file.pages.used(opening);
     if (route.paged()) {
-      file.pages.readIntoPages(offset, target, () -> data.read(offset, target));
+      file.pages.readIntoPages(offset, target, () -> fill(target, () -> data.read(offset, target)));
     } else if (route.direct()) {
-      int start = target.position();
-      lookups.withNewReader(
-          file.inode,
-          data.status(),
-          readers -> data.readThrough(offset, target.position(start), readers));
+      fill(target, () -> direct.read(offset, target));
     } else {
-      data.read(offset, target);
+      fill(target, () -> data.read(offset, target));
     }
+  }
+
+  private void fill(ByteBuffer target, Runnable read) {
+    int start = target.position();
+    lookups.reclaiming(
+        file.inode,
+        () -> {
+          target.position(start);
+          read.run();
+        });
   }
 
   void write(long offset, ByteBuffer source, Operations.WriteCall call) {
@@ -172,8 +182,12 @@ final class OpenHandle {
     file.pages.change(() -> hidingLostBytes(() -> data.punchHole(offset, bytes)));
   }
 
+  /** A file that has once had a hole stays sparse. */
   boolean isSparse() {
-    return lookups.status(file.inode).isSparse();
+    if (!knownSparse && lookups.status(file.inode).isSparse()) {
+      knownSparse = true;
+    }
+    return knownSparse;
   }
 
   /** The end of the file counts as a hole. */
