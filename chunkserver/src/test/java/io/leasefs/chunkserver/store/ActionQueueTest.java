@@ -33,7 +33,10 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import io.leasefs.chunkserver.store.chunk.ActionQueue;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -254,18 +257,27 @@ class ActionQueueTest {
     byte[] expected = model.contentAt(2);
     assertThat(fixture.disk.bytes(DATA)).isNotEqualTo(expected);
     assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(expected));
-    fixture.runAll();
+    flush();
     assertThat(fixture.disk.bytes(DATA)).isEqualTo(expected);
     assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(expected));
   }
 
-  /** Returns a chunk whose first overwrite has been applied, so that later ones are batched. */
+  private void flush() {
+    fixture.pass(5_000_000_000L);
+    Objects.requireNonNull(store).maintain();
+    fixture.runAll();
+  }
+
+  /** Returns a chunk whose data file is complete and durable, as after a reopening. */
   private StoredChunk batching(int length) throws IOException {
     StoredChunk chunk = create(Durability.REPLICATED);
     fixture.submit(chunk, append(1, length, false));
     overwrite(chunk, 0, 1);
+flush();
+    fixture.disk.killProcess();
+    store = fixture.open();
     operations.clear();
-    return chunk;
+    return fixture.chunk(store, HANDLE);
   }
 
   private void overwrite(StoredChunk chunk, long offset, int bytes) {
@@ -280,7 +292,7 @@ class ActionQueueTest {
   }
 
   @Test
-  void overwritesOfOneSecondShareTwoForces() throws IOException {
+  void overwritesShareTheFlushOfTheDisk() throws IOException {
     StoredChunk chunk = batching(200_000);
     for (int i = 0; i < 40; i++) {
       overwrite(chunk, i * 4000L, 5000);
@@ -288,13 +300,61 @@ class ActionQueueTest {
     assertThat(operations).containsOnly("WRITE journal");
     assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(model.contentAt(model.lastSerial())));
 
-    chunk.queue().beginFlush(_ -> {});
-    fixture.pass(Overwrites.BATCH_NANOS);
-    assertThat(operations)
-        .filteredOn(operation -> operation.startsWith("FORCE"))
-        .containsExactly("FORCE data", "FORCE journal");
+    flush();
+    assertThat(operations).doesNotContain("FORCE data", "FORCE journal");
     assertThat(dataFileIsCurrent()).isTrue();
     assertThat(chunk.queue().isDirty()).isTrue();
+  }
+
+  @Test
+  void overwriteReachesTheDataFileOnlyAfterAFlushThatCoversIt() throws IOException {
+    StoredChunk chunk = batching(2000);
+    overwrite(chunk, 10, 10);
+    byte[] covered = model.contentAt(model.lastSerial());
+    List<ActionQueue.Extent> begun = new ArrayList<>();
+    chunk.queue().beginFlush(begun::add);
+    fixture.runAll();
+    overwrite(chunk, 30, 10);
+    assertThat(operations).doesNotContain("WRITE data");
+
+    chunk.queue().endFlush(begun.getFirst());
+    fixture.runAll();
+
+    assertThat(fixture.disk.bytes(DATA)).isEqualTo(covered);
+  }
+
+  @Test
+  void syncedOverwriteTakesOneFsyncAndSurvivesAPowerCut() throws IOException {
+    StoredChunk chunk = batching(200_000);
+    for (int i = 0; i < 3; i++) {
+      operations.clear();
+      overwrite(chunk, i * 4000L, 5000);
+      chunk.queue().sync(new CompletableFuture<>());
+      fixture.runAll();
+      flush();
+    }
+    assertThat(operations).containsOnlyOnce("FORCE journal").doesNotContain("FORCE data");
+
+    fixture.cutPower();
+
+    assertThat(read(fixture.chunk(fixture.open(), HANDLE)))
+        .isEqualTo(ByteBuffer.wrap(model.contentAt(model.lastSerial())));
+  }
+
+  @Test
+  void restartMakesRedoneOverwritesDurableSoThatTheJournalCanGo() throws IOException {
+    StoredChunk chunk = batching(2000);
+    overwrite(chunk, 10, 10);
+    flush();
+    fixture.submit(chunk, new StorePromise(100, 2));
+    fixture.runAll();
+    fixture.pass(1_000_000_000L);
+    fixture.disk.killProcess();
+    operations.clear();
+
+    var _ = fixture.open();
+
+    assertThat(operations).containsSubsequence("WRITE data", "FORCE data");
   }
 
   @Test
@@ -378,6 +438,8 @@ class ActionQueueTest {
     StoredChunk chunk = create(Durability.REPLICATED);
     fixture.submit(chunk, append(1, 1000, false), write(2, 0, 10), new Commit(3, 2, 1000));
     fixture.runAll();
+    chunk.queue().beginFlush(_ -> {});
+    fixture.runAll();
     assertThat(operations)
         .containsSubsequence("WRITE journal", "WRITE journal", "FORCE journal", "WRITE data");
   }
@@ -386,6 +448,8 @@ class ActionQueueTest {
   void theFileIsForcedBeforeTheJournalNamesWhatWasOverwritten() throws IOException {
     StoredChunk chunk = create(Durability.REPLICATED);
     fixture.submit(chunk, append(1, 1000, false), write(2, 0, 10), new Commit(3, 2, 1000));
+    fixture.runAll();
+    chunk.queue().beginFlush(_ -> {});
     fixture.runAll();
     assertThat(operations)
         .containsSubsequence("FORCE data", "WRITE journal", "FORCE journal", "WRITE data");
@@ -431,7 +495,9 @@ class ActionQueueTest {
           new Append(1, changes.add(MutationKind.APPEND, 0, filled(20_000, 1)), false),
           new Append(2, changes.add(MutationKind.WRITE, 5, filled(10, 2)), false),
           new Commit(3, 2, 20_000));
-      other.runAll();
+other.runAll();
+chunk.queue().beginFlush(_ -> {});
+other.runAll();
       other.cutPower();
 
       StoredChunk again = other.chunk(other.open(), HANDLE);
@@ -531,7 +597,7 @@ class ActionQueueTest {
     StoredChunk chunk = create(Durability.REPLICATED);
     fixture.submit(chunk, append(1, 100, false), write(2, 50, 10), new Commit(3, 2, 100));
     fixture.runAll();
-    fixture.pass(60_000_000_000L); // the overwrite is carried out once its record is durable
+    flush();
     assertThat(fixture.disk.bytes(DATA)).isEqualTo(model.contentAt(2));
     fixture.submit(chunk, new ReadBack(4, 1, 1 << 20));
     fixture.runAll();

@@ -84,8 +84,8 @@ class ConcurrentReadTest {
       assertThat(chunk.badBlocks(0, 1 << 12)).isEmpty();
       ReadPart all = chunk.read(0, 1 << 28, Long.MAX_VALUE, ByteBuffer::allocate);
       assertThat(all.payload()).isEqualTo(ByteBuffer.wrap(expected));
-      awaitInPlace(chunk);
-      store.stopClean();
+      awaitInPlace(store, chunk);
+store.stopClean();
       assertThat(Files.readAllBytes(folder.resolve("chunks/1c/51c.data"))).isEqualTo(expected);
     }
   }
@@ -104,6 +104,8 @@ class ConcurrentReadTest {
                   new Commit(id + 1, mutation.serial(), mutation.chunkLength())));
       id += 2;
       awaitDone(events, id - 1);
+// Has the overwrites applied while the readers run.
+chunk.queue().beginFlush(chunk.queue()::endFlush);
     }
   }
 
@@ -138,10 +140,11 @@ class ConcurrentReadTest {
     }
   }
 
-  private static void awaitInPlace(StoredChunk chunk) throws Exception {
+  private static void awaitInPlace(ChunkStore store, StoredChunk chunk) throws Exception {
     long deadline = System.nanoTime() + 30_000_000_000L;
     while (System.nanoTime() < deadline) {
-      CompletableFuture<Boolean> inPlace = new CompletableFuture<>();
+      store.maintain();
+CompletableFuture<Boolean> inPlace = new CompletableFuture<>();
       chunk.queue().mail(() -> inPlace.complete(!chunk.file().content().hasOverlays()));
       if (inPlace.get(30, TimeUnit.SECONDS)) {
         return;

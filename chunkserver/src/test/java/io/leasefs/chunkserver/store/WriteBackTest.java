@@ -63,6 +63,31 @@ class WriteBackTest {
   }
 
   @Test
+  void sharedSealWaitsForAFlushThatBeganAfterItsOverwritesWereApplied() throws IOException {
+    startBurst();
+    StoredChunk chunk = create(10);
+    append(chunk, FILE_BYTES);
+    Mutation overwrite = model.add(MutationKind.WRITE, 0, content(10));
+    Mutation seal = model.add(MutationKind.SEAL, FILE_BYTES, new byte[0]);
+    fixture.submit(
+        chunk,
+        new Append(2, overwrite, false),
+        new Append(3, seal, false),
+        new Commit(4, 3, FILE_BYTES),
+        new Compact(5, sealedAt(3)));
+    fixture.runOne();
+    fixture.runOne();
+    chunk.queue().beginFlush(chunk.queue()::endFlush);
+    fixture.runAll();
+    assertThat(chunk.queue().sealAwaitsFlush()).isTrue();
+
+    tick();
+
+    assertThat(chunk.queue().sealAwaitsFlush()).isFalse();
+    assertThat(calls).doesNotContain("rename");
+  }
+
+  @Test
   void sealAfterAPauseIsFsyncedAtOnce() throws IOException {
     startBurst();
     fixture.pass(3_000 * MILLI);
@@ -204,11 +229,14 @@ class WriteBackTest {
 
   private void seal(StoredChunk chunk) {
     Mutation seal = model.add(MutationKind.SEAL, FILE_BYTES, new byte[0]);
-    SealPoint point =
-        new SealPoint(2, FILE_BYTES, Optional.of(Crc32c.of(ByteBuffer.wrap(content(FILE_BYTES)))));
-    Snapshot snapshot =
-        new Snapshot(
-            2,
+    fixture.submit(
+        chunk, new Append(2, seal, false), new Commit(3, 2, FILE_BYTES), new Compact(4, sealedAt(2)));
+    fixture.runAll();
+  }
+
+  private static Snapshot sealedAt(long serial) {
+    SealPoint point = new SealPoint(serial, FILE_BYTES, Optional.of(Crc32c.of(ByteBuffer.wrap(content(FILE_BYTES)))));
+    return new Snapshot( serial,
             FILE_BYTES,
             List.of(new VersionStart(1, 0)),
             List.of(),
@@ -217,9 +245,7 @@ class WriteBackTest {
             List.of(),
             0,
             Optional.of(point));
-    fixture.submit(
-        chunk, new Append(2, seal, false), new Commit(3, 2, FILE_BYTES), new Compact(4, snapshot));
-    fixture.runAll();
+    
   }
 
   private <T> T recording(Class<T> type, T target) {

@@ -96,7 +96,7 @@ public final class ActionQueue {
     state = new QueueState(file.header().spec().handle(), damaged, distrust);
     fsyncs = new Fsyncs(forces, writeBack, this::mail, state);
     watermarks = new Watermarks(file, fsyncs, state, timers);
-    overwrites = new Overwrites(file, fsyncs, state, timers);
+    overwrites = new Overwrites(file, fsyncs, state);
     compactions = new Compactions(file, fsyncs, state);
     writer = new BatchWriter(file, fsyncs, watermarks, overwrites, compactions, state);
   }
@@ -194,7 +194,8 @@ public final class ActionQueue {
     mail(
         () -> {
           compactions.flushBegins();
-          next.accept(watermarks.extent(true));
+state.runOrFail(overwrites::flushBegins);
+next.accept(watermarks.extent(true));
         });
   }
 
@@ -204,7 +205,8 @@ public final class ActionQueue {
         () -> {
           file.markDirectorySynced();
           watermarks.forced(extent);
-          state.runOrFail(this::recordSeal);
+state.runOrFail(overwrites::flushEnded);
+state.runOrFail(this::recordSeal);
           checkFilesExist();
         });
   }

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  * Compacts a chunk's journal, and asks for that when it has grown. Used only by the queue's task.
  *
  * <p>The compaction after a seal also makes the chunk durable, at the cost of five fsyncs. In a
- * burst of seals, a new chunk instead waits for the disk's next flush, and keeps its journal until
+ * burst of seals, a chunk with a short journal instead waits for the disk's next flush, and keeps its journal until
  * it is packed.
  */
 final class Compactions {
@@ -39,7 +39,7 @@ final class Compactions {
   }
 
   void compact(Snapshot snapshot, ByteBuffer scratch) throws IOException {
-    if (isFirstSeal(snapshot) && fsyncs.writeBack.sharesFlush()) {
+    if (mayShareFlush(snapshot) && fsyncs.writeBack.sharesFlush()) {
       shared = SharedSeal.WAITING;
       sealSerial = snapshot.serial();
       fsyncs.dirty = true;
@@ -53,11 +53,9 @@ final class Compactions {
     requestedAt = file.journal().end();
   }
 
-  private boolean isFirstSeal(Snapshot snapshot) {
+  private boolean mayShareFlush(Snapshot snapshot) {
     return snapshot.seal().isPresent()
-        && snapshot.accepted() == 1
-        && shared == SharedSeal.NONE
-        && !file.content().hasOverlays()
+        && (shared == SharedSeal.NONE || snapshot.serial() > sealSerial)
         && file.journal().end() <= REQUEST_STEP_BYTES;
   }
 
@@ -67,8 +65,9 @@ final class Compactions {
     return now == SharedSeal.WAITING || now == SharedSeal.FLUSHING;
   }
 
+  /** A flush makes the data file complete only if the overwrites have been written to it. */
   void flushBegins() {
-    if (shared == SharedSeal.WAITING) {
+    if (shared == SharedSeal.WAITING && !file.content().hasOverlays()) {
       shared = SharedSeal.FLUSHING;
     }
   }

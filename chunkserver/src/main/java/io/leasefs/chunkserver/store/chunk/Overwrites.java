@@ -3,19 +3,15 @@ package io.leasefs.chunkserver.store.chunk;
 import io.leasefs.chunkserver.store.journal.ChunkContent;
 import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.chunkserver.store.journal.JournalRecord.Applied;
-import io.leasefs.common.edge.Scheduler;
 import java.io.IOException;
 
 /**
- * Applies committed overwrites to the data file, which takes two fsyncs. Until then they are read
- * from the journal, and no action waits for them. The first overwrite after a pause is applied at
- * once; later ones are batched for up to a second. A seal, promise or cut ends the batching, so
- * that a chunk that no longer changes has a complete data file. Used only by the queue's task.
+ * Applies committed overwrites to the data file. Until then they are read from the journal, and no
+ * action waits for them. They normally wait for the disk's next background flush, so that they need
+ * no fsync of their own. A seal, promise or cut ends that wait, so that a chunk that no longer
+ * changes has a complete data file. Used only by the queue's task.
  */
 public final class Overwrites {
-  /** The longest time between two applications of batched overwrites. */
-  public static final long BATCH_NANOS = 1_000_000_000L;
-
   /**
    * Once this many overwrites are waiting, they are applied early, because every read scans them.
    */
@@ -30,11 +26,11 @@ public final class Overwrites {
   private final ChunkFile file;
   private final Fsyncs fsyncs;
   private final QueueState state;
-  private final Scheduler timers;
+  
   private boolean applying;
 
-  /** Whether overwrites were applied recently, so that new ones are batched. A timer clears it. */
-  private boolean batching;
+  /** The newest overwrite whose {@link Applied} record the running flush covers; 0 if none. */
+private long flushing;
 
   /**
    * Whether the last record was a write that did not seal the chunk, so that more overwrites may
@@ -42,11 +38,11 @@ public final class Overwrites {
    */
   private boolean moreExpected;
 
-  Overwrites(ChunkFile file, Fsyncs fsyncs, QueueState state, Scheduler timers) {
+  Overwrites(ChunkFile file, Fsyncs fsyncs, QueueState state) {
     this.file = file;
     this.fsyncs = fsyncs;
     this.state = state;
-    this.timers = timers;
+    
   }
 
   void expectMore(boolean expected) {
@@ -56,23 +52,46 @@ public final class Overwrites {
   void applyIfDue() throws IOException {
     ChunkContent content = file.content();
     boolean canWait =
-        batching
-            && moreExpected
+        moreExpected
             && content.overlayCount() < BATCH_COUNT
             && content.overlayBytes() < BATCH_BYTES;
-    if (content.overlayCount() == 0 || canWait || applying || !state.isRunning()) {
+    if (!hasWork()) {
       return;
     }
-    if (!batching) {
-      batching = true;
-      var _ = timers.after(BATCH_NANOS, this::endBatch);
+    if (canWait) {
+      fsyncs.dirty = true;
+    } else {
+      beginApplying();
     }
-    beginApplying();
   }
 
-  private void endBatch() {
-    batching = false;
-    state.runOrFail(this::applyIfDue);
+  private boolean hasWork() {
+    return file.content().overlayCount() > 0 && !applying && state.isRunning();
+  }
+
+  /** Lets the flush take the place of the journal's fsync, unless appends must be fsynced first. */
+  void flushBegins() throws IOException {
+    flushing = 0;
+    if (!hasWork()) {
+      return;
+    }
+    if (hasUnforcedAppends()) {
+      beginApplying();
+    } else {
+      file.syncDirectory();
+      file.name(file.overwritten());
+      flushing = file.newestOverlay();
+    }
+  }
+
+  void flushEnded() throws IOException {
+    if (flushing > 0 && state.isRunning()) {
+      writeToDataFile(flushing);
+    }
+  }
+
+  private boolean hasUnforcedAppends() {
+    return fsyncs.dataUnforced || fsyncs.dataForces > 0;
   }
 
   /**
@@ -85,7 +104,7 @@ public final class Overwrites {
     Journal journal = file.journal();
     Applied overwritten = file.overwritten();
     long newest = file.newestOverlay();
-    if (fsyncs.dataUnforced || fsyncs.dataForces > 0) {
+    if (hasUnforcedAppends()) {
       // dataUnforced stays set, so a synced write still waits for an fsync of its own.
       fsyncs.force(file.data(), () -> name(journal, overwritten, newest));
     } else {
@@ -104,8 +123,13 @@ public final class Overwrites {
 
   private void apply(long newest) throws IOException {
     applying = false;
-    file.applyOverlays(newest);
-    fsyncs.dataChanged();
+    writeToDataFile(newest);
     applyIfDue();
+  }
+
+  /** Recovery redoes these writes from the journal, so no sync has to wait for them. */
+  private void writeToDataFile(long newest) throws IOException {
+    file.applyOverlays(newest);
+    fsyncs.dirty = true;
   }
 }

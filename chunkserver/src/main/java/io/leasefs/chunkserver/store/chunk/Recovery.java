@@ -452,6 +452,8 @@ public final class Recovery {
     boolean dataFileShort = isDataFileShort(data);
     redo(data, journal.file(), dataFileShort);
     changed |= dataFileShort;
+    // Packing deletes the journal, from which the overwrites have just been redone.
+    changed |= tail.stream().anyMatch(Entry::changesFile);
     ChunkContent content = contentAtApplied(data);
     if (corruption != null) {
       return asDamaged(data, journalFile);
