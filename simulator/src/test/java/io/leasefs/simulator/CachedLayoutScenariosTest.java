@@ -86,7 +86,7 @@ class CachedLayoutScenariosTest {
       script.pass(300 * MILLI);
       assertThat(place(write(editor, i)).version()).isEqualTo(first.version());
     }
-    script.until(5 * SECOND, "the seal", () -> script.chunk(first.chunk()).isSealed());
+    script.until(52 * SECOND, "the seal", () -> script.chunk(first.chunk()).isSealed());
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.leasefs.chunkserver.replica.ReplicaAction.ReadBack;
 import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
 import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.store.chunk.ActionQueue;
 import io.leasefs.chunkserver.store.chunk.Overwrites;
 import io.leasefs.chunkserver.store.journal.JournalCodec;
 import io.leasefs.common.api.Heartbeat.Certainty;
@@ -36,7 +37,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import io.leasefs.chunkserver.store.chunk.ActionQueue;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -273,7 +273,7 @@ class ActionQueueTest {
     StoredChunk chunk = create(Durability.REPLICATED);
     fixture.submit(chunk, append(1, length, false));
     overwrite(chunk, 0, 1);
-flush();
+    flush();
     fixture.disk.killProcess();
     store = fixture.open();
     operations.clear();
@@ -495,9 +495,9 @@ flush();
           new Append(1, changes.add(MutationKind.APPEND, 0, filled(20_000, 1)), false),
           new Append(2, changes.add(MutationKind.WRITE, 5, filled(10, 2)), false),
           new Commit(3, 2, 20_000));
-other.runAll();
-chunk.queue().beginFlush(_ -> {});
-other.runAll();
+      other.runAll();
+      chunk.queue().beginFlush(_ -> {});
+      other.runAll();
       other.cutPower();
 
       StoredChunk again = other.chunk(other.open(), HANDLE);

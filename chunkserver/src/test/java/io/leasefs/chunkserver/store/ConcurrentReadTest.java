@@ -85,7 +85,7 @@ class ConcurrentReadTest {
       ReadPart all = chunk.read(0, 1 << 28, Long.MAX_VALUE, ByteBuffer::allocate);
       assertThat(all.payload()).isEqualTo(ByteBuffer.wrap(expected));
       awaitInPlace(store, chunk);
-store.stopClean();
+      store.stopClean();
       assertThat(Files.readAllBytes(folder.resolve("chunks/1c/51c.data"))).isEqualTo(expected);
     }
   }
@@ -104,8 +104,8 @@ store.stopClean();
                   new Commit(id + 1, mutation.serial(), mutation.chunkLength())));
       id += 2;
       awaitDone(events, id - 1);
-// Has the overwrites applied while the readers run.
-chunk.queue().beginFlush(chunk.queue()::endFlush);
+      // Has the overwrites applied while the readers run.
+      chunk.queue().beginFlush(chunk.queue()::endFlush);
     }
   }
 
@@ -144,7 +144,7 @@ chunk.queue().beginFlush(chunk.queue()::endFlush);
     long deadline = System.nanoTime() + 30_000_000_000L;
     while (System.nanoTime() < deadline) {
       store.maintain();
-CompletableFuture<Boolean> inPlace = new CompletableFuture<>();
+      CompletableFuture<Boolean> inPlace = new CompletableFuture<>();
       chunk.queue().mail(() -> inPlace.complete(!chunk.file().content().hasOverlays()));
       if (inPlace.get(30, TimeUnit.SECONDS)) {
         return;

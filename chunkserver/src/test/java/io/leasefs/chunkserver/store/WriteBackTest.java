@@ -230,22 +230,27 @@ class WriteBackTest {
   private void seal(StoredChunk chunk) {
     Mutation seal = model.add(MutationKind.SEAL, FILE_BYTES, new byte[0]);
     fixture.submit(
-        chunk, new Append(2, seal, false), new Commit(3, 2, FILE_BYTES), new Compact(4, sealedAt(2)));
+        chunk,
+        new Append(2, seal, false),
+        new Commit(3, 2, FILE_BYTES),
+        new Compact(4, sealedAt(2)));
     fixture.runAll();
   }
 
   private static Snapshot sealedAt(long serial) {
-    SealPoint point = new SealPoint(serial, FILE_BYTES, Optional.of(Crc32c.of(ByteBuffer.wrap(content(FILE_BYTES)))));
-    return new Snapshot( serial,
-            FILE_BYTES,
-            List.of(new VersionStart(1, 0)),
-            List.of(),
-            List.of(),
-            0,
-            List.of(),
-            0,
-            Optional.of(point));
-    
+    SealPoint point =
+        new SealPoint(
+            serial, FILE_BYTES, Optional.of(Crc32c.of(ByteBuffer.wrap(content(FILE_BYTES)))));
+    return new Snapshot(
+        serial,
+        FILE_BYTES,
+        List.of(new VersionStart(1, 0)),
+        List.of(),
+        List.of(),
+        0,
+        List.of(),
+        0,
+        Optional.of(point));
   }
 
   private <T> T recording(Class<T> type, T target) {

@@ -11,6 +11,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -46,6 +47,9 @@ public final class OpenFile {
   private static final long CLOSE_NANOS = 10_000_000_000L;
   private static final long IDLE_SHUTDOWN_NANOS = 5_000_000_000L;
 
+  /** A delegation keeps writers longer if closing them would seal this many chunks. */
+  private static final int MANY_CHUNKS = 8;
+
   /** A modification time that is further ahead was set by a user, not by a faster clock. */
   private static final long MAX_SKEW_MILLIS = 5_000;
 
@@ -60,6 +64,7 @@ public final class OpenFile {
 
   private final FileId id;
   private final FilePath path;
+  private final long chunkBytes;
   private final FileContext context;
   private final OpenFileTable.Listener listener;
   private final ExtentSender writers;
@@ -90,6 +95,9 @@ public final class OpenFile {
   /** Ends the wait for idle writers at shutdown. Later calls do not wait for those again. */
   private @Nullable CompletableFuture<Void> shutdownDeadline;
 
+  /** Roughly the chunks that the open writers have overwritten, up to {@link #MANY_CHUNKS}. */
+  private final Set<Long> overwrittenChunks = new HashSet<>();
+
   private boolean writing;
   private boolean streaming;
   private boolean ticking;
@@ -108,6 +116,7 @@ public final class OpenFile {
     this.delegated = delegated;
     this.id = file.id();
     this.path = file.path();
+    this.chunkBytes = file.chunkBytes();
     this.context = context;
     this.listener = listener;
     this.buffer = new DirtyExtents(bufferPermits, this::newExtent, unacknowledged::remove);
@@ -563,6 +572,9 @@ public final class OpenFile {
     List<Extent> dropped = new ArrayList<>();
     synchronized (this) {
       unacknowledged.remove(extent);
+      if (!streaming && !extent.isAppend() && overwrittenChunks.size() < MANY_CHUNKS) {
+        overwrittenChunks.add(extent.offset / chunkBytes);
+      }
       if (failure != null && !extent.writers.isEmpty()) {
         losses++;
         lastLoss = failure;
@@ -621,6 +633,7 @@ public final class OpenFile {
       writing = writers.isOpen() || !unacknowledged.isEmpty();
       if (!writing) {
         writtenMillis = Long.MIN_VALUE;
+        overwrittenChunks.clear();
         delegated.writersClosed(id);
         noLongerKept = keptWriters;
         keptWriters = Steps.done();
@@ -637,6 +650,12 @@ public final class OpenFile {
     }
   }
 
+  private long idleWritersNanos() {
+    return keptWriters.isDone() || overwrittenChunks.size() >= MANY_CHUNKS
+        ? CLOSE_NANOS
+        : FLUSH_NANOS;
+  }
+
   /** Sends bytes that have waited for a second, and closes idle writers. */
   private void tick() {
     Supplier<CompletableFuture<Void>> due = Steps::done;
@@ -644,9 +663,7 @@ public final class OpenFile {
       long now = context.now();
       if (!steps.isIdle()) {
         usedNanos = now; // The application may be waiting for a step.
-      } else if (writing
-          && keepers == 0
-          && now - usedNanos > (keptWriters.isDone() ? CLOSE_NANOS : FLUSH_NANOS)) {
+      } else if (writing && keepers == 0 && now - usedNanos > idleWritersNanos()) {
         due = this::finishWrites;
       } else if (streaming
           && now - usedNanos > FLUSH_NANOS

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The chunks with a lease, by member. An idle primary releases its lease, so these are being
- * written.
+ * The chunks that have a lease and can grow, by member. An idle primary releases its lease, so
+ * these are being written. Chunks with a fixed length are left out, because hundreds of them may be
+ * open and idle.
  */
 public final class WriteStreams {
   private final SetMultimap<ServerId, ChunkHandle> chunks = LinkedHashMultimap.create();

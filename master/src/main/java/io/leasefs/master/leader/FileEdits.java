@@ -1,11 +1,14 @@
 package io.leasefs.master.leader;
 
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterators;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.reconfig.ChunkCloser;
@@ -17,13 +20,18 @@ import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.snapshot.CopyOnWrite;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.Backlog;
+import io.leasefs.master.term.ChunkUpdates;
+import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,13 +48,9 @@ public final class FileEdits {
   /** How long one request waits at the master; the client then asks again. */
   public static final long WAIT_NANOS = 1_000_000_000L;
 
-  /**
-   * A chunk with a fixed length is sealed after this long without a lookup. A client that is
-   * writing repeats its lookup every second.
-   */
-  private static final long IDLE_NANOS = 3_000_000_000L;
+  private static final int CHUNKS_PER_SCAN = 1_024;
 
-  private final Map<ChunkHandle, Long> lastWrite = new HashMap<>();
+  private final ReopenedChunks reopened = new ReopenedChunks(ReopenedChunks.Limits.DEFAULT);
   private final Map<FileId, Integer> truncations = new HashMap<>();
   private final Set<ChunkHandle> watched = new HashSet<>();
   private final Clock clock;
@@ -60,9 +64,16 @@ public final class FileEdits {
   private final ReconfigurationRequests requests;
   private final ChunkWaiters waiters;
   private final FenceTable fences;
+  private final ServerView servers;
+  private final Backlog<ChunkHandle> toSettle;
+
+  /** The rest of a round over all chunks with a fixed length. */
+  private Iterator<ChunkHandle> scan = Collections.emptyIterator();
 
   public FileEdits(
       TermContext context,
+      ServerView servers,
+      ChunkUpdates chunkUpdates,
       WritePauses writePauses,
       ChunkCloser closer,
       CopyOnWrite copies,
@@ -82,6 +93,18 @@ public final class FileEdits {
     this.metadata = context.metadata();
     this.writePauses = writePauses;
     this.closer = closer;
+    this.servers = servers;
+    this.toSettle = new Backlog<>(clock, context.tasks()::background, this::settle);
+    chunkUpdates.listen((chunk, _) -> chunkChanged(chunk));
+  }
+
+  /** Keeps the chunks open that an earlier leader has reopened, since their writers may go on. */
+  void start() {
+    for (ChunkHandle chunk : metadata.read(StateView::fixedChunks)) {
+      if (metadata.read(view -> view.isUnsealed(chunk))) {
+        reopened.used(chunk, clock.nanos());
+      }
+    }
   }
 
   /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */
@@ -118,7 +141,7 @@ public final class FileEdits {
       seal(chunk);
       return true;
     }
-    lastWrite.put(chunk.handle(), clock.nanos());
+    reopened.used(chunk.handle(), clock.nanos());
     if (!chunk.isSealed()) {
       requests.needPrimary(chunk.handle());
       return chunk.active().primary().isEmpty() || chunk.pending().isPresent();
@@ -275,15 +298,27 @@ public final class FileEdits {
 
   /** Trims or seals the chunks that a truncation or a writer has left with a fixed length. */
   void settleFixedChunks(FileId file) {
-    fixedChunks(file).forEach(this::settle);
+    toSettle.addAll(fixedChunks(file));
   }
 
   /** Called once a second. Also finishes the edits of an earlier leader or a failed client. */
   public void tick() {
-    long now = clock.nanos();
-    lastWrite.values().removeIf(time -> now - time >= IDLE_NANOS);
-    metadata.read(StateView::fixedChunks).forEach(this::settle);
+    toSettle.addAll(reopened.expire(clock.nanos(), metadata::chunk, this::isHealthy));
+    if (!scan.hasNext()) {
+      scan = metadata.read(StateView::fixedChunks).iterator();
+    }
+    toSettle.addAll(ImmutableList.copyOf(Iterators.limit(scan, CHUNKS_PER_SCAN)));
     copies.tick();
+  }
+
+  private boolean isHealthy(ServerId server) {
+    return servers.status(server).mayHoldLease();
+  }
+
+  private void chunkChanged(ChunkHandle chunk) {
+    if (reopened.dropIfChanged(chunk, metadata::chunk)) {
+      toSettle.addAll(List.of(chunk));
+    }
   }
 
   private List<ChunkHandle> fixedChunks(FileId file) {
@@ -298,8 +333,10 @@ public final class FileEdits {
     if (chunk.isSealed()) {
       // Its replicas are too long; the next primary trims them.
       var _ = reopen(chunk);
-    } else if (!lastWrite.containsKey(handle) || closer.hasNoWriter(chunk)) {
+    } else if (!reopened.keeps(handle) || closer.hasNoWriter(chunk)) {
       seal(chunk);
+    } else {
+      return;
     }
     if (watched.add(handle)) {
       afterChange(

@@ -245,6 +245,8 @@ public final class LeaderState {
     edits =
         new FileEdits(
             context,
+            servers,
+            chunkUpdates,
             writePauses,
             closer,
             new CopyOnWrite(
@@ -544,6 +546,7 @@ public final class LeaderState {
     servers.sync();
     heartbeats.start();
     reconfigurator.start();
+    edits.start();
     locks.start();
     copies.tick();
     events.record(

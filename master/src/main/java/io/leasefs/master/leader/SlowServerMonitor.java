@@ -62,10 +62,8 @@ final class SlowServerMonitor {
     logger.warn("chunkserver is much slower than its peers server={}", server);
     for (ChunkHandle chunk : writeStreams.through(server)) {
       ChunkEntry entry = metadata.chunk(chunk);
-      // An overwrite cannot go to another chunk.
       if (entry != null
           && entry.pending().isEmpty()
-          && !entry.hasFixedLength()
           && placer.avoidsSlowServers(
               entry.active().members().size(), entry.spec().capacityBytes())) {
         closer.sealUnused(entry, Operation.ReconfigurationReason.CLOSE);

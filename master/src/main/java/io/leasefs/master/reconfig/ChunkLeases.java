@@ -193,7 +193,11 @@ public final class ChunkLeases {
       servers.countLeases(now.server(), 1);
     }
     known.put(chunk, now);
-    writeStreams.opened(chunk, entry.active().members());
+    if (entry.hasFixedLength()) {
+      writeStreams.closed(chunk);
+    } else {
+      writeStreams.opened(chunk, entry.active().members());
+    }
     LeaseTable.Lease lease = new LeaseTable.Lease(chunk, now.version(), now.token(), now.session());
     if (now.revoked()) {
       leaseTable.revoked(lease, byPredecessor);

@@ -229,8 +229,11 @@ final class ChangeService {
     if (!view.exists(path)) {
       return List.of();
     }
-    // Take all reopened chunks, which are few. Those of other files are skipped after the deletion.
-    List<ChunkHandle> open = new ArrayList<>(view.fixedChunks());
+    // Only a tree needs all reopened chunks. Those of other files are skipped after the deletion.
+    FileStatus status = view.stat(path);
+    boolean isTree = status.isDirectory() && status.chunkCount() > 0;
+    List<ChunkHandle> open =
+        new ArrayList<>(isTree ? view.fixedChunks() : view.fixedChunks(status.id()));
     view.usageWithOpenChunks(path)
         .openChunks()
         .forEach(chunk -> open.add(view.file(chunk.file()).orElseThrow().chunks().getLast()));

@@ -90,6 +90,9 @@ public final class TreeCopies {
     @Nullable FileId paused;
     boolean announced;
 
+    /** The fewest chunks that it has found unsealed. Each decrease restarts the time limit. */
+    int unsettled = Integer.MAX_VALUE;
+
     /** The user whose share the snapshot will use. */
     Optional<String> owner = Optional.empty();
 
@@ -302,6 +305,11 @@ public final class TreeCopies {
 
   private void seal(Job job, List<ChunkEntry> unsettled) {
     ChunkHandle last = unsettled.getLast().handle();
+    if (unsettled.size() < job.unsettled) {
+      job.unsettled = unsettled.size();
+      job.timedFromNanos = clock.nanos();
+      job.result.advanced();
+    }
     if (isLate(job)) {
       fail(
           job,

@@ -149,7 +149,11 @@ final class ModificationTimes {
     }
   }
 
+  /** Counts no further than two, because a file may have hundreds. */
   private long openChunks(Inode.File file) {
-    return chunks.inUse(new FileId(file.id)).stream().filter(chunks.unsealed()::contains).count();
+    return chunks.inUse(new FileId(file.id)).stream()
+        .filter(chunks.unsealed()::contains)
+        .limit(2)
+        .count();
   }
 }

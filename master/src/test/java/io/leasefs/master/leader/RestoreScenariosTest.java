@@ -338,6 +338,7 @@ class RestoreScenariosTest {
     OpenFile open = world.get(openForWrite());
     world.get(world.client.locateWrite(open.status().id(), open.openNumber(), 0));
     change(first, replica -> replica.length = 40); // below the fixed length
+    world.pass(ReopenedChunks.KEEP_NANOS - 3 * SECOND);
     world.log.appended.clear();
     world.pass(40 * SECOND);
 

@@ -194,8 +194,8 @@ public final class ActionQueue {
     mail(
         () -> {
           compactions.flushBegins();
-state.runOrFail(overwrites::flushBegins);
-next.accept(watermarks.extent(true));
+          state.runOrFail(overwrites::flushBegins);
+          next.accept(watermarks.extent(true));
         });
   }
 
@@ -205,8 +205,8 @@ next.accept(watermarks.extent(true));
         () -> {
           file.markDirectorySynced();
           watermarks.forced(extent);
-state.runOrFail(overwrites::flushEnded);
-state.runOrFail(this::recordSeal);
+          state.runOrFail(overwrites::flushEnded);
+          state.runOrFail(this::recordSeal);
           checkFilesExist();
         });
   }

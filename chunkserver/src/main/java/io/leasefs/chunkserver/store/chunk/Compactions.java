@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
  * Compacts a chunk's journal, and asks for that when it has grown. Used only by the queue's task.
  *
  * <p>The compaction after a seal also makes the chunk durable, at the cost of five fsyncs. In a
- * burst of seals, a chunk with a short journal instead waits for the disk's next flush, and keeps its journal until
- * it is packed.
+ * burst of seals, a chunk with a short journal instead waits for the disk's next flush, and keeps
+ * its journal until it is packed.
  */
 final class Compactions {
   /** The growth of a large journal after which compaction is requested again. */

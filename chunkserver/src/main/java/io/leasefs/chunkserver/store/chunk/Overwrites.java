@@ -26,11 +26,11 @@ public final class Overwrites {
   private final ChunkFile file;
   private final Fsyncs fsyncs;
   private final QueueState state;
-  
+
   private boolean applying;
 
   /** The newest overwrite whose {@link Applied} record the running flush covers; 0 if none. */
-private long flushing;
+  private long flushing;
 
   /**
    * Whether the last record was a write that did not seal the chunk, so that more overwrites may
@@ -42,7 +42,6 @@ private long flushing;
     this.file = file;
     this.fsyncs = fsyncs;
     this.state = state;
-    
   }
 
   void expectMore(boolean expected) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class WritableChunks {
   /**
    * The lookup that replaces an expired entry tells the master that the chunk is in use. This must
-   * stay well below the 3 s after which the master seals an idle chunk.
+   * stay well below the 3 s after which the master may seal an idle chunk.
    */
   static final long LIFETIME_NANOS = 1_000_000_000L;
 
