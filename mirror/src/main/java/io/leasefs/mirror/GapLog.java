@@ -3,6 +3,7 @@ package io.leasefs.mirror;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
@@ -60,13 +61,21 @@ final class GapLog {
             });
   }
 
-  /** A source that was promoted with gaps has no snapshot that the other side equals. */
+  /**
+   * A source that was promoted with gaps has no snapshot that the other side equals. Neither has
+   * one whose entry named {@code .snapshot} was left out, because that may be a whole tree.
+   */
   private Optional<String> equalSnapshot() {
     return source
         .state()
         .lastRound()
         .map(Round::snapshot)
-        .filter(_ -> source.state().gaps().isEmpty());
+        .filter(_ -> source.state().gaps().isEmpty())
+        .filter(_ -> standby.state().gaps().stream().noneMatch(GapLog::isReservedName));
+  }
+
+  private static boolean isReservedName(String path) {
+    return path.endsWith("/" + SnapshotApi.DIRECTORY_NAME);
   }
 
   private Optional<TreeTransfer.Base> base(List<String> lost) {

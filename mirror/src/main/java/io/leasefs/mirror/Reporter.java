@@ -7,6 +7,7 @@ import io.leasefs.common.api.MirrorApi.Report;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.mirror.tree.TreeTransfer;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -23,6 +24,7 @@ final class Reporter {
   private long earlyBytes;
   private String error = "";
   private String gaps = "";
+  private Map<ErrorCode, String> causes = Map.of();
 
   /** The gaps of a round that is being logged, which a check of the last round cannot find. */
   private String nextGaps = "";
@@ -40,6 +42,7 @@ final class Reporter {
     running = false;
     error = "";
     gaps = found.describe();
+    causes = found.causes();
     nextGaps = "";
   }
 
@@ -61,6 +64,11 @@ final class Reporter {
   synchronized void failed(LeaseFsException failure) {
     running = false;
     error = String.valueOf(failure.getMessage());
+  }
+
+  /** Adds the causes of the last round's gaps, which a check between rounds cannot find. */
+  synchronized String describe(Gaps found) {
+    return new Gaps(found.skipped(), causes, found.unreadable()).describe();
   }
 
   /** Takes the result of a check between rounds, unless a later round has ended meanwhile. */

@@ -253,6 +253,7 @@ final class Rounds {
                 .exceptionallyCompose(
                     failure -> TransferFailures.named(source.site, standby.site, failure)),
             transfer::cancel)
+        .thenRun(() -> requireSomeFile(transfer))
         .thenCompose(_ -> gapLog.add(transfer.skipped()))
         .exceptionallyCompose(
             thrown -> {
@@ -264,6 +265,14 @@ final class Rounds {
               return Async.andFinally(failedFuture(failure), () -> freeDisks(failure));
             })
         .thenApply(_ -> transfer);
+  }
+
+  /** A first copy in which no file fits would protect nothing, but would allow a promotion. */
+  private void requireSomeFile(TreeTransfer transfer) {
+    String cause = transfer.causes().get(ErrorCode.QUOTA_EXCEEDED);
+    if (cause != null && standby.rounds() == 0 && transfer.totals().files() == 0) {
+      throw standby.site.name(new LeaseFsException(ErrorCode.QUOTA_EXCEEDED, cause));
+    }
   }
 
   /** The files of an abandoned round may be what fills the standby's disks. */
@@ -280,7 +289,8 @@ final class Rounds {
         .thenCompose(
             received ->
                 UnreadableSearch.inSnapshot(standby.site, received.snapshot(), corrupt)
-                    .thenApply(unreadable -> new Gaps(transfer.skipped(), unreadable))
+                    .thenApply(
+                        unreadable -> new Gaps(transfer.skipped(), transfer.causes(), unreadable))
                     .thenCompose(
                         gaps ->
                             reporter.announce(gaps, source, standby, attempt).thenApply(_ -> gaps))

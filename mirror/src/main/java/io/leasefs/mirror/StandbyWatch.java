@@ -34,7 +34,7 @@ final class StandbyWatch {
     return standby
         .site
         .gaps(state, corrupt)
-        .thenApply(Gaps::describe)
+        .thenApply(reporter::describe)
         .exceptionally(thrown -> describe(Futures.failureOf(thrown)))
         .thenAccept(
             text -> {

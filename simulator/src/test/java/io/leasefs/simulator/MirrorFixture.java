@@ -119,10 +119,17 @@ abstract class MirrorFixture {
   }
 
   void assertSidesAreEqual() {
+    assertThat(differences()).isEmpty();
+  }
+
+  /** What {@code mirror verify --read} lists. */
+  List<String> differences() {
     Program command = new Program(OPTIONS);
-    List<Object> mismatches = new ArrayList<>();
-    script.await(command.mirror.verify(command.main, command.dr, true, mismatches::add));
-    assertThat(mismatches).isEmpty();
+    List<String> found = new ArrayList<>();
+    script.await(
+        command.mirror.verify(
+            command.main, command.dr, true, one -> found.add(one.path() + " " + one.kind())));
+    return found;
   }
 
   Program service(MirrorOptions options) {
@@ -153,6 +160,13 @@ abstract class MirrorFixture {
 
   void put(PlainClient user, String name) {
     script.await(user.put(DATA.child(name), content(name)));
+  }
+
+  /** A quota that has room for only one of the names stops a round, which leaves out neither. */
+  void putWithTwoNames(String name) {
+    put(mainUser, name);
+    script.await(
+        mainUser.change(DATA.child(name + "-link"), new PathChange.CreateLink(DATA.child(name))));
   }
 
   void clone(PlainClient user, String from, String to) {

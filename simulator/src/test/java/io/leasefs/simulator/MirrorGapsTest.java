@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.PathChange;
@@ -131,17 +130,23 @@ class MirrorGapsTest extends MirrorFixture {
   @Test
   void roundContinuesOnceAQuotaThatRefusedAWriteIsRaised() {
     script.await(new Program(OPTIONS).once());
-    script.await(drUser.change(DATA, new PathChange.SetQuota(new Quota(200_000, Quota.UNLIMITED))));
     var large = script.await(mainUser.create(DATA.child("large")));
-    script.await(large.appendCut(ByteBuffer.allocate(600_000), false));
+    for (int i = 0; i < 3; i++) {
+      script.await(large.appendCut(ByteBuffer.allocate(600_000), false));
+    }
     script.await(large.close(Optional.empty(), false));
-    Program service = new Program(OPTIONS);
+    Program service = new Program(OPTIONS.withBytesPerSecond(200_000));
     var _ = service.run();
-    service.await(3, MirrorEvent.Retrying.class);
+    service.await(1, MirrorEvent.RoundStarted.class);
+    script.main.pass(SECOND);
+    limitStandby(200_000);
+    service.await(1, MirrorEvent.Retrying.class);
+    service.awaitRounds();
+    assertThat(status(drUser).state().gaps()).containsExactly("large");
     assertThat(service.told(MirrorEvent.Retrying.class))
         .allMatch(retry -> retry.failure().code() == ErrorCode.QUOTA_EXCEEDED);
 
-    script.await(drUser.change(DATA, new PathChange.SetQuota(new Quota(900_000, Quota.UNLIMITED))));
+    limitStandby(2_000_000);
 
     service.awaitRounds();
     assertSidesAreEqual();
@@ -409,9 +414,9 @@ class MirrorGapsTest extends MirrorFixture {
     for (int i = 0; i < 3; i++) {
       put(mainUser, Integer.toString(i));
     }
-    // The subdirectory and the limit on the rate make the large file come last.
+    // The subdirectory and the limit on the rate make that file come last.
     script.await(mainUser.mkdirs(HUGE.parent()));
-    script.await(mainUser.put(HUGE, ByteBuffer.wrap("x".repeat(50_000).getBytes(UTF_8))));
+    putWithTwoNames("z/huge");
     Program blocked = new Program(OPTIONS.withBytesPerSecond(FILE_BYTES));
     var _ = blocked.run();
     blocked.await(2, MirrorEvent.Retrying.class);

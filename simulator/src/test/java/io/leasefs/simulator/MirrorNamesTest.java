@@ -7,7 +7,6 @@ import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.mirror.MirrorEvent;
 import io.leasefs.simulator.workload.PlainClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,23 +70,62 @@ class MirrorNamesTest extends MirrorFixture {
   }
 
   @Test
-  void oldEntryThatMeetsTheStandbysSnapshotsIsReportedUntilItIsRenamed() {
-    script.await(mainUser.deleteTree(SUB));
-    script.await(mainUser.change(DATA.child("old"), new PathChange.Rename(SUB, false)));
-    Program service = new Program(OPTIONS);
-    var _ = service.run();
-    service.await(1, MirrorEvent.Retrying.class);
+  void oldEntryThatMeetsTheStandbysSnapshotsIsLeftOutUntilItIsRenamed() {
+    moveTheOldEntryOntoTheSnapshots();
+    Program service = service(OPTIONS);
 
-    for (int i = 0; i < 20; i++) {
+    for (int i = 0; i < 5; i++) {
       script.main.pass(2 * SECOND);
       assertThat(List.of(error(mainUser), error(drUser)))
           .allMatch(text -> text.contains("sub/.snapshot"));
     }
+    put(mainUser, "sub/later");
+    service.awaitRounds();
+    assertThat(differences()).containsExactly("sub/.snapshot MISSING");
+    Program command = new Program(OPTIONS);
+    assertThat(script.failureOf(command.mirror.switchOver(command.main, command.dr)))
+        .hasMessageContaining("(sub/.snapshot)");
 
     script.await(mainUser.change(RESERVED, new PathChange.Rename(SUB.child("free"), false)));
     service.awaitRounds();
     assertSidesAreEqual();
     assertThat(names(drUser, RESERVED)).containsExactly("s");
+  }
+
+  @Test
+  void changesBelowALeftOutEntryDoNotReachTheStandbysSnapshots() {
+    moveTheOldEntryOntoTheSnapshots();
+    assertThat(script.failureOf(new Program(OPTIONS).once()))
+        .hasMessageContaining("(sub/.snapshot)");
+
+    script.await(
+        mainUser.change(RESERVED.child("s"), new PathChange.Rename(DATA.child("out"), false)));
+    assertThat(script.failureOf(new Program(OPTIONS).once()))
+        .hasMessageContaining("(sub/.snapshot)");
+
+    assertThat(differences()).containsExactly("sub/.snapshot MISSING");
+    assertThat(names(drUser, RESERVED)).containsExactly("s");
+  }
+
+  @Test
+  void leftOutEntryArrivesOnceTheStandbysSnapshotsAreDeleted() {
+    moveTheOldEntryOntoTheSnapshots();
+    assertThat(script.failureOf(new Program(OPTIONS).once()))
+        .hasMessageContaining("(sub/.snapshot)");
+
+    script.await(drUser.stack.router.change("test", (to, id) -> to.deleteSnapshot(id, SUB, "s")));
+
+    round();
+    assertSidesAreEqual();
+  }
+
+  /** The entry holds a directory with the name of the standby's snapshot. */
+  private void moveTheOldEntryOntoTheSnapshots() {
+    script.await(mainUser.mkdirs(DATA.child("old/.snapshot/s")));
+    put(mainUser, "old/.snapshot/s/file");
+    round();
+    script.await(mainUser.deleteTree(SUB));
+    script.await(mainUser.change(DATA.child("old"), new PathChange.Rename(SUB, false)));
   }
 
   private void snapshot(PlainClient user, FilePath directory) {

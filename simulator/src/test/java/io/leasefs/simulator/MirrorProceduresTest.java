@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi;
@@ -15,7 +14,6 @@ import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;
 import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.workload.PlainClient;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,14 +58,14 @@ class MirrorProceduresTest extends MirrorFixture {
   void fullStandbyPilesUpNoSnapshotsAndRecoversWhenTheFileIsDeleted() {
     Program service = service(OPTIONS);
     limitStandby(2 * FILE_BYTES);
-    script.await(
-        mainUser.put(DATA.child("huge"), ByteBuffer.wrap("x".repeat(50_000).getBytes(UTF_8))));
+    putWithTwoNames("huge");
     service.await(10, MirrorEvent.Retrying.class);
     assertThat(snapshots(mainUser)).hasSizeLessThanOrEqualTo(2);
     assertThat(snapshots(drUser)).hasSizeLessThanOrEqualTo(2);
     assertThat(status(drUser).report().orElseThrow().error()).contains("quota");
 
     delete(mainUser, "huge");
+    delete(mainUser, "huge-link");
     put(mainUser, "small");
     service.awaitRounds();
 
@@ -346,8 +344,8 @@ class MirrorProceduresTest extends MirrorFixture {
   void quotasDoNotBlockAPromotion() {
     script.await(new Program(OPTIONS).once());
     delete(mainUser, "first");
-    put(mainUser, "second");
-    limitStandby(1);
+    putWithTwoNames("second");
+    limitStandby(FILE_BYTES);
     assertThat(script.failureOf(new Program(OPTIONS).once()).code())
         .isEqualTo(ErrorCode.QUOTA_EXCEEDED);
     assertThat(names(drUser, DATA)).doesNotContain("first");
@@ -458,7 +456,7 @@ class MirrorProceduresTest extends MirrorFixture {
     script.await(drUser.mkdirs(DATA));
     limitStandby(1);
     assertThat(script.failureOf(new Program(OPTIONS).once()))
-        .hasMessageStartingWith("dr: copying to /data/first: /data: quota exceeded");
+        .hasMessageStartingWith("dr: first does not fit in /data: quota exceeded");
   }
 
   @Test

@@ -83,7 +83,7 @@ final class PromoteCommand extends SitesCommand {
   /** A search that fails must not prevent the promotion. */
   private void warnOfGaps(Site site, Status status) throws InterruptedException {
     for (String path : status.state().gaps()) {
-      warn("./" + path + ": is missing or outdated, because the source could not read it");
+      warn("./" + path + ": is missing or outdated, because the last round could not copy it");
     }
     try {
       var gaps = new Gaps(List.of(), site.gaps(status.state()).get().unreadable());

@@ -53,7 +53,7 @@ final class MirrorProblems {
     }
     // After a promotion, the gaps only tell the mirror what to compare on the way back.
     if (mirror.state().role().receives() && !mirror.state().gaps().isEmpty()) {
-      return Optional.of("has left out files that its source cannot read");
+      return Optional.of("has left out files that it cannot copy");
     }
     return mirror.report().filter(last -> !last.error().isEmpty()).map(_ -> "reports an error");
   }

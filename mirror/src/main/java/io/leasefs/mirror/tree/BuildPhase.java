@@ -26,13 +26,16 @@ final class BuildPhase {
   private final Changes changes;
   private final TreeWalk walk;
   private final FilePlacer files;
+  private final boolean mayLeaveOut;
 
-  BuildPhase(Transfer transfer, Changes changes, TreeWalk walk, FilePlacer files) {
+  BuildPhase(
+      Transfer transfer, Changes changes, TreeWalk walk, FilePlacer files, boolean mayLeaveOut) {
     this.changes = changes;
     this.transfer = transfer;
     this.target = transfer.target();
     this.walk = walk;
     this.files = files;
+    this.mayLeaveOut = mayLeaveOut;
   }
 
   CompletableFuture<Void> run() {
@@ -49,15 +52,14 @@ final class BuildPhase {
         change ->
             change.entry().isEmpty()
                 ? done()
-                : requireFreeName(change, directory)
-                    .thenCompose(_ -> build(change, directory, created)));
+                : isLeftOut(change.entry().get().status().path(), directory)
+                    .thenCompose(leftOut -> leftOut ? done() : build(change, directory, created)));
   }
 
   /** The target's own snapshots must never be taken for the copy of an ordinary entry. */
-  private CompletableFuture<Void> requireFreeName(Change change, FilePath directory) {
-    String name = change.entry().orElseThrow().status().path().name();
-    if (!name.equals(SnapshotApi.DIRECTORY_NAME)) {
-      return done();
+  private CompletableFuture<Boolean> isLeftOut(FilePath entry, FilePath directory) {
+    if (!entry.name().equals(SnapshotApi.DIRECTORY_NAME)) {
+      return completedFuture(false);
     }
     return target
         .call(
@@ -67,15 +69,26 @@ final class BuildPhase {
                     .ask(
                         "snapshots of " + directory,
                         master -> master.listSnapshots(directory, false, "", 1)))
-        .thenAccept(
+        .thenApply(
             snapshots -> {
               if (!snapshots.isEmpty()) {
-                throw LeaseFsException.at(
-                    directory.child(name).text(),
-                    ErrorCode.INVALID_PATH,
-                    "holds snapshots, so the source's entry of this name cannot be copied; rename that entry");
+                leaveOut(entry, directory.child(entry.name()));
               }
+              return !snapshots.isEmpty();
             });
+  }
+
+  private void leaveOut(FilePath entry, FilePath taken) {
+    LeaseFsException refusal =
+        LeaseFsException.at(
+            taken.text(),
+            ErrorCode.INVALID_PATH,
+            "holds snapshots, so the source's entry of this name cannot be copied; rename that entry");
+    String path = Transfer.relative(transfer.job().newRoot(), entry);
+    if (!mayLeaveOut
+        || !transfer.counters().skip(path, refusal.code(), String.valueOf(refusal.getMessage()))) {
+      throw refusal;
+    }
   }
 
   private CompletableFuture<Void> build(Change change, FilePath directory, boolean created) {

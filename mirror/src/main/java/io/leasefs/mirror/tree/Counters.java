@@ -1,11 +1,14 @@
 package io.leasefs.mirror.tree;
 
 import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileId;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -20,6 +23,22 @@ final class Counters {
 
   /** The first range of each file that the source has failed to read. */
   final Map<FileId, DataRange> failedReads = new ConcurrentHashMap<>();
+
+  /** The files for which the target has no {@link Room}. */
+  final Map<FileId, LeaseFsException> refusals = new ConcurrentHashMap<>();
+
+  /** Why entries were skipped: the first cause of each kind. */
+  final Map<ErrorCode, String> causes = new ConcurrentSkipListMap<>();
+
+  /** Records a path that is left out. Returns false if there are too many. */
+  boolean skip(String path, ErrorCode kind, String cause) {
+    if (skipped.size() >= TreeTransfer.MAX_SKIPPED) {
+      return false;
+    }
+    skipped.add(path);
+    causes.putIfAbsent(kind, cause);
+    return true;
+  }
 
   /** Estimates what a file needs, before its chunks have been compared. */
   static long expectedBytes(Side file) {

@@ -41,9 +41,10 @@ final class FileContents {
   private final FileSender sender;
   private final Donors donors;
   private final Suspects suspects;
+  private final Room room;
   private final Turns turns = new Turns();
 
-  FileContents(Transfer transfer, FileSender sender, Donors donors, Suspects suspects) {
+  FileContents(Transfer transfer, FileSender sender, Donors donors, Suspects suspects, Room room) {
     this.transfer = transfer;
     this.job = transfer.job();
     this.source = transfer.source();
@@ -51,6 +52,7 @@ final class FileContents {
     this.sender = sender;
     this.donors = donors;
     this.suspects = suspects;
+    this.room = room;
   }
 
   /** Completes with the present copy if that can stay, and otherwise with a staged file. */
@@ -60,13 +62,16 @@ final class FileContents {
     if (present.isPresent() && isKnownToStay(entry, present.get())) {
       return completedFuture(present.get());
     }
+    // As a donor, it may have been refused without regard to the copy that it replaces.
+    transfer.counters().refusals.remove(wanted.id());
+    Room.Claim claim = room.new Claim(wanted, present);
     if (wanted.lengthBytes() == 0) {
-      return sender.send(wanted, share);
+      return claim.take(/* inPlace= */ false).thenCompose(_ -> sender.send(wanted, share));
     }
     if (transfer.sameCluster()) {
       return keepOrClone(entry, present, share);
     }
-    return turns.run(wanted.id(), () -> lookUp(entry, present, job.earlier(), share));
+    return turns.run(wanted.id(), () -> lookUp(entry, present, job.earlier(), share, claim));
   }
 
   /** Creates a staged file with the content of a twin in the target. */
@@ -112,7 +117,11 @@ final class FileContents {
   }
 
   private CompletableFuture<FileStatus> lookUp(
-      Side entry, Optional<FileStatus> present, Optional<String> earlier, Counters.Share share) {
+      Side entry,
+      Optional<FileStatus> present,
+      Optional<String> earlier,
+      Counters.Share share,
+      Room.Claim claim) {
     CompletableFuture<ChunkMap> now = source.sealedChunks(entry.status().path());
     CompletableFuture<SharerPage> sharers = donors.sharersOf(entry.status());
     CompletableFuture<Optional<ChunkMap>> previous =
@@ -123,7 +132,7 @@ final class FileContents {
     return CompletableFuture.allOf(now, sharers, previous)
         .thenCompose(
             _ -> {
-              var version = new Version(entry, now.resultNow(), previous.resultNow(), share);
+              var version = new Version(entry, now.resultNow(), previous.resultNow(), share, claim);
               boolean trusted = !suspects.contains(entry);
               Supplier<CompletableFuture<FileStatus>> task =
                   () ->
@@ -135,6 +144,12 @@ final class FileContents {
               return !trusted || version.looksUnchanged() || sharers.resultNow().namedByOthers()
                   ? once(entry.status(), present, task)
                   : task.get();
+            })
+        .whenComplete(
+            (_, failure) -> {
+              if (failure != null) {
+                claim.release();
+              }
             });
   }
 
@@ -188,25 +203,26 @@ final class FileContents {
         .thenApply(FilePath::ofId);
   }
 
-  /** The donor's own turn then reports whether the source can read it. */
+  /** The donor's own turn then reports whether it can be copied. */
   private CompletableFuture<FileId> provideEarly(FileStatus donor) {
     Side entry = Change.created(donor).entry().orElseThrow();
-    if (hasFailedARead(donor)) {
-      return dropUnreadable(donor);
+    if (hasFailed(donor)) {
+      return drop(donor);
     }
     Counters.Share share = transfer.counters().new Share(entry);
-    return lookUp(entry, Optional.empty(), Optional.empty(), share)
+    Room.Claim claim = room.new Claim(donor, Optional.empty());
+    return lookUp(entry, Optional.empty(), Optional.empty(), share, claim)
         .thenApply(FileStatus::id)
         .whenComplete((_, _) -> share.setLeft(Counters.expectedBytes(entry)))
-        .exceptionallyCompose(
-            why -> hasFailedARead(donor) ? dropUnreadable(donor) : failedFuture(why));
+        .exceptionallyCompose(why -> hasFailed(donor) ? drop(donor) : failedFuture(why));
   }
 
-  private boolean hasFailedARead(FileStatus file) {
-    return transfer.counters().failedReads.containsKey(file.id());
+  private boolean hasFailed(FileStatus file) {
+    return transfer.counters().failedReads.containsKey(file.id())
+        || transfer.counters().refusals.containsKey(file.id());
   }
 
-  private CompletableFuture<FileId> dropUnreadable(FileStatus donor) {
+  private CompletableFuture<FileId> drop(FileStatus donor) {
     donors.markUnreadable(donor.path());
     return failedFuture(ErrorReason.NO_SUCH_PATH.at(donor.path().text()));
   }
@@ -217,18 +233,28 @@ final class FileContents {
     private final ChunkMap now;
     private final Optional<ChunkMap> previous;
     private final Counters.Share share;
+    private final Room.Claim claim;
 
-    Version(Side entry, ChunkMap now, Optional<ChunkMap> previous, Counters.Share share) {
+    Version(
+        Side entry,
+        ChunkMap now,
+        Optional<ChunkMap> previous,
+        Counters.Share share,
+        Room.Claim claim) {
       this.entry = entry;
       this.now = now;
       this.previous = previous;
       this.share = share;
+      this.claim = claim;
     }
 
     CompletableFuture<FileStatus> provide(
         Optional<FileStatus> present, Optional<String> earlier, List<FilePath> sharers) {
+      boolean inPlace = present.isPresent() && !changed().equals(now.all());
       return finished(present)
-          .thenCompose(kept -> orElse(kept, () -> fromEarlier(earlier)))
+          .thenCompose(
+              kept ->
+                  orElse(kept, () -> claim.take(inPlace).thenCompose(_ -> fromEarlier(earlier))))
           .thenCompose(file -> orElse(file, () -> reuse(present, sharers)))
           .thenCompose(
               file -> {
@@ -237,7 +263,7 @@ final class FileContents {
                 }
                 // The other sharers of an unreadable donor can still share among themselves.
                 return sharers.stream().anyMatch(donors::isUnusable)
-                    ? lookUp(entry, present, earlier, share)
+                    ? lookUp(entry, present, earlier, share, claim)
                     : sender.send(now, share);
               });
     }
@@ -248,6 +274,10 @@ final class FileContents {
           .filter(old -> Attributes.sameTimeAndLength(now.status(), old.status()))
           .filter(now::hasChecksumOf)
           .isPresent();
+    }
+
+    private RangeSet<Long> changed() {
+      return previous.map(now::changedSince).orElseGet(now::all);
     }
 
     /** A copy gets its modification time last. */
@@ -322,7 +352,7 @@ final class FileContents {
     /** Writing in place needs no room for a second version, so it wins unless it sends more. */
     private CompletableFuture<Optional<FileStatus>> patch(
         Optional<FileStatus> present, ClonePlan plan) {
-      RangeSet<Long> changed = previous.map(now::changedSince).orElseGet(now::all);
+      RangeSet<Long> changed = changed();
       if (present.isEmpty()
           || changed.equals(now.all())
           || now.storedBytes(changed) > now.storedBytes(plan.toSend())) {

@@ -80,10 +80,10 @@ final class FilePlacer {
         .exceptionallyCompose(
             failure ->
                 skippedFiles
-                    .isUnreadable(wanted)
+                    .cannotBeCopied(wanted)
                     .thenCompose(
-                        unreadable ->
-                            unreadable && skippedFiles.add(wanted)
+                        leftOut ->
+                            leftOut && skippedFiles.add(wanted)
                                 ? keepOutdated(entry, path)
                                 : failedFuture(failure)));
   }

@@ -5,6 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Range;
 import io.leasefs.common.api.DirectoryComparison.Side;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -13,7 +15,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Leaves out the files that the source cannot read, and keeps their previous versions safe. */
+/** Leaves out the files that cannot be copied, and keeps their previous versions safe. */
 final class SkippedFiles {
   private final Transfer transfer;
   private final TreeTransfer.Job job;
@@ -28,11 +30,18 @@ final class SkippedFiles {
     this.target = transfer.target();
   }
 
+  /** Whether the file has failed for a reason of its own, which need not stop the others. */
+  CompletableFuture<Boolean> cannotBeCopied(FileStatus file) {
+    return transfer.counters().refusals.containsKey(file.id())
+        ? completedFuture(true)
+        : isUnreadable(file);
+  }
+
   /**
    * Whether a read of the file has failed, and not because the link is down. The master must
    * answer, and either know no replica or name replicas that fail again.
    */
-  CompletableFuture<Boolean> isUnreadable(FileStatus file) {
+  private CompletableFuture<Boolean> isUnreadable(FileStatus file) {
     DataRange failed = transfer.counters().failedReads.get(file.id());
     if (failed == null) {
       return completedFuture(false);
@@ -54,15 +63,20 @@ final class SkippedFiles {
     return known.contains(file.id());
   }
 
-  /** Records a name of an unreadable file. Returns false if there are too many. */
+  /** Records a name of a file that is left out. Returns false if there are too many. */
   boolean add(FileStatus file) {
-    Set<String> skipped = transfer.counters().skipped;
-    if (skipped.size() >= TreeTransfer.MAX_SKIPPED) {
-      return false;
+    String path = Transfer.relative(job.newRoot(), file.path());
+    Counters counters = transfer.counters();
+    LeaseFsException refusal = counters.refusals.get(file.id());
+    boolean added =
+        refusal == null
+            ? counters.skip(path, ErrorCode.CORRUPT, "the source could not read " + path)
+            : counters.skip(
+                path, refusal.code(), path + " does not fit in " + refusal.getMessage());
+    if (added) {
+      known.add(file.id());
     }
-    known.add(file.id());
-    skipped.add(Transfer.relative(job.newRoot(), file.path()));
-    return true;
+    return added;
   }
 
   /**

@@ -4,13 +4,16 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.mirror.tree.Steps.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.ImmutableMap;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +29,7 @@ public final class TreeTransfer {
   /** The most paths in {@link Job#again}. */
   public static final int MAX_AGAIN = 16_384;
 
-  /** A run fails if more paths than this cannot be read at the source. */
+  /** A run fails if more paths than this cannot be copied. */
   public static final int MAX_SKIPPED = 64;
 
   private static final String STAGING_PREFIX = ".leasefs-mirror-";
@@ -208,12 +211,16 @@ public final class TreeTransfer {
   }
 
   /**
-   * The files that the run has left out because the source could not read them, as sorted paths
-   * relative to the root of the new snapshot. The target has their previous versions, or lacks
-   * them.
+   * The entries that the run has left out because they cannot be copied, as sorted paths relative
+   * to the root of the new snapshot. The target has their previous versions, or lacks them.
    */
   public List<String> skipped() {
     return List.copyOf(counters.skipped);
+  }
+
+  /** Why the run has left out entries: the first cause of each kind. */
+  public Map<ErrorCode, String> causes() {
+    return ImmutableMap.copyOf(counters.causes);
   }
 
   private CompletableFuture<Void> copy(
@@ -267,7 +274,12 @@ public final class TreeTransfer {
                   .thenCompose(_ -> placer(transfer, suspects, build))
                   .thenCompose(
                       files ->
-                          new BuildPhase(transfer, changes, TreeWalk.over(steps, entries), files)
+                          new BuildPhase(
+                                  transfer,
+                                  changes,
+                                  TreeWalk.over(steps, entries),
+                                  files,
+                                  mayLeaveOut(build))
                               .run())
                   .thenCompose(_ -> target.delete(transfer.staging().directory()))
                   .thenAccept(_ -> {});
@@ -287,10 +299,19 @@ public final class TreeTransfer {
         .thenApply(
             rule -> {
               var sender = new FileSender(transfer, throttle, rule);
+              var room = new Room(transfer, mayLeaveOut(phase));
               var donors = new Donors(transfer, suspects, phase);
               return new FilePlacer(
-                  transfer, new FileContents(transfer, sender, donors, suspects), suspects, rule);
+                  transfer,
+                  new FileContents(transfer, sender, donors, suspects, room),
+                  suspects,
+                  rule);
             });
+  }
+
+  /** A rollback must be complete, and a cluster that cannot pair by path cannot log gaps. */
+  private boolean mayLeaveOut(Phase phase) {
+    return !sameCluster && phase.isByPath();
   }
 
   private CompletableFuture<ReplicationRule> replicationRule() {

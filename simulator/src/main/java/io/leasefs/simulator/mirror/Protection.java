@@ -56,6 +56,12 @@ final class Protection {
     protect(first.standby.resolve(RestoreChurn.KEPT), () -> protect(root, () -> fillLater(faulty)));
   }
 
+  /** Whether the directory has a quota that may keep a file out. */
+  static boolean isFull(StateView view, FilePath directory) {
+    long limit = view.quota(directory).quota().maxBytes();
+    return limit != Quota.UNLIMITED && limit < AMPLE.maxBytes();
+  }
+
   private void protect(FilePath directory, Runnable then) {
     persist(
         () ->

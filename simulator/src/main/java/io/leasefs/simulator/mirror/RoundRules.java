@@ -64,6 +64,9 @@ final class RoundRules {
   /** A locked schedule that waits for a round locks the last one, which then outlives its use. */
   private final Set<String> locked = new HashSet<>();
 
+  /** When each side last applied an operation while its quota was full. */
+  private final Map<MirroredDirectory, Long> fullNanos = new HashMap<>();
+
   private boolean watching = true;
 
   RoundRules(EventLoop loop, Losses losses, MirroredDirectory source, MirroredDirectory standby) {
@@ -104,6 +107,9 @@ final class RoundRules {
     }
     State before = states.put(side, state);
     followSnapshots(side, view);
+    if (state.role().receives() && Protection.isFull(view, side.path())) {
+      fullNanos.put(side, loop.now());
+    }
     if (before != null && before.role().receives() && state.role().receives()) {
       observers.forEach(observer -> observer.standbyApplied(side, view));
     }
@@ -163,7 +169,7 @@ final class RoundRules {
     FilePath snapshot = SnapshotApi.path(side.path(), standby.lastRound().orElseThrow().snapshot());
     TreeImage received = TreeImage.of(view, snapshot);
     StoredTree stored = StoredTree.of(view, side.path());
-    epoch.gaps = gaps(sent.get(), received, stored);
+    epoch.gaps = gaps(sent.get(), standby, received, stored);
     compare(ROUND, snapshot, received.without(epoch.gaps), sent.get().tree().without(epoch.gaps));
     compare(ROUND, side.path(), TreeImage.of(view, side.path()), received);
     epoch.mirrored = Optional.of(received);
@@ -179,11 +185,18 @@ final class RoundRules {
     observers.forEach(observer -> observer.completed(epoch));
   }
 
-  /** Of a file that the source has lost, the standby may have an earlier version, or none. */
-  private List<String> gaps(Epoch.Content sent, TreeImage received, StoredTree stored) {
+  /**
+   * The standby may have an earlier version, or none, of a file that the source has lost. If its
+   * quota was full during the round, that also holds for the files that it has logged as gaps.
+   */
+  private List<String> gaps(
+      Epoch.Content sent, State standby, TreeImage received, StoredTree stored) {
     Epoch epoch = epoch();
+    boolean wasFull = fullNanos.getOrDefault(epoch.standby, Long.MIN_VALUE) >= sent.takenNanos();
+    Stream<String> refused = standby.gaps().stream().filter(_ -> wasFull).map(path -> "/" + path);
     List<String> gaps =
-        losses.lost(epoch.source, sent.stored()).stream()
+        Stream.concat(losses.lost(epoch.source, sent.stored()).stream(), refused)
+            .distinct()
             .filter(
                 path ->
                     !Objects.equals(received.entries().get(path), sent.tree().entries().get(path)))
