@@ -17,8 +17,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Carries the {@link Gaps} of one round over to the next. The standby logs the files that a round
  * has skipped before the round itself, and drops earlier ones after it. Wherever a mirror dies, the
- * log therefore has all gaps of the last round. Lost files are not logged: fsck finds them, and
- * {@link CorruptFiles} keeps those that it may cease to find.
+ * log therefore has all gaps of the last round. Lost files need no record, since fsck finds them.
  */
 final class GapLog {
   private final Side source;
@@ -30,10 +29,10 @@ final class GapLog {
   }
 
   /** The standby's lost files. A first copy would otherwise reuse those that look right. */
-  CompletableFuture<List<String>> lostFiles(CorruptFiles corrupt) {
+  CompletableFuture<List<String>> lostFiles() {
     return (standby.rounds() == 0
             ? UnreadableSearch.inDirectory(standby.site)
-            : UnreadableSearch.inSnapshot(standby.site, standby.lastRound().snapshot(), corrupt))
+            : UnreadableSearch.inSnapshot(standby.site, standby.lastRound().snapshot()))
         .thenApply(UnreadableFiles::lost);
   }
 

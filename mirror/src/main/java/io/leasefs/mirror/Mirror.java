@@ -10,11 +10,9 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.mirror.tree.TreeComparison;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -46,7 +44,6 @@ public final class Mirror {
   private final Reporter reporter = new Reporter();
   private final LateTickets lateTickets = new LateTickets();
   private final StallPolicy stalls = new StallPolicy();
-  private final Map<Site, CorruptFiles> corruptFiles = new ConcurrentHashMap<>();
   private final AtomicLong lockToken = new AtomicLong();
 
   private volatile boolean stopped;
@@ -254,9 +251,7 @@ public final class Mirror {
    */
   private Rounds rounds(Attempt attempt, Direction direction) {
     admitted = Optional.of(direction);
-    CorruptFiles corrupt =
-        corruptFiles.computeIfAbsent(direction.standby().site, _ -> new CorruptFiles());
-    var watch = new StandbyWatch(attempt, direction.standby(), corrupt, reporter);
+    var watch = new StandbyWatch(attempt, direction.standby(), reporter);
     // The first report must not say that all is well before the standby has been checked.
     var _ =
         watch
@@ -268,7 +263,7 @@ public final class Mirror {
                   whileAdmitted(direction, watch::checkIfDue);
                 });
     whileAdmitted(direction, () -> lateTickets.grantIfMissing(direction.source()));
-    return new Rounds(attempt, direction, corrupt, reporter, lateTickets, stalls);
+    return new Rounds(attempt, direction, reporter, lateTickets, stalls);
   }
 
   private void whileAdmitted(Direction direction, Supplier<CompletableFuture<Void>> task) {

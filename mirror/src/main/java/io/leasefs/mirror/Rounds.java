@@ -38,7 +38,6 @@ final class Rounds {
   private final Attempt attempt;
   private final Side source;
   private final Side standby;
-  private final CorruptFiles corrupt;
   private final Reporter reporter;
   private final LateTickets lateTickets;
   private final StallPolicy stalls;
@@ -48,14 +47,12 @@ final class Rounds {
   Rounds(
       Attempt attempt,
       Direction direction,
-      CorruptFiles corrupt,
       Reporter reporter,
       LateTickets lateTickets,
       StallPolicy stalls) {
     this.attempt = attempt;
     this.source = direction.source();
     this.standby = direction.standby();
-    this.corrupt = corrupt;
     this.reporter = reporter;
     this.lateTickets = lateTickets;
     this.stalls = stalls;
@@ -227,7 +224,7 @@ final class Rounds {
     attempt.tell(
         new MirrorEvent.RoundStarted(source.site, standby.site, sent.snapshot(), sent.number()));
     return gapLog
-        .lostFiles(corrupt)
+        .lostFiles()
         .thenCompose(
             lost ->
                 gapLog
@@ -288,7 +285,7 @@ final class Rounds {
     return snapshotStandby(sent)
         .thenCompose(
             received ->
-                UnreadableSearch.inSnapshot(standby.site, received.snapshot(), corrupt)
+                UnreadableSearch.inSnapshot(standby.site, received.snapshot())
                     .thenApply(
                         unreadable -> new Gaps(transfer.skipped(), transfer.causes(), unreadable))
                     .thenCompose(
@@ -337,7 +334,6 @@ final class Rounds {
   }
 
   private void completed(Round sent, TreeTransfer.Totals totals, Gaps gaps, Start start) {
-    corrupt.keepOnly(gaps.unreadable().all());
     reporter.succeeded(gaps);
     attempt.tell(
         new MirrorEvent.RoundCompleted(

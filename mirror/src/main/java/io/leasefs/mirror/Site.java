@@ -41,13 +41,9 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   /** Returns the files that the last round in this state of a standby does not protect. */
   public CompletableFuture<Gaps> gaps(State state) {
-    return gaps(state, new CorruptFiles());
-  }
-
-  CompletableFuture<Gaps> gaps(State state, CorruptFiles corrupt) {
     return state
         .lastRound()
-        .map(round -> UnreadableSearch.inSnapshot(this, round.snapshot(), corrupt))
+        .map(round -> UnreadableSearch.inSnapshot(this, round.snapshot()))
         .orElse(completedFuture(UnreadableFiles.NONE))
         .thenApply(unreadable -> new Gaps(state.gaps(), unreadable));
   }

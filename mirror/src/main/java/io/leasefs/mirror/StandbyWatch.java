@@ -12,14 +12,12 @@ final class StandbyWatch {
 
   private final Attempt attempt;
   private final Side standby;
-  private final CorruptFiles corrupt;
   private final Reporter reporter;
   private volatile long dueNanos;
 
-  StandbyWatch(Attempt attempt, Side standby, CorruptFiles corrupt, Reporter reporter) {
+  StandbyWatch(Attempt attempt, Side standby, Reporter reporter) {
     this.attempt = attempt;
     this.standby = standby;
-    this.corrupt = corrupt;
     this.reporter = reporter;
     this.dueNanos = attempt.now();
   }
@@ -33,7 +31,7 @@ final class StandbyWatch {
     State state = standby.state();
     return standby
         .site
-        .gaps(state, corrupt)
+        .gaps(state)
         .thenApply(reporter::describe)
         .exceptionally(thrown -> describe(Futures.failureOf(thrown)))
         .thenAccept(

@@ -19,17 +19,14 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Finds the {@link UnreadableFiles} of a tree with {@code fsck}. It reads no data, and needs only
- * one request if the cluster has no unavailable or corrupt chunk, and no {@link CorruptFiles} are
- * known. One request runs at a time.
+ * one request if the cluster has no unavailable or corrupt chunk. One request runs at a time.
  */
 final class UnreadableSearch {
   /** Enough for a reboot. A server in maintenance is awaited until that ends. */
@@ -39,12 +36,6 @@ final class UnreadableSearch {
 
   private final Site site;
   private final FilePath root;
-  private final CorruptFiles corrupt;
-
-  /** The corrupt files of earlier searches that this one has not listed yet. */
-  private final Map<String, ChunkHandle> unlisted;
-
-  private final Set<ChunkHandle> corruptChunks;
   private final Set<ServerId> brieflyDown = new HashSet<>();
   private final Queue<Finding> findings = new ArrayDeque<>();
   private final List<String> lost = new ArrayList<>();
@@ -54,27 +45,18 @@ final class UnreadableSearch {
   private String after = "";
   private FilePath lastFound = FilePath.ROOT;
 
-  private UnreadableSearch(Site site, FilePath root, CorruptFiles corrupt) {
+  private UnreadableSearch(Site site, FilePath root) {
     this.site = site;
     this.root = root;
-    this.corrupt = corrupt;
-    this.unlisted = corrupt.all();
-    this.corruptChunks = Set.copyOf(unlisted.values());
   }
 
   static CompletableFuture<UnreadableFiles> inSnapshot(Site site, String name) {
-    return inSnapshot(site, name, new CorruptFiles());
-  }
-
-  /** Also lists the files that still have a chunk of {@code corrupt}, and adds new ones to it. */
-  static CompletableFuture<UnreadableFiles> inSnapshot(
-      Site site, String name, CorruptFiles corrupt) {
-    return new UnreadableSearch(site, SnapshotApi.path(site.directory(), name), corrupt).run();
+    return new UnreadableSearch(site, SnapshotApi.path(site.directory(), name)).run();
   }
 
   /** Searches the present files, without the snapshots and the trash. */
   static CompletableFuture<UnreadableFiles> inDirectory(Site site) {
-    return new UnreadableSearch(site, site.directory(), new CorruptFiles()).run();
+    return new UnreadableSearch(site, site.directory()).run();
   }
 
   private CompletableFuture<UnreadableFiles> run() {
@@ -82,13 +64,11 @@ final class UnreadableSearch {
         .thenCompose(
             status ->
                 status.reportsIn() && status.unavailable() == 0 && status.damaged() == 0
-                    ? Async.done()
-                    : search(status))
-        .thenCompose(_ -> Async.repeat(this::recallNext))
-        .thenApply(_ -> new UnreadableFiles(lost, waiting));
+                    ? completedFuture(UnreadableFiles.NONE)
+                    : search(status));
   }
 
-  private CompletableFuture<Void> search(ClusterStatus status) {
+  private CompletableFuture<UnreadableFiles> search(ClusterStatus status) {
     reportsIn = status.reportsIn();
     return site.askAdmin(AdminApi::nodes)
         .thenAccept(
@@ -96,35 +76,8 @@ final class UnreadableSearch {
                 nodes.stream()
                     .filter(UnreadableSearch::isBrieflyDown)
                     .forEach(node -> brieflyDown.add(node.server())))
-        .thenCompose(_ -> Async.repeat(this::step));
-  }
-
-  /** Lists the next file that was corrupt earlier, unless it has been replaced or deleted. */
-  private CompletableFuture<Boolean> recallNext() {
-    Iterator<String> paths = unlisted.keySet().iterator();
-    if (isFull() || !paths.hasNext()) {
-      return completedFuture(false);
-    }
-    String path = paths.next();
-    ChunkHandle handle = unlisted.remove(path);
-    return tolerateChanges(
-        site.hasChunk(Site.below(root, path), chunk -> chunk.handle().equals(handle))
-            .thenAccept(
-                present -> {
-                  if (present) {
-                    lost.add(path);
-                  }
-                }));
-  }
-
-  private static CompletableFuture<Boolean> tolerateChanges(CompletableFuture<Void> request) {
-    return Async.tolerate(
-            request, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY, ErrorCode.IS_A_DIRECTORY)
-        .thenApply(_ -> true);
-  }
-
-  private boolean isFull() {
-    return lost.size() + waiting.size() >= UnreadableFiles.MAX_FILES;
+        .thenCompose(_ -> Async.repeat(this::step))
+        .thenApply(_ -> new UnreadableFiles(lost, waiting));
   }
 
   private static boolean isBrieflyDown(NodeStatus node) {
@@ -135,13 +88,18 @@ final class UnreadableSearch {
 
   /** Makes the next request, and returns whether there may be another. */
   private CompletableFuture<Boolean> step() {
-    if (isFull()) {
+    if (lost.size() + waiting.size() >= UnreadableFiles.MAX_FILES) {
       return completedFuture(false);
     }
     while (!findings.isEmpty()) {
       Finding finding = findings.remove();
       if (isSuspect(finding)) {
-        return tolerateChanges(examine(finding));
+        return Async.tolerate(
+                examine(finding),
+                ErrorCode.NOT_FOUND,
+                ErrorCode.NOT_A_DIRECTORY,
+                ErrorCode.IS_A_DIRECTORY)
+            .thenApply(_ -> true);
       }
     }
     return lastPage ? completedFuture(false) : nextPage().thenApply(_ -> true);
@@ -169,9 +127,7 @@ final class UnreadableSearch {
     return site.askAdmin(admin -> admin.chunk(handle))
         .thenCompose(
             chunk ->
-                finding.severity() == Severity.DAMAGED
-                        && hasIntactReplica(chunk)
-                        && !corruptChunks.contains(handle)
+                finding.severity() == Severity.DAMAGED && hasIntactReplica(chunk)
                     ? Async.done()
                     : hasChunk(finding.path(), handle)
                         .thenAccept(
@@ -204,13 +160,8 @@ final class UnreadableSearch {
             || chunk.layout().configuration().members().stream()
                 .anyMatch(member -> brieflyDown.contains(member.server()));
     List<String> names = file.names();
-    String path = String.join("/", names.subList(root.names().size(), names.size()));
-    (mayReturn ? waiting : lost).add(path);
-    unlisted.remove(path);
-    if (!mayReturn
-        && chunk.replicas().stream().anyMatch(replica -> replica.state() == ReplicaState.DAMAGED)) {
-      corrupt.add(path, chunk.layout().handle());
-    }
+    (mayReturn ? waiting : lost)
+        .add(String.join("/", names.subList(root.names().size(), names.size())));
   }
 
   private boolean isLive() {
