@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.workload.ScriptedMount;
 import io.leasefs.simulator.world.ChunkNode;
 import java.nio.ByteBuffer;
@@ -107,6 +108,33 @@ class ScatteredWritesTest {
         mount(2)
             .router()
             .change("snapshot", (master, id) -> master.createSnapshot(id, directory.path(), "s")));
+
+    assertThat(openChunks()).isZero();
+  }
+
+  @Test
+  void snapshotOnSlowDisksWaitsWhileChunksAreBeingSealed() {
+    Rates slow = new Rates(1L << 30, SECOND / 10, 1L << 30, SECOND / 20);
+    script.world.chunkServers().nodes().forEach(node -> node.host().setRates(slow));
+    long start = script.loop.now();
+
+    await(
+        mount(2)
+            .router()
+            .change("snapshot", (master, id) -> master.createSnapshot(id, directory.path(), "s")));
+
+    assertThat(script.loop.now() - start)
+        .as("longer than one seal may take")
+        .isGreaterThan(13 * SECOND);
+  }
+
+  @Test
+  void deletionOfTheDirectorySealsAllChunksWithinASecond() {
+    within(
+        SECOND,
+        mount(2)
+            .router()
+            .change("delete", (master, id) -> master.delete(id, directory.path(), true, true)));
 
     assertThat(openChunks()).isZero();
   }

@@ -229,15 +229,11 @@ final class ChangeService {
     if (!view.exists(path)) {
       return List.of();
     }
-    // Only a tree needs all reopened chunks. Those of other files are skipped after the deletion.
     FileStatus status = view.stat(path);
-    boolean isTree = status.isDirectory() && status.chunkCount() > 0;
-    List<ChunkHandle> open =
-        new ArrayList<>(isTree ? view.fixedChunks() : view.fixedChunks(status.id()));
-    view.usageWithOpenChunks(path)
-        .openChunks()
-        .forEach(chunk -> open.add(view.file(chunk.file()).orElseThrow().chunks().getLast()));
-    return open;
+    // The search below a directory visits the open chunks of all files.
+    return status.isDirectory() && status.chunkCount() == 0
+        ? List.of()
+        : view.snapshots().unsettledChunks(status.id()).stream().map(ChunkEntry::handle).toList();
   }
 
   private static CompletableFuture<Boolean> sealIfDeleted(LeaderState leader, ChunkHandle chunk) {
