@@ -1,6 +1,7 @@
 package io.leasefs.simulator.rules;
 
 import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -46,7 +47,20 @@ final class Redundancy {
   private Optional<ChunkServer.Copy> sealed(Member member, ChunkEntry entry) {
     return Optional.ofNullable(cluster.replica(member, entry.handle()))
         .filter(held -> !cluster.hasFailed(member.server(), held.core().report().disk()))
-        .filter(held -> held.core().report().seal().equals(entry.seal()));
+        .filter(held -> holdsSeal(held.core(), entry));
+  }
+
+  /**
+   * A member that has fsynced the start of the logged version holds all of the chunk, even before
+   * the master's next response tells it that this is committed.
+   */
+  private static boolean holdsSeal(ReplicaCore core, ChunkEntry entry) {
+    long version = entry.active().version();
+    return core.report().seal().equals(entry.seal())
+        || (version > 1
+            && core.report().accepted() == version
+            && core.report().lastSerial() >= entry.seal().orElseThrow().serial()
+            && core.holdsAcknowledged(version, entry.seal()));
   }
 
   /** Whether the member cannot be examined, and the master may not know that yet. */
