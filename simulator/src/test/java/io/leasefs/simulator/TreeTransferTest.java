@@ -228,6 +228,42 @@ class TreeTransferTest {
     script.assertEqual();
   }
 
+  /** A mirror may die after the transfer has deleted its notes, and before it logs the round. */
+  @Test
+  void aLostFileIsNotSentAgainByARunThatFollowsAFinishedOne() {
+    mirrorFilesAndCallThemLost();
+    TransferScript.Job job = script.nextRound();
+    TransferScript.Run first = job.start();
+    first.runUntil(() -> false);
+    assertThat(first.bytesSent()).isEqualTo(3 * CHUNK + 100);
+
+    assertThat(job.finish().bytesSent()).isZero();
+    script.assertEqual();
+  }
+
+  @Test
+  void aLostFileThatAnAbandonedRoundHasReplacedIsNotSentAgain() {
+    mirrorFilesAndCallThemLost();
+    Optional<String> logged = script.base;
+    var lost = standby.chunks(script.copyOfBase.orElseThrow()).keySet();
+    script.nextRound().start().runUntil(() -> false);
+    script.earlier = Optional.of(standby.snapshot());
+    script.rollbackTo(script.copyOfBase.orElseThrow()).finish();
+    script.base = logged;
+
+    assertThat(script.round().bytesSent()).isZero();
+    assertThat(standby.chunks(script.copyOfBase.orElseThrow()).keySet())
+        .doesNotContainAnyElementsOf(lost);
+  }
+
+  private void mirrorFilesAndCallThemLost() {
+    source.create("large", 3, CHUNK);
+    source.link("large", "link");
+    source.put("small", 100);
+    script.round();
+    script.again = List.of("large", "small");
+  }
+
   @Test
   void clonesThatAreSentAgainShareTheirChunksAgain() {
     source.create("b", 3, CHUNK);
@@ -288,7 +324,8 @@ class TreeTransferTest {
     script.round();
     FilePath file = ScriptedTree.path("f");
     ByteBuffer previous = script.sites.await(standby.client.read(file));
-    source.write("f", 0, 100);
+    // The copy keeps an old chunk, so the second run cannot take it for a replacement.
+    source.write("f", Descriptor.APPEND, 100);
     source.setMode("f", 0644);
     TransferScript.Job job = script.nextRound();
     TransferScript.Run first = job.start();

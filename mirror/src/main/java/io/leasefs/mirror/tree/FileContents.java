@@ -135,11 +135,7 @@ final class FileContents {
               var version = new Version(entry, now.resultNow(), previous.resultNow(), share, claim);
               boolean trusted = !suspects.contains(entry);
               Supplier<CompletableFuture<FileStatus>> task =
-                  () ->
-                      version.provide(
-                          present.filter(_ -> trusted),
-                          earlier.filter(_ -> trusted),
-                          sharers.resultNow().files());
+                  () -> version.provide(present, earlier, sharers.resultNow().files());
               // Without a note, a later name or run could not tell that this one has done the work.
               return !trusted || version.looksUnchanged() || sharers.resultNow().namedByOthers()
                   ? once(entry.status(), present, task)
@@ -250,12 +246,12 @@ final class FileContents {
 
     CompletableFuture<FileStatus> provide(
         Optional<FileStatus> present, Optional<String> earlier, List<FilePath> sharers) {
-      boolean inPlace = present.isPresent() && !changed().equals(now.all());
+      boolean inPlace = trusted(present).isPresent() && !changed().equals(now.all());
       return finished(present)
           .thenCompose(
               kept ->
                   orElse(kept, () -> claim.take(inPlace).thenCompose(_ -> fromEarlier(earlier))))
-          .thenCompose(file -> orElse(file, () -> reuse(present, sharers)))
+          .thenCompose(file -> orElse(file, () -> reuse(trusted(present), sharers)))
           .thenCompose(
               file -> {
                 if (file.isPresent()) {
@@ -285,9 +281,24 @@ final class FileContents {
       if (copy.isEmpty() || !Attributes.sameTimeAndLength(now.status(), copy.get())) {
         return completedFuture(Optional.empty());
       }
-      return (looksUnchanged() ? replacesADamagedFile() : completedFuture(true))
+      return mayBeFinished(copy.get())
           .thenCompose(possible -> possible ? isIntact(copy.get()) : completedFuture(false))
           .thenApply(intact -> copy.filter(_ -> intact));
+    }
+
+    private Optional<FileStatus> trusted(Optional<FileStatus> copy) {
+      return copy.filter(_ -> !suspects.contains(entry));
+    }
+
+    /** Rules out an old copy, which may have the right time, length and checksum. */
+    private CompletableFuture<Boolean> mayBeFinished(FileStatus copy) {
+      if (!suspects.contains(entry)) {
+        return looksUnchanged() ? replacesADamagedFile() : completedFuture(true);
+      }
+      // An earlier run may have trusted the copy, and have copied a chunk in order to write to it.
+      return looksUnchanged() && !now.hasChunksOf(previous.orElseThrow())
+          ? completedFuture(false)
+          : suspects.isReplacement(entry, copy);
     }
 
     /** That is what {@link FileRepair} leaves, which has the content from this very copy. */

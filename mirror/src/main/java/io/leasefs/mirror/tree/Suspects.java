@@ -2,6 +2,7 @@ package io.leasefs.mirror.tree;
 
 import static io.leasefs.mirror.tree.Steps.done;
 import static io.leasefs.mirror.tree.Steps.tolerate;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.error.ErrorCode;
@@ -75,6 +76,29 @@ final class Suspects {
 
   Set<String> entriesOf(FilePath directory) {
     return entries.getOrDefault(directory, Set.of());
+  }
+
+  /**
+   * Whether a copy has been written since the last round, because it has no chunk of the copy that
+   * is not trusted. The notes of the run that wrote it may be gone.
+   */
+  CompletableFuture<Boolean> isReplacement(Side entry, FileStatus copy) {
+    TreeTransfer.Job job = transfer.job();
+    if (job.base().isEmpty() || entry.counterpart().isEmpty()) {
+      return completedFuture(false);
+    }
+    ClusterCalls target = transfer.target();
+    return target
+        .findFile(job.inBase(entry.counterpart().get().path()))
+        .thenCompose(
+            old ->
+                old.isEmpty()
+                    ? completedFuture(true)
+                    : Steps.afterBoth(
+                        target.chunks(old.get().path()),
+                        target.chunks(copy.path()),
+                        (before, now) ->
+                            completedFuture(now.shiftsTo(before).asMapOfRanges().isEmpty())));
   }
 
   /** Call it before a copy is changed. Every run visits a new or emptied file anyway. */
