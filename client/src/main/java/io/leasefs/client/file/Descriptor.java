@@ -87,7 +87,7 @@ public final class Descriptor {
   }
 
   public CompletableFuture<Void> resize(long length, Resize direction) {
-    return file.resize(this, length, direction);
+    return Steps.start(() -> file.resize(this, length, direction));
   }
 
   /** Turns some or all of the chunks within a range into holes. */

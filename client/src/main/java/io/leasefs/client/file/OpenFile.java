@@ -394,9 +394,14 @@ public final class OpenFile {
   }
 
   CompletableFuture<Void> resize(Descriptor writer, long length, Resize direction) {
+    // A program that allocates space will write it, and would have to reopen the last chunk.
+    boolean countsAsWrite = direction == Resize.AT_LEAST;
     boolean inMemory;
     long before;
     synchronized (this) {
+      if (countsAsWrite) {
+        writer.beforeWrite();
+      }
       before = losses;
       inMemory = !writing && delegated.resize(id, length, direction);
       if (inMemory) {
@@ -410,7 +415,7 @@ public final class OpenFile {
                 writers
                     .resize(length, direction, nowMillis)
                     .thenRun(() -> delegated.resized(id, length, direction, nowMillis)),
-            false);
+            countsAsWrite);
   }
 
   CompletableFuture<Void> freeChunks(Descriptor writer, HoleChange.Punch range) {

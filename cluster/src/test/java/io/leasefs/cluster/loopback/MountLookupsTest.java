@@ -192,6 +192,17 @@ class MountLookupsTest {
     assertThat(other.stat(path).lengthBytes()).isEqualTo(end);
   }
 
+  /** PostgreSQL extends a table in this way, and writes the pages only later. */
+  @Test
+  void repeatedAllocationNeedsNoLookup() throws IOException {
+    OpenFile file = mount.open(dir, "f", READ_WRITE);
+    assertLookups(0, () -> mount.fs.allocate(file.handle(), end += 8192));
+    assertThat(other.stat(path).lengthBytes()).isEqualTo(end);
+
+    mount.close(file);
+    assertThat(other.stat(path).openWriters()).isZero();
+  }
+
   @Test
   void holesInAnOpenChunkNeedNoLookup() throws IOException {
     OpenFile file = mount.open(dir, "f", READ_WRITE);

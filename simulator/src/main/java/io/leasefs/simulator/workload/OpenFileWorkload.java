@@ -144,8 +144,10 @@ public final class OpenFileWorkload extends SteppedWorkload {
       case 9 -> descriptor.write(Descriptor.APPEND, newBytesAt(expected.length));
       case 10 -> descriptor.writeThrough(Descriptor.APPEND, newBytesAt(expected.length));
       case 11 -> {
-        expected = Arrays.copyOf(expected, anywhere);
-        yield descriptor.resize(anywhere, Resize.EXACTLY);
+        boolean allocates = anywhere % 3 == 0;
+        expected =
+            Arrays.copyOf(expected, allocates ? Math.max(anywhere, expected.length) : anywhere);
+        yield descriptor.resize(anywhere, allocates ? Resize.AT_LEAST : Resize.EXACTLY);
       }
       case 12 -> descriptor.flush().thenCompose(_ -> compare(file));
       case 13 -> closeInChild(descriptor, random.nextBoolean());
