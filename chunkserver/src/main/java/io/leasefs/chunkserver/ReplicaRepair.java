@@ -45,6 +45,7 @@ final class ReplicaRepair {
               blocks.repair(
                   command,
                   stored,
+                  loop.volume().sharedDamage(),
                   (_, repaired, done) ->
                       loop.between(() -> blocksRepaired(loop, stored, repaired, done))));
     } catch (TransientDiskException e) {

@@ -182,6 +182,9 @@ final class VolumeMonitor {
   private void check() {
     if (!knownFailed.get() && !stopped) {
       volume.maintain();
+      for (ReplicaContent content : volume.sharedDamage().step()) {
+        table.corruptionFound(content, "it shares a corrupt block with another replica");
+      }
       drainer.tick();
       verifySuspect();
       stalled = volume.report(table.terms().stallNanos()).stalled();

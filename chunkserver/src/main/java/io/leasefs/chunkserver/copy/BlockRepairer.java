@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.copy;
 import io.leasefs.chunkserver.erasure.Decoding;
 import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
+import io.leasefs.chunkserver.store.SharedDamageSearch;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkApi.ReadPart;
@@ -81,8 +82,10 @@ public final class BlockRepairer {
    *
    * @param stored the replica; it must accept no more mutations and have no outstanding disk
    *     actions
+   * @param sharers is told of the corrupt blocks
    */
-  public void repair(RepairCommand command, StoredChunk stored, Repaired callback) {
+  public void repair(
+      RepairCommand command, StoredChunk stored, SharedDamageSearch sharers, Repaired callback) {
     synchronized (this) {
       if (running.containsKey(command.chunk())
           || !pauses.mayBegin(command.chunk(), command.member().replica(), clock.nanos())) {
@@ -90,7 +93,8 @@ public final class BlockRepairer {
       }
       waiting.put(
           command.chunk(),
-          new Repair(command, stored, callback)); // Replaces an older command for the same chunk.
+          new Repair(
+              command, stored, sharers, callback)); // Replaces an older command for the same chunk.
     }
     beginNext();
   }
@@ -150,6 +154,7 @@ public final class BlockRepairer {
   private final class Repair {
     private final RepairCommand command;
     private final StoredChunk stored;
+    private final SharedDamageSearch sharers;
     private final Repaired callback;
     private final @Nullable StripeDecoder decoder;
     private List<Long> bad = List.of();
@@ -159,7 +164,9 @@ public final class BlockRepairer {
 
     private volatile int replaced;
 
-    Repair(RepairCommand command, StoredChunk stored, Repaired callback) {
+    Repair(
+        RepairCommand command, StoredChunk stored, SharedDamageSearch sharers, Repaired callback) {
+      this.sharers = sharers;
       this.command = command;
       this.stored = stored;
       this.callback = callback;
@@ -183,6 +190,7 @@ public final class BlockRepairer {
 
     private void begin() throws IOException {
       bad = stored.badBlocks(0, Long.MAX_VALUE);
+      sharers.add(stored.handle(), bad);
       repairFrom(0);
     }
 

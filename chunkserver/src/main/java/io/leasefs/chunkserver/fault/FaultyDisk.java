@@ -74,6 +74,11 @@ public final class FaultyDisk implements Disk {
   }
 
   @Override
+  public boolean hasSharedBlocks(String name) throws IOException {
+    return inner.hasSharedBlocks(name);
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     inner.createFolder(name);
   }

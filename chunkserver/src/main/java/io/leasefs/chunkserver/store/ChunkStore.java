@@ -127,6 +127,7 @@ public final class ChunkStore {
   private final Flusher flusher;
   private final ScrubRecord scrubRecord;
   private final CorruptReplicas corrupt;
+  private final SharedDamageSearch sharedDamage;
   private final Executor threads;
   private volatile long quarantinedFiles;
 
@@ -153,6 +154,7 @@ public final class ChunkStore {
         new PackStore(
             with.disk(), openFiles::lazy, with.executor(), with.queues(), with.clock()::nanos);
     this.scrubRecord = new ScrubRecord(with.disk(), with.clock());
+    this.sharedDamage = new SharedDamageSearch(this, with.disk());
     this.corrupt = new CorruptReplicas(this, with.disk(), with.clock());
     this.flusher = new Flusher(openFiles, packs, this::chunks, given.executor(), with.clock());
     this.files = new ReplicaFiles(with, openFiles, record, flusher.writeBack);
@@ -240,6 +242,10 @@ public final class ChunkStore {
 
   ScrubRecord scrubRecord() {
     return scrubRecord;
+  }
+
+  public SharedDamageSearch sharedDamage() {
+    return sharedDamage;
   }
 
   /** Sets who is told of a replica that compaction cannot read. The listener must not block. */

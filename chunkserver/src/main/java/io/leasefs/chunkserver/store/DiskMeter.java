@@ -4,6 +4,7 @@ import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.common.api.SpaceUsage.DiskCursor;
 import io.leasefs.common.api.SpaceUsage.DiskPage;
+import io.leasefs.common.api.SpaceUsage.Extent;
 import io.leasefs.common.api.SpaceUsage.Overhead;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
@@ -26,6 +27,10 @@ import java.util.stream.Stream;
 /** Measures one page of the files in a server's data directories, and sorts them by purpose. */
 public final class DiskMeter {
   private static final int PAGE_FILES = 20_000;
+
+  /** A page ends at this many shared extents, and its last file adds at most as many again. */
+  private static final int PAGE_EXTENTS = 20_000;
+
   private static final long PAGE_NANOS = 1_000_000_000;
 
   private static final List<String> FOLDERS =
@@ -36,7 +41,9 @@ public final class DiskMeter {
 
   private final Map<Overhead, Long> overhead = new EnumMap<>(Overhead.class);
   private final Map<ChunkHandle, Long> replicaBytes = new HashMap<>();
+  private final Map<ChunkHandle, List<Extent>> sharedExtents = new HashMap<>();
   private final DirectorySizes sizes;
+  private int extents;
   private long storedBytes;
 
   private DiskMeter(DirectorySizes sizes) {
@@ -59,7 +66,7 @@ public final class DiskMeter {
             : Optional.empty();
     ChunkStore store = from.disk() < stores.size() ? stores.get(from.disk()) : null;
     if (store == null || store.health().failure().isPresent()) {
-      return new DiskPage("", 0, 0, Map.of(), Map.of(), nextDisk);
+      return new DiskPage("", 0, 0, Map.of(), Map.of(), Map.of(), nextDisk);
     }
     DiskMeter meter = new DiskMeter(Objects.requireNonNull(disks.get(store)));
     if (from.folder() == 0 && from.after().isEmpty()) {
@@ -73,6 +80,7 @@ public final class DiskMeter {
           meter.storedBytes,
           meter.overhead,
           meter.replicaBytes,
+          meter.sharedExtents,
           next);
     } catch (IOException e) {
       throw new LeaseFsException(
@@ -98,7 +106,9 @@ public final class DiskMeter {
       NavigableSet<String> names = sizes.list(folder);
       for (String name : names.tailSet(index == from.folder() ? from.after() : "", false)) {
         sizes.size(folder, name).ifPresent(size -> addFile(folder, name, size, names));
-        if (++files == PAGE_FILES || clock.nanos() - startNanos > PAGE_NANOS) {
+        if (++files == PAGE_FILES
+            || extents >= PAGE_EXTENTS
+            || clock.nanos() - startNanos > PAGE_NANOS) {
           return Optional.of(new DiskCursor(from.disk(), index, name));
         }
       }
@@ -112,8 +122,15 @@ public final class DiskMeter {
     Optional<ChunkHandle> chunk =
         name.endsWith(ChunkNames.DATA) ? ChunkNames.ofPath(name) : Optional.empty();
     if (chunk.isPresent()) {
-      // The master counts the content. It lacks the length of an open chunk, and knows no holes.
+      List<Extent> shared = sizes.sharedExtents(folder, name, PAGE_EXTENTS);
+      if (!shared.isEmpty()) {
+        sharedExtents.put(chunk.get(), shared);
+        extents += shared.size();
+      }
+      // The master counts the content. It lacks the length of an open chunk, and knows neither
+      // holes nor shared blocks.
       if (content < size.lengthBytes()
+          || !shared.isEmpty()
           || siblings.contains(name.replace(ChunkNames.DATA, ChunkNames.JOURNAL))) {
         replicaBytes.put(chunk.get(), content);
       }

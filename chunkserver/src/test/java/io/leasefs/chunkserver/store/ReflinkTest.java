@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.journal.BlockTable;
@@ -16,6 +17,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -105,6 +107,34 @@ class ReflinkTest {
     }
     assertThat(copy(store, COPY)).isEqualTo(2 * BLOCK);
     assertCopyIsIntact(store);
+  }
+
+  @Test
+  void damageInASharedBlockIsFoundInEveryReplicaThatHasIt() throws IOException {
+    ChunkStore store = withOriginal(fixture);
+    for (int handle = 2; handle <= 50; handle++) {
+      var _ = copy(store, new ChunkHandle(handle));
+    }
+    disk.unshare(new ChunkNames(new ChunkHandle(7)).data(), 3 * BLOCK);
+    disk.flipBit(COPY_FILE, 3 * BLOCK, 0);
+
+    store.sharedDamage().add(COPY, List.of(3L));
+    var _ = store.chunk(COPY).orElseThrow().putBack(3, ORIGINAL.content().slice(3 * BLOCK, BLOCK));
+    fixture.runAll();
+
+    List<ReplicaContent> found = new ArrayList<>(store.sharedDamage().step());
+    assertThat(found).as("one step is bounded").hasSizeBetween(1, 32);
+    found.addAll(store.sharedDamage().step());
+    assertThat(found.stream().map(one -> one.handle().value())).hasSize(48).doesNotContain(2L, 7L);
+    assertThat(store.sharedDamage().step()).isEmpty();
+  }
+
+  @Test
+  void damageInAReplicaWithoutSharedBlocksStartsNoSearch() throws IOException {
+    ChunkStore store = withOriginal(fixture);
+    disk.flipBit(ORIGINAL_FILE, 0, 0);
+    store.sharedDamage().add(ORIGINAL.spec().handle(), List.of(0L));
+    assertThat(store.sharedDamage().step()).isEmpty();
   }
 
   @Test

@@ -108,6 +108,7 @@ final class SnapshotCommand extends CommandGroup {
 
           BYTES is the length of a snapshot's files. STORED is the size of the replicas that only
           snapshots still need; a chunk that several share counts for the newest.
+          On XFS and Btrfs they can take far less; 'leasefs df --report' measures that.
           If any is locked, LOCKED shows for how much longer.
 
           Examples:

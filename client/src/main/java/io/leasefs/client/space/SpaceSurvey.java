@@ -24,10 +24,8 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,13 +37,12 @@ import java.util.stream.Stream;
  */
 public final class SpaceSurvey {
   private static final int PARALLEL_SERVERS = 32;
-  private static final int MAX_MEASURED_CHUNKS = 250_000;
   private static final int MAX_NAMED_SERVERS = 5;
 
   /** A chunkserver that is being measured, and its next page. */
   private record Pending(NodeStatus node, CompletableFuture<DiskPage> page) {}
 
-  private final NavigableMap<ChunkHandle, Measured> measured = new TreeMap<>();
+  private final MeasuredChunks measured = new MeasuredChunks();
   private final Map<String, Long> usedByFileSystem = new HashMap<>();
   private final Map<Overhead, Long> overhead = new EnumMap<>(Overhead.class);
   private final Map<String, Share> directories = new HashMap<>();
@@ -129,6 +126,9 @@ public final class SpaceSurvey {
       add(page);
       page.next().ifPresent(next -> running.add(ask(oldest.node, next)));
     }
+    if (waiting.isEmpty() && running.isEmpty()) {
+      measuredBytes -= measured.removeDuplicates();
+    }
   }
 
   private Pending ask(NodeStatus node, DiskCursor cursor) {
@@ -139,23 +139,12 @@ public final class SpaceSurvey {
     measuredBytes += page.storedBytes();
     usedByFileSystem.put(page.fileSystem(), page.fileSystemUsedBytes());
     page.overhead().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
-    page.replicaBytes()
-        .forEach(
-            (chunk, bytes) -> {
-              if (measured.size() < MAX_MEASURED_CHUNKS || measured.containsKey(chunk)) {
-                measured.merge(chunk, new Measured(1, bytes), Measured::plus);
-              } else {
-                warnings.add(
-                    "too many chunks have holes or are compressed; some count at their full length");
-              }
-            });
+    measured.add(page);
   }
 
   /** Returns whether chunks are left. */
   private boolean countPage(AdminApi admin) {
-    Map<ChunkHandle, Measured> next = new HashMap<>();
-    Iterables.limit(measured.tailMap(after, false).entrySet(), SpaceUsage.PAGE_CHUNKS)
-        .forEach(one -> next.put(one.getKey(), one.getValue()));
+    Map<ChunkHandle, Measured> next = measured.after(after, SpaceUsage.PAGE_CHUNKS);
     SpaceUsage.Page page =
         LeaseFs.join(admin.countSpace(new SpaceUsage.Request(directory, after, next)));
     total = total.plus(page.total());
@@ -170,6 +159,10 @@ public final class SpaceSurvey {
   private SpaceReport report(LeaseFs client) {
     if (directories.isEmpty()) {
       client.checkAccess(directory.text(), 0); // Fails if the path does not exist either.
+    }
+    if (measured.isIncomplete()) {
+      warnings.add(
+          "too many chunks have holes, share blocks or are compressed; some count at their full length");
     }
     if (!missing.isEmpty()) {
       warnings.add(

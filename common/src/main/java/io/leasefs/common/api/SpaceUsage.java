@@ -2,6 +2,7 @@ package io.leasefs.common.api;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -94,13 +95,19 @@ public final class SpaceUsage {
     }
   }
 
-  /** What some replicas of a chunk store together, according to their chunkservers. */
+  /**
+   * What some replicas of a chunk store together, according to their chunkservers. A disk block
+   * that several chunks share counts for the newest of them.
+   *
+   * @param sharedBytes the part of the bytes that older chunks have too
+   * @param sharedWith the oldest of those chunks, or the handle 0
+   */
   @Internal
-  public record Measured(int replicas, long bytes) {
-    public Measured plus(Measured other) {
-      return new Measured(replicas + other.replicas, bytes + other.bytes);
-    }
-  }
+  public record Measured(int replicas, long bytes, long sharedBytes, ChunkHandle sharedWith) {}
+
+  /** A range of a file system's addresses. Its length is 0 if its place is not known exactly. */
+  @Internal
+  public record Extent(long start, long lengthBytes) {}
 
   /**
    * Asks the master for one page.
@@ -141,7 +148,9 @@ public final class SpaceUsage {
    * @param fileSystem identifies it across machines; empty if there is no such directory
    * @param storedBytes the blocks of all these files
    * @param overhead is meaningful only as a sum over all pages
-   * @param replicaBytes the content of the replicas that are open or have holes
+   * @param replicaBytes the content of the replicas that are open, or have holes or shared blocks
+   * @param sharedExtents the blocks of those replicas that other files have too; the other figures
+   *     count them for each file
    * @param next empty on the last page
    */
   @Internal
@@ -151,5 +160,6 @@ public final class SpaceUsage {
       long storedBytes,
       Map<Overhead, Long> overhead,
       Map<ChunkHandle, Long> replicaBytes,
+      Map<ChunkHandle, List<Extent>> sharedExtents,
       Optional<DiskCursor> next) {}
 }

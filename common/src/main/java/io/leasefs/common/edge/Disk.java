@@ -39,6 +39,11 @@ public interface Disk {
     return false;
   }
 
+  /** Whether a file has blocks that another one has too. False if that is unknown. */
+  default boolean hasSharedBlocks(String name) throws IOException {
+    return false;
+  }
+
   /** Creates a directory and its missing parents. */
   void createFolder(String name) throws IOException;
 

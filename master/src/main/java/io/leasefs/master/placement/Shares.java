@@ -11,18 +11,34 @@ import java.util.Set;
 public final class Shares {
   /** The space of one server; its capacity is above zero. */
   public record Space(ServerId server, long capacityBytes, long freeBytes, long replicaBytes) {
+    /** Replicas with holes or shared blocks can be longer than all that their disks hold. */
+    long storedBytes() {
+      return Math.clamp(capacityBytes - freeBytes, 0, Math.max(0, replicaBytes));
+    }
+
     double otherUse() {
-      return (double) (capacityBytes - freeBytes - replicaBytes) / capacityBytes;
+      return (double) (capacityBytes - freeBytes - storedBytes()) / capacityBytes;
     }
   }
 
   private final Map<ServerId, Double> otherLoads = new HashMap<>();
+  private final Map<ServerId, Long> savedBytes = new HashMap<>();
   private final double level;
 
   public Shares(List<Space> servers) {
     OtherFiles otherFiles = new OtherFiles(servers.stream().mapToDouble(Space::otherUse));
     servers.forEach(space -> otherLoads.put(space.server(), otherFiles.counted(space.otherUse())));
+    servers.forEach(
+        space -> savedBytes.put(space.server(), space.replicaBytes() - space.storedBytes()));
     level = level(servers);
+  }
+
+  /**
+   * The part of a server's replica bytes that takes space. Moving replicas only because they are
+   * long would turn their shared blocks into separate copies.
+   */
+  public long storedBytes(ServerId server, long replicaBytes) {
+    return Math.max(0, replicaBytes - savedBytes.getOrDefault(server, 0L));
   }
 
   /** Whether these are the servers that were measured. */
@@ -41,7 +57,7 @@ public final class Shares {
 
   /** The load that results from filling the emptiest servers first with all replica bytes. */
   private double level(List<Space> servers) {
-    double bytes = servers.stream().mapToDouble(Space::replicaBytes).sum();
+    double bytes = servers.stream().mapToDouble(Space::storedBytes).sum();
     double capacity = 0;
     Comparator<Space> emptiestFirst = Comparator.comparingDouble(one -> otherLoad(one.server()));
     for (Space space : servers.stream().sorted(emptiestFirst).toList()) {

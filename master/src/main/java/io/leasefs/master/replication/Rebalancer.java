@@ -335,7 +335,10 @@ public final class Rebalancer {
                               server.id(),
                               server.rack(),
                               shares.capacityBytes(server.id(), server.totalBytes()),
-                              view.bytesAt(server.id()) + pending.getOrDefault(server.id(), 0L)))
+                              shares.storedBytes(
+                                  server.id(),
+                                  view.bytesAt(server.id())
+                                      + pending.getOrDefault(server.id(), 0L))))
                   .toList();
             });
     return new BalancePlan(nodes, settings.thresholdPercent());

@@ -21,6 +21,7 @@ import io.leasefs.master.state.namespace.ChunkUses.Kind;
 import io.leasefs.master.state.namespace.ChunkUses.Use;
 import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.term.Slice;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -58,6 +59,7 @@ final class SpaceCount {
   private final Optional<Identity> caller;
   private final CompletableFuture<SpaceUsage.Page> reply;
   private final FilePath directory;
+  private final boolean superuser;
   private final boolean withOverhead;
 
   /** Fails unless the caller may list the directory. */
@@ -74,7 +76,8 @@ final class SpaceCount {
     directory =
         leader.metadata.read(
             view -> new SpaceReads(view).requireListable(request.directory(), caller));
-    withOverhead = directory.isRoot() && caller.map(Identity::isSuperuser).orElse(true);
+    superuser = caller.map(Identity::isSuperuser).orElse(true);
+    withOverhead = directory.isRoot() && superuser;
   }
 
   /** Before the first page, mounts send the changes that they have delayed. */
@@ -117,7 +120,7 @@ final class SpaceCount {
       if (!slice.take()) {
         return true;
       }
-      view.chunk(handle).ifPresent(chunk -> countMembers(view, chunk, uses.of(chunk)));
+      view.chunk(handle).ifPresent(chunk -> countMembers(view, chunk, uses));
       if (withOverhead) {
         countOtherReplicas(view, handle);
       }
@@ -126,16 +129,33 @@ final class SpaceCount {
     return false;
   }
 
-  private void countMembers(StateView view, ChunkEntry chunk, List<Use> uses) {
+  private void countMembers(StateView view, ChunkEntry chunk, ChunkUses all) {
+    List<Use> uses = all.of(chunk);
+    long bytes = storedBytes(view, chunk);
+    Measured measured = request.measured().get(chunk.handle());
+    long shared = measured == null || !superuser ? 0 : Math.min(measured.sharedBytes(), bytes);
+    if (measured != null && shared > 0) {
+      // Disk blocks that two chunks share are kept for the uses of both.
+      List<Use> both = new ArrayList<>();
+      view.chunk(measured.sharedWith()).ifPresent(older -> both.addAll(all.of(older)));
+      both.addAll(uses);
+      var _ = count(view, chunk, both, shared);
+      bytes -= shared;
+    }
+    if (count(view, chunk, uses, bytes) && chunk.loggedLength().isEmpty() && measured == null) {
+      unmeasuredChunks++;
+    }
+  }
+
+  /** Returns whether these bytes of the chunk count for a row. */
+  private boolean count(StateView view, ChunkEntry chunk, List<Use> uses, long bytes) {
     if (uses.isEmpty()) {
       Stripe stripe = view.stripes().of(chunk.handle()).orElse(null);
       // Parity counts through the shares of its data chunks.
       if (withOverhead && (stripe == null || stripe.data().contains(chunk.handle()))) {
-        addOverhead(
-            stripe == null ? Overhead.AWAITING_DELETION : Overhead.STRIPE_REMNANTS,
-            storedBytes(view, chunk));
+        addOverhead(stripe == null ? Overhead.AWAITING_DELETION : Overhead.STRIPE_REMNANTS, bytes);
       }
-      return;
+      return false;
     }
     // A clone that shares all its chunks has a row too, although nothing counts towards it.
     uses.stream()
@@ -146,12 +166,8 @@ final class SpaceCount {
     Use counted = Collections.min(uses, Comparator.comparing(Use::kind));
     String row = counted.row();
     if (row == null) {
-      return;
+      return false;
     }
-    if (chunk.loggedLength().isEmpty() && !request.measured().containsKey(chunk.handle())) {
-      unmeasuredChunks++;
-    }
-    long bytes = storedBytes(view, chunk);
     total = total.plus(share(bytes, counted, uses, use -> use.row() != null));
     directories.merge(row, share(bytes, counted, uses, use -> row.equals(use.row())), Share::plus);
     owners.merge(
@@ -159,6 +175,7 @@ final class SpaceCount {
         share(
             bytes, counted, uses, use -> use.row() != null && use.owner().equals(counted.owner())),
         Share::plus);
+    return true;
   }
 
   /** Deleting frees a chunk only if all its uses are among those that are deleted. */

@@ -9,6 +9,22 @@ import org.junit.jupiter.api.Test;
 
 class RebalanceFreeSpaceTest {
   @Test
+  void replicasThatTakeNoSpaceAreNotMoved() {
+    World world = World.with("cs1", "cs2", "cs3");
+    world.writeSmallFiles(IntStream.range(0, 20).mapToObj(i -> "/f" + i).toList());
+    world.server("empty").start();
+    world.servers.values().forEach(server -> server.freeBytes = 1L << 41);
+    world.pass(2 * SECOND);
+
+    world.get(world.operator.rebalance(new Rebalance.Request(Rebalance.Action.START, 5, 1 << 30)));
+    world.pass(5 * SECOND);
+
+    assertThat(world.server("empty").copies).isEmpty();
+    assertThat(world.get(world.operator.rebalance(Rebalance.Request.STATUS)).state())
+        .isEqualTo(Rebalance.State.BALANCED);
+  }
+
+  @Test
   void serverThatOtherFilesFillReceivesNoReplicas() {
     World world = World.with("cs1", "cs2", "cs3");
     world.writeSmallFiles(IntStream.range(0, 20).mapToObj(i -> "/f" + i).toList());

@@ -1,10 +1,12 @@
 package io.leasefs.server.disk;
 
+import io.leasefs.common.api.SpaceUsage.Extent;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -39,6 +41,11 @@ public final class DirectorySizes {
     } catch (NoSuchFileException e) {
       return new TreeSet<>();
     }
+  }
+
+  /** Up to {@code limit} ranges of the file system that this file shares with others. */
+  public List<Extent> sharedExtents(String folder, String name, int limit) {
+    return Reflinks.sharedExtents(root.resolve(folder).resolve(name), limit);
   }
 
   /** Empty if the file has been deleted. */

@@ -123,6 +123,11 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
+  public boolean hasSharedBlocks(String name) {
+    return !Reflinks.sharedExtents(path(name), 1).isEmpty();
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     Path path = path(name);
     try {

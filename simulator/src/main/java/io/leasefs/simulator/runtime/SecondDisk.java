@@ -46,6 +46,11 @@ public record SecondDisk(SimulatedDisk disk) implements Disk {
   }
 
   @Override
+  public boolean hasSharedBlocks(String name) throws IOException {
+    return disk.hasSharedBlocks(path(name));
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     disk.createFolder(path(name));
   }

@@ -64,6 +64,15 @@ final class WatchedDisk implements Disk {
   }
 
   @Override
+  public boolean hasSharedBlocks(String name) throws IOException {
+    try (var _ = progress.beginCall()) {
+      return disk.hasSharedBlocks(name);
+    } catch (IOException e) {
+      throw progress.failed(e);
+    }
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     try (var _ = progress.beginCall()) {
       disk.createFolder(name);

@@ -3,6 +3,7 @@ package io.leasefs.common.rpc.codec;
 import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.api.SpaceUsage.DiskCursor;
 import io.leasefs.common.api.SpaceUsage.DiskPage;
+import io.leasefs.common.api.SpaceUsage.Extent;
 import io.leasefs.common.api.SpaceUsage.Freed;
 import io.leasefs.common.api.SpaceUsage.Measured;
 import io.leasefs.common.api.SpaceUsage.Overhead;
@@ -15,6 +16,8 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.proto.v1.CountSpaceRequest;
 import io.leasefs.proto.v1.CountSpaceResponse;
 import io.leasefs.proto.v1.DiskCursorProto;
+import io.leasefs.proto.v1.DiskExtentProto;
+import io.leasefs.proto.v1.ExtentsProto;
 import io.leasefs.proto.v1.FreedBytesProto;
 import io.leasefs.proto.v1.MeasureDisksResponse;
 import io.leasefs.proto.v1.MeasuredReplicasProto;
@@ -22,6 +25,7 @@ import io.leasefs.proto.v1.SpaceShareProto;
 import io.leasefs.proto.v1.StoredBytesProto;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -43,6 +47,8 @@ public final class SpaceCodec {
                     MeasuredReplicasProto.newBuilder()
                         .setReplicas(measured.replicas())
                         .setBytes(measured.bytes())
+                        .setSharedBytes(measured.sharedBytes())
+                        .setSharedWith(measured.sharedWith().value())
                         .build()));
     return proto.build();
   }
@@ -54,7 +60,12 @@ public final class SpaceCodec {
         .forEach(
             (chunk, one) ->
                 measured.put(
-                    new ChunkHandle(chunk), new Measured(one.getReplicas(), one.getBytes())));
+                    new ChunkHandle(chunk),
+                    new Measured(
+                        one.getReplicas(),
+                        one.getBytes(),
+                        one.getSharedBytes(),
+                        new ChunkHandle(one.getSharedWith()))));
     return new Request(
         new FilePath(proto.getDirectory()), new ChunkHandle(proto.getAfter()), measured);
   }
@@ -101,8 +112,27 @@ public final class SpaceCodec {
             .setStoredBytes(page.storedBytes());
     page.overhead().forEach((part, bytes) -> proto.putOverhead(part.text(), bytes));
     page.replicaBytes().forEach((chunk, bytes) -> proto.putReplicaBytes(chunk.value(), bytes));
+    page.sharedExtents()
+        .forEach((chunk, all) -> proto.putSharedExtents(chunk.value(), toProto(all)));
     page.next().ifPresent(next -> proto.setNext(toProto(next)));
     return proto.build();
+  }
+
+  private static ExtentsProto toProto(List<Extent> extents) {
+    ExtentsProto.Builder proto = ExtentsProto.newBuilder();
+    for (Extent extent : extents) {
+      proto.addExtents(
+          DiskExtentProto.newBuilder()
+              .setStart(extent.start())
+              .setLengthBytes(extent.lengthBytes()));
+    }
+    return proto.build();
+  }
+
+  private static List<Extent> toModel(ExtentsProto proto) {
+    return proto.getExtentsList().stream()
+        .map(one -> new Extent(one.getStart(), one.getLengthBytes()))
+        .toList();
   }
 
   public static DiskPage toModel(MeasureDisksResponse proto) {
@@ -110,12 +140,17 @@ public final class SpaceCodec {
     proto
         .getReplicaBytesMap()
         .forEach((chunk, bytes) -> replicas.put(new ChunkHandle(chunk), bytes));
+    Map<ChunkHandle, List<Extent>> shared = new HashMap<>();
+    proto
+        .getSharedExtentsMap()
+        .forEach((chunk, all) -> shared.put(new ChunkHandle(chunk), toModel(all)));
     return new DiskPage(
         proto.getFileSystem(),
         proto.getFileSystemUsedBytes(),
         proto.getStoredBytes(),
         overhead(proto.getOverheadMap()),
         replicas,
+        shared,
         proto.hasNext() ? Optional.of(toModel(proto.getNext())) : Optional.empty());
   }
 

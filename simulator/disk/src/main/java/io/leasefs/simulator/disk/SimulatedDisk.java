@@ -423,6 +423,17 @@ public final class SimulatedDisk implements Disk {
   }
 
   @Override
+  public synchronized boolean hasSharedBlocks(String name) {
+    SimulatedContent content = files.get(name);
+    for (long at = 0; content != null && at < content.length(); at += SimulatedContent.PAGE) {
+      if (content.isReflinked(at) && isShared(content, at)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
   public void createFolder(String name) throws IOException {
     hook.before(Operation.CREATE_FOLDER, name);
     synchronized (this) {
