@@ -33,6 +33,7 @@ import io.leasefs.simulator.workload.DeletionWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
 import io.leasefs.simulator.workload.ErasureWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
+import io.leasefs.simulator.workload.FileDefaultsWorkload;
 import io.leasefs.simulator.workload.LinkWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
 import io.leasefs.simulator.workload.MaintenanceWorkload;
@@ -102,6 +103,7 @@ final class Scenario {
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
   private static final long LEVELS = 0x6c6576656c730000L;
   private static final long ACLS = 0x61636c7300000000L;
+  private static final long FILE_DEFAULTS = 0x64656661756c7473L;
   private static final long VERSIONS = 0x76657273696f6e73L;
 
   private static final long MIRROR = 0x6d6972726f720000L;
@@ -394,6 +396,11 @@ final class Scenario {
       client.run(
           new AclWorkload(
               world, client.stack(), delegations, streamOf(ACLS), runs(Workload.UPGRADE)));
+    }
+    if (runs(Workload.FILE_DEFAULTS) && position == 0) {
+      client.run(
+          new FileDefaultsWorkload(
+              world, client.stack(), delegations, streamOf(FILE_DEFAULTS), runs(Workload.UPGRADE)));
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));

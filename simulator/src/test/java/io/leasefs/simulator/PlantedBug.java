@@ -78,6 +78,7 @@ record PlantedBug(
           Workload.LOST_ANSWERS,
           Workload.VERSIONS,
           Workload.ACLS,
+          Workload.FILE_DEFAULTS,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();

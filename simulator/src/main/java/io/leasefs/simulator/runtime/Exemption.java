@@ -11,6 +11,10 @@ package io.leasefs.simulator.runtime;
 public enum Exemption {
   /** An ACL is not as modelled, after a failed change or under a lease that the clocks broke. */
   ACLS_UNCERTAIN("ACLS.uncertain", 0.02),
+  /**
+   * A new file is not as modelled, after a failed change or under a lease that the clocks broke.
+   */
+  FILE_DEFAULTS_UNCERTAIN("FILE_DEFAULTS.uncertain", 0.02),
   /** The clocks drift beyond the bound, so nothing that relies on leases in time is checked. */
   CLOCKS_DRIFT("CLOCKS.drift", 0.125),
   /** Hosts are suspended and wall clocks step, so a client cannot tell how much time has passed. */

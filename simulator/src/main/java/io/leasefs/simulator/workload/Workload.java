@@ -63,7 +63,9 @@ public enum Workload {
   /** Versions in the trash are restored, copied and purged. */
   VERSIONS(3),
   /** ACLs, modes and umasks, with and without delegations. */
-  ACLS(4);
+  ACLS(4),
+  /** The file defaults of directories, with and without delegations. */
+  FILE_DEFAULTS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -1,0 +1,252 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.change.NamespaceClient;
+import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.common.api.Choices;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDefaults;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Exemption;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A mount and another client take turns in one tree. They set file defaults, and create directories
+ * and files. Every new entry must have the settings that its creator chose, and otherwise those of
+ * its directory, or else those of the cluster.
+ */
+public final class FileDefaultsWorkload extends SteppedWorkload {
+  private static final String NAME = "FILE_DEFAULTS";
+  private static final FilePath ROOT = new FilePath("/defaults");
+  private static final int STEPS = 3;
+  private static final int CHANGES = 10;
+
+  /** A file with the settings that it should have, or a directory with its defaults. */
+  private static final class Entry {
+    final FileStatus status;
+    FileDefaults expected;
+
+    Entry(FileStatus status, FileDefaults expected) {
+      this.status = status;
+      this.expected = expected;
+    }
+  }
+
+  private final EventLoop loop;
+  private final DelegatingClient mount;
+  private final SmallFileClient smallFiles;
+  private final NamespaceClient other;
+  private final boolean leasesHold;
+  private final List<Entry> entries = new ArrayList<>();
+  private FileDefaults cluster = FileDefaults.NONE;
+
+  /** Whether a change has failed or was lost, so that the next step needs a new tree. */
+  private boolean uncertain = true;
+
+  /**
+   * @param upgrading whether the cluster starts at a feature level that refuses file defaults
+   */
+  public FileDefaultsWorkload(
+      SimulatedWorld world,
+      ClientStack client,
+      DelegationRules rules,
+      Random random,
+      boolean upgrading) {
+    super(
+        NAME,
+        client,
+        random,
+        STEPS,
+        upgrading
+            ? Set.of(ErrorCode.FENCED, ErrorCode.INVALID_ARGUMENT)
+            : Set.of(ErrorCode.FENCED));
+    SimulatedProcess process = client.process;
+    ClientStack own =
+        new ClientStack(
+            world, process, client.swarm, world.clientNetwork(process), new HostClock(process));
+    this.mount =
+        new DelegatingClient(
+            own, pick(List.of(DelegationWorkload.Mode.values())), _ -> uncertain = true);
+    this.smallFiles = client.newSmallFileClient();
+    this.other = client.newNamespaceClient();
+    this.loop = process.host().loop();
+    this.leasesHold = rules.leasesHold;
+  }
+
+  @Override
+  protected CompletableFuture<?> prepare() {
+    entries.clear();
+    return client
+        .router
+        .greeting()
+        .thenCompose(
+            master -> {
+              cluster =
+                  new FileDefaults(
+                      master.replication(), master.chunkBytes(), Durability.REPLICATED);
+              return client.mkdirs(ROOT.child(newName()));
+            })
+        .thenAccept(
+            made -> {
+              entries.add(new Entry(made, FileDefaults.NONE));
+              uncertain = false;
+            });
+  }
+
+  @Override
+  protected CompletableFuture<?> step() {
+    CompletableFuture<?> done = uncertain ? prepare() : CompletableFuture.allOf();
+    done = done.thenCompose(_ -> set(anyDirectory()));
+    for (int i = 0; i < CHANGES; i++) {
+      done = done.thenCompose(_ -> change());
+    }
+    return done.thenCompose(_ -> mount.sync(entries.getFirst().status))
+        .thenCompose(
+            _ ->
+                CompletableFuture.allOf(
+                    entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
+        .exceptionallyCompose(this::abandon);
+  }
+
+  @Override
+  protected CompletableFuture<?> end() {
+    return mount.close();
+  }
+
+  /**
+   * After a loss, or a lookup under a lease that the clocks have broken, any refusal is possible.
+   */
+  private CompletableFuture<Void> abandon(Throwable failure) {
+    boolean excused = isExempt();
+    uncertain = true;
+    return excused ? CompletableFuture.allOf() : CompletableFuture.failedFuture(failure);
+  }
+
+  /** Most changes are the mount's, because each of the others recalls its delegation. */
+  private CompletableFuture<?> change() {
+    if (uncertain || isFinishing()) {
+      return CompletableFuture.allOf();
+    }
+    Entry directory = anyDirectory();
+    return switch (random.nextInt(12)) {
+      case 0 -> set(directory);
+      case 1, 2 -> put(directory);
+      case 3, 4 -> mkdir(directory);
+      default -> create(directory);
+    };
+  }
+
+  private CompletableFuture<?> set(Entry directory) {
+    directory.expected = anySettings();
+    var change = new PathChange.SetFileDefaults(directory.expected);
+    return (random.nextBoolean() ? mount.namespace : other)
+        .change(directory.status.id(), directory.status.path(), List.of(change))
+        .thenAccept(seen -> check(directory, seen));
+  }
+
+  private CompletableFuture<?> mkdir(Entry parent) {
+    return mount
+        .namespace
+        .create(parent.status, newName(), NewEntry.of(new PathChange.Mkdir(false, 0755)))
+        .thenAccept(seen -> created(seen, parent.expected));
+  }
+
+  /** Power failures need the run's durability, so every file asks for at least that. */
+  private CompletableFuture<?> create(Entry parent) {
+    FileDefaults chosen = FileDefaults.NONE.withDurability(client.swarm.durability());
+    return mount
+        .namespace
+        .createFile(parent.status, newName(), NewEntry.openFile(0644, chosen.durability()))
+        .thenCompose(
+            file -> {
+              if (!parent.expected.isEmpty() && !mount.delegated().isEmpty()) {
+                loop.reached("FILE_DEFAULTS_APPLIED_BY_HOLDER");
+              }
+              created(file.status(), expected(chosen, parent));
+              return ClientStack.andFinally(
+                  file.descriptor().write(0, ByteBuffer.allocate(10)),
+                  _ -> file.descriptor().release());
+            });
+  }
+
+  private CompletableFuture<?> put(Entry parent) {
+    FileDefaults chosen = anySettings().withDurability(client.swarm.durability());
+    var file =
+        new SmallFiles.Create(
+                parent.status.path().child(newName()),
+                false,
+                chosen.replication(),
+                chosen.chunkBytes(),
+                chosen.durability(),
+                0644)
+            .withChoices(
+                Optional.of(
+                    Choices.of(chosen.replication(), chosen.chunkBytes(), chosen.durability())))
+            .withDefaults(cluster.replication(), cluster.chunkBytes());
+    return smallFiles
+        .put(file, ByteBuffer.allocate(10), false, Optional.empty())
+        .thenAccept(seen -> created(seen, expected(chosen, parent)));
+  }
+
+  /** Computed without the production rule, {@link FileDefaults#orElse}. */
+  private FileDefaults expected(FileDefaults chosen, Entry parent) {
+    FileDefaults all = cluster;
+    for (FileDefaults stronger : List.of(parent.expected, chosen)) {
+      all = stronger.replication() == 0 ? all : all.withReplication(stronger.replication());
+      all = stronger.chunkBytes() == 0 ? all : all.withChunkBytes(stronger.chunkBytes());
+      all =
+          stronger.durability() == Durability.SYNCED ? all.withDurability(Durability.SYNCED) : all;
+    }
+    return all;
+  }
+
+  /** Other checks count on two replicas, unless the run has only one. */
+  private FileDefaults anySettings() {
+    int most = client.swarm.replication();
+    return new FileDefaults(
+        pick(List.of(0, Math.min(2, most), most)),
+        (long) random.nextInt(4) << 20,
+        pick(List.of(Durability.values())));
+  }
+
+  private Entry anyDirectory() {
+    return pick(entries.stream().filter(entry -> entry.status.isDirectory()).toList());
+  }
+
+  private void created(FileStatus seen, FileDefaults expected) {
+    entries.add(new Entry(seen, expected));
+    check(entries.getLast(), seen);
+  }
+
+  private CompletableFuture<?> observe(Entry entry) {
+    return client
+        .router
+        .ask("stat", master -> master.stat(entry.status.path()))
+        .thenAccept(seen -> check(entry, seen));
+  }
+
+  private void check(Entry entry, FileStatus seen) {
+    loop.evaluated(NAME);
+    var settings = new FileDefaults(seen.replication(), seen.chunkBytes(), seen.durability());
+    if (!settings.equals(entry.expected) && !isExempt()) {
+      client.violated(NAME, seen.path() + " has " + settings + " instead of " + entry.expected);
+    }
+  }
+
+  private boolean isExempt() {
+    return loop.exempts(Exemption.FILE_DEFAULTS_UNCERTAIN, uncertain || !leasesHold);
+  }
+}
