@@ -25,6 +25,7 @@ nav:
   - Use:
       - Copy files: docs/using/copying.md
       - Mount: docs/using/mount.md
+      - Databases: docs/using/databases.md
       - S3: docs/using/s3.md
       - S3 keys: docs/using/s3-keys.md
       - Get a file back: docs/using/recover-files.md
