@@ -2,7 +2,10 @@ package io.leasefs.client.lock;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
+import io.leasefs.common.api.LockApi.SessionRenewal;
+import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -10,6 +13,7 @@ import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -121,7 +125,9 @@ final class LockSession {
             "open a lock session",
             0,
             master ->
-                master.openLockSession(settings.owner(), settings.ttlNanos(), settings.detached())),
+                master.openLockSession(
+                    new SessionRequest(
+                        settings.owner(), settings.ttlNanos(), settings.detached(), clientKey()))),
         answer -> {
           id = answer.reply();
           if (extend(answer.requested().nanos())) {
@@ -230,8 +236,12 @@ final class LockSession {
             throw new LeaseFsException(
                 ErrorCode.UNKNOWN_SESSION, "it was not renewed within its TTL");
           }
-          return master.renewLockSession(known);
+          return master.renewLockSession(new SessionRenewal(known, clientKey()));
         });
+  }
+
+  private Optional<ClientKey> clientKey() {
+    return Optional.of(ClientKey.of(client.router.client()));
   }
 
   private void renewed(MasterRouter.Timed<List<Long>> answer) {

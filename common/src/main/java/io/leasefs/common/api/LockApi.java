@@ -56,6 +56,27 @@ public interface LockApi {
     return unsupported();
   }
 
+  /** A request for a session, which belongs to the client if that is known. */
+  @Internal
+  record SessionRequest(
+      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {}
+
+  /** Like {@link #openLockSession(String, long, boolean)}. */
+  @Internal
+  default CompletableFuture<SessionId> openLockSession(SessionRequest request) {
+    return openLockSession(request.owner(), request.ttlNanos(), request.detached());
+  }
+
+  /** A renewal. It names the client in case the master does not know whose session this is. */
+  @Internal
+  record SessionRenewal(SessionId session, Optional<ClientKey> client) {}
+
+  /** Like {@link #renewLockSession(SessionId)}. */
+  @Internal
+  default CompletableFuture<List<Long>> renewLockSession(SessionRenewal renewal) {
+    return renewLockSession(renewal.session());
+  }
+
   /** Extends a session by its TTL and returns the numbers of its revoked claims. */
   default CompletableFuture<List<Long>> renewLockSession(SessionId session) {
     return unsupported();

@@ -44,7 +44,8 @@ public enum Feature {
   INHERITED_SETGID(4, "passing the setgid bit on to new directories"),
   FILE_DEFAULTS(4, "the defaults of a directory for its new files"),
   WHITEOUTS(4, "renames that leave a whiteout"),
-  MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files");
+  MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files"),
+  CLIENTS_OF_LOCKS(4, "recording which client has a lock session");
 
   private final int level;
   private final String description;

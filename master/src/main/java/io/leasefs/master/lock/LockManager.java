@@ -1,14 +1,18 @@
 package io.leasefs.master.lock;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.LockStatus;
 import io.leasefs.common.api.LockApi.RangeRequest;
+import io.leasefs.common.api.LockApi.SessionRenewal;
+import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LockLimits;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
@@ -17,6 +21,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.LockTable;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
@@ -132,12 +137,9 @@ public final class LockManager {
   }
 
   public void openSession(
-      String owner,
-      long ttlNanos,
-      boolean detached,
-      Optional<Identity> caller,
-      CompletableFuture<SessionId> reply) {
-    LockLimits.checkOwner(owner);
+      SessionRequest request, Optional<Identity> caller, CompletableFuture<SessionId> reply) {
+    long ttlNanos = request.ttlNanos();
+    LockLimits.checkOwner(request.owner());
     LockLimits.checkTtl(Duration.ofNanos(ttlNanos));
     metadata.read(
         view -> {
@@ -146,7 +148,8 @@ public final class LockManager {
         });
     requireRoom(read(LockTable::sessionCount), MAX_SESSIONS, "lock sessions");
     log.propose(
-        new Operation.OpenLockSession(owner, ttlNanos, detached, caller),
+        new Operation.OpenLockSession(
+            request.owner(), ttlNanos, request.detached(), caller, loggable(request.client())),
         reply,
         (committed, failure) -> {
           if (committed == null) {
@@ -159,7 +162,23 @@ public final class LockManager {
         });
   }
 
-  public void renew(SessionId session, CompletableFuture<List<Long>> reply) {
+  private Optional<ClientKey> loggable(Optional<ClientKey> client) {
+    return client.filter(_ -> metadata.read(StateView::featureLevel).has(Feature.CLIENTS_OF_LOCKS));
+  }
+
+  /** Logs the client of a session that began before the upgrade, or on an unknown connection. */
+  private void recordClient(SessionRenewal renewal) {
+    SessionId id = renewal.session();
+    if (read(locks -> locks.session(id).isPresent() && locks.clientOf(id).isEmpty())) {
+      loggable(renewal.client())
+          .ifPresent(
+              client -> log(new LockUpdate.SetClient(id, client), new CompletableFuture<>()));
+    }
+  }
+
+  public void renew(SessionRenewal renewal, CompletableFuture<List<Long>> reply) {
+    SessionId session = renewal.session();
+    recordClient(renewal);
     long now = clock.nanos();
     boolean renewed = expiry.renew(session, now);
     Runnable answer =
@@ -433,7 +452,7 @@ public final class LockManager {
           rangeNames.addAll(claimed.names());
           removed.addAll(claimed.claims());
         }
-        case LockUpdate.Elapsed _ -> {}
+        case LockUpdate.Elapsed _, LockUpdate.SetClient _ -> {}
       }
     }
     lockEvents.applied(names, due, ordinal);

@@ -1,5 +1,8 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.LockApi.SessionRenewal;
+import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.codec.LockCodec;
 import io.leasefs.common.rpc.codec.RangeLockCodec;
@@ -14,7 +17,9 @@ final class LockOperationCodec {
   private LockOperationCodec() {}
 
   static OpenLockSessionRequest toProto(Operation.OpenLockSession operation) {
-    return LockCodec.open(operation.owner(), operation.ttlNanos(), operation.detached());
+    return LockCodec.toProto(
+        new SessionRequest(
+            operation.owner(), operation.ttlNanos(), operation.detached(), operation.client()));
   }
 
   static ChangeLocksProto toProto(Operation.UpdateLocks operation) {
@@ -34,6 +39,9 @@ final class LockOperationCodec {
       case LockUpdate.Revoke c -> to.setRevoke(LockCodec.revoke(c.name(), c.token()));
       case LockUpdate.SetRange c -> to.setSetRange(RangeLockCodec.toProto(c.request()));
       case LockUpdate.EndSession c -> to.setEndSession(c.session().value());
+      case LockUpdate.SetClient c ->
+          to.setSetClient(
+              LockCodec.toProto(new SessionRenewal(c.session(), Optional.of(c.client()))));
       case LockUpdate.Elapsed c ->
           to.setElapsed(
               LockChangeProto.Elapsed.newBuilder()
@@ -44,7 +52,11 @@ final class LockOperationCodec {
 
   static Operation toModel(OpenLockSessionRequest from, Optional<Identity> creator) {
     return new Operation.OpenLockSession(
-        from.getOwner(), from.getTtlNanos(), from.getDetached(), creator);
+        from.getOwner(),
+        from.getTtlNanos(),
+        from.getDetached(),
+        creator,
+        LockCodec.toModel(from).client());
   }
 
   static Operation toModel(ChangeLocksProto from) {
@@ -63,6 +75,10 @@ final class LockOperationCodec {
       case REVOKE -> new LockUpdate.Revoke(from.getRevoke().getName(), from.getRevoke().getToken());
       case SET_RANGE -> new LockUpdate.SetRange(RangeLockCodec.toModel(from.getSetRange()));
       case END_SESSION -> new LockUpdate.EndSession(new SessionId(from.getEndSession()));
+      case SET_CLIENT ->
+          new LockUpdate.SetClient(
+              LockCodec.toModel(from.getSetClient()),
+              new ClientKey(from.getSetClient().getClient()));
       case ELAPSED ->
           new LockUpdate.Elapsed(
               new SessionId(from.getElapsed().getSession()), from.getElapsed().getNanos());

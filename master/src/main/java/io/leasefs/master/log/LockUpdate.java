@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
@@ -21,6 +22,9 @@ public sealed interface LockUpdate {
 
   /** Removes a session that was closed or has expired, with its claims. */
   record EndSession(SessionId session) implements LockUpdate {}
+
+  /** Names the client of a session that has none. */
+  record SetClient(SessionId session, ClientKey client) implements LockUpdate {}
 
   /** Tells later leaders how much of a session's TTL has passed; 0 after a renewal. */
   record Elapsed(SessionId session, long nanos) implements LockUpdate {}

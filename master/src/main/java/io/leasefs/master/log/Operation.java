@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.Choices;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -833,7 +834,12 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- locks
 
   /** Opens a lock session whose id is the ordinal. */
-  record OpenLockSession(String owner, long ttlNanos, boolean detached, Optional<Identity> creator)
+  record OpenLockSession(
+      String owner,
+      long ttlNanos,
+      boolean detached,
+      Optional<Identity> creator,
+      Optional<ClientKey> client)
       implements Operation {}
 
   /** Applies the changes in order, then grants each free lock with the ordinal as its token. */

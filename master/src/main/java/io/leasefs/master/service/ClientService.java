@@ -786,15 +786,24 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached) {
+    return openLockSession(new SessionRequest(owner, ttlNanos, detached, Optional.empty()));
+  }
+
+  @Override
+  public CompletableFuture<SessionId> openLockSession(SessionRequest request) {
     Optional<Identity> caller = Caller.current();
-    return loop.later(
-        (leader, reply) -> leader.locks.openSession(owner, ttlNanos, detached, caller, reply));
+    return loop.later((leader, reply) -> leader.locks.openSession(request, caller, reply));
   }
 
   @Override
   public CompletableFuture<List<Long>> renewLockSession(SessionId session) {
-    ownership.checkSession(session);
-    return loop.urgently((leader, reply) -> leader.locks.renew(session, reply));
+    return renewLockSession(new SessionRenewal(session, Optional.empty()));
+  }
+
+  @Override
+  public CompletableFuture<List<Long>> renewLockSession(SessionRenewal renewal) {
+    ownership.checkSession(renewal.session());
+    return loop.urgently((leader, reply) -> leader.locks.renew(renewal, reply));
   }
 
   @Override

@@ -3,6 +3,9 @@ package io.leasefs.master.state;
 import static com.google.common.base.Preconditions.checkState;
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.TreeMultimap;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
@@ -62,6 +65,8 @@ public final class LockTable {
   private final NavigableMap<SessionId, SessionState> sessions = new TreeMap<>();
   private final NavigableMap<String, SequencedMap<ClaimId, Claim>> queues = new TreeMap<>();
   private final IdentityTable identities;
+  private final NavigableMap<SessionId, ClientKey> clients = new TreeMap<>();
+  private final SetMultimap<ClientKey, SessionId> sessionsByClient = TreeMultimap.create();
   private RangeLockTable ranges = new RangeLockTable();
   private int claimCount;
   private long grantCount;
@@ -77,6 +82,15 @@ public final class LockTable {
 
   public List<Session> sessions() {
     return sessions.values().stream().map(state -> state.session).toList();
+  }
+
+  /** Empty below feature level 4, and if the master could not tell whose session it is. */
+  public Optional<ClientKey> clientOf(SessionId id) {
+    return Optional.ofNullable(clients.get(id));
+  }
+
+  public List<SessionId> sessionsOf(ClientKey client) {
+    return List.copyOf(sessionsByClient.get(client));
   }
 
   /** The numbers of a session's revoked claims; absent if the session has ended. */
@@ -151,6 +165,7 @@ public final class LockTable {
         new SessionState(
             new Session(id, operation.owner(), operation.ttlNanos(), operation.detached(), 0)));
     identities.addSession(id, IdentityTable.SessionKind.LOCK, operation.creator());
+    operation.client().ifPresent(client -> setClient(id, client));
     return new OperationResult.Registered(id);
   }
 
@@ -164,6 +179,7 @@ public final class LockTable {
         case LockUpdate.Revoke c -> revoke(c.name(), c.token(), changed);
         case LockUpdate.SetRange c -> setRange(c.request());
         case LockUpdate.EndSession c -> endSession(c.session(), changed);
+        case LockUpdate.SetClient c -> setClient(c.session(), c.client());
         case LockUpdate.Elapsed c -> setElapsed(c.session(), c.nanos());
       }
     }
@@ -180,6 +196,8 @@ public final class LockTable {
   void clear() {
     sessions.keySet().forEach(identities::removeSession);
     sessions.clear();
+    clients.clear();
+    sessionsByClient.clear();
     queues.clear();
     claimCount = 0;
     ranges = new RangeLockTable();
@@ -261,7 +279,15 @@ public final class LockTable {
       }
       ranges.endSession(id);
       sessions.remove(id);
+      clientOf(id).ifPresent(client -> sessionsByClient.remove(client, id));
+      clients.remove(id);
       identities.removeSession(id);
+    }
+  }
+
+  private void setClient(SessionId id, ClientKey client) {
+    if (sessions.containsKey(id) && clients.putIfAbsent(id, client) == null) {
+      sessionsByClient.put(client, id);
     }
   }
 
@@ -334,6 +360,21 @@ public final class LockTable {
     }
   }
 
+  void writeClients(StateSink sink) {
+    sink.number(clients.size());
+    clients.forEach(
+        (session, client) -> {
+          sink.number(session.value());
+          sink.number(client.value());
+        });
+  }
+
+  void readClients(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      setClient(new SessionId(source.number()), new ClientKey(source.number()));
+    }
+  }
+
   void invariant() {
     int queued = 0;
     for (var queue : queues.values()) {
@@ -350,5 +391,6 @@ public final class LockTable {
     int claimed = sessions.values().stream().mapToInt(state -> state.claimedNames.size()).sum();
     checkState(queued == claimCount && claimed == claimCount, "lock claims are miscounted");
     ranges.invariant(sessions.keySet());
+    checkState(sessions.keySet().containsAll(clients.keySet()), "client of an ended session");
   }
 }

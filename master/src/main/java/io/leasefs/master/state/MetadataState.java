@@ -477,6 +477,9 @@ public final class MetadataState extends StateView {
     if (namespace.has(Feature.MIRRORS)) {
       mirrors().capture(snapshot);
     }
+    if (namespace.has(Feature.CLIENTS_OF_LOCKS)) {
+      snapshot.add(locks::writeClients);
+    }
     return snapshot;
   }
 
@@ -538,6 +541,9 @@ public final class MetadataState extends StateView {
       chunks.readDetached(source);
       namespace.removals().readPartlyPurged(source);
       state.mirrors().read(source);
+    }
+    if (source.format() >= 13) {
+      state.locks.readClients(source);
     }
     var _ = chunks.effects().take(List.of(), Set.of()); // Old formats are read with put.
     return state;

@@ -2,6 +2,7 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.Choices;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.LockApi.ClaimId;
@@ -1231,7 +1232,12 @@ public final class RandomOperations {
     List<LockTable.Session> sessions = state.locks().sessions();
     if (sessions.size() < 2) {
       return new Operation.OpenLockSession(
-          "été", 5_000_000_000L, random.nextBoolean(), Optional.empty());
+          "été",
+          5_000_000_000L,
+          random.nextBoolean(),
+          Optional.empty(),
+          Optional.of(new ClientKey(wall))
+              .filter(_ -> wall % 2 == 1 && state.featureLevel().has(Feature.CLIENTS_OF_LOCKS)));
     }
     List<LockUpdate> changes = new ArrayList<>();
     for (int left = 1 + random.nextInt(4); left > 0; left--) {
@@ -1243,6 +1249,10 @@ public final class RandomOperations {
           switch (random.nextInt(13)) {
             case 10, 11, 12 -> new LockUpdate.SetRange(new RangeRequest(claim, name, lockRange()));
             case 0 -> new LockUpdate.EndSession(session);
+            case 9 ->
+                state.featureLevel().has(Feature.CLIENTS_OF_LOCKS)
+                    ? new LockUpdate.SetClient(session, new ClientKey(1 + wall % 3))
+                    : new LockUpdate.Elapsed(session, 0);
             case 1 -> new LockUpdate.Elapsed(session, random.nextInt(1_000));
             case 2 -> new LockUpdate.Revoke(name, holder.map(LockTable.Claim::token).orElse(0L));
             case 3, 4 ->

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.PathChange;
@@ -259,7 +260,9 @@ final class FullHeap {
     if (number % 100 == 0) {
       lockSession =
           ((OperationResult.Registered)
-                  apply(new Operation.OpenLockSession(LONG, 1, false, Optional.empty()))
+                  apply(
+                          new Operation.OpenLockSession(
+                              LONG, 1, false, Optional.empty(), Optional.of(new ClientKey(1))))
                       .valueOrThrow())
               .session();
     }

@@ -51,7 +51,8 @@ class IdentityTableTest {
     OperationResult result =
         switch (kind) {
           case WRITE -> request(state.lastApplied(), ETL);
-          case LOCK -> apply(new Operation.OpenLockSession("job", TTL, false, ETL));
+          case LOCK ->
+              apply(new Operation.OpenLockSession("job", TTL, false, ETL, Optional.empty()));
           case CACHE ->
               apply(new Operation.OpenCacheSession(1, new ClientId(1, 1), "job", TTL, ETL, false));
         };

@@ -50,6 +50,7 @@ public final class MasterGroupServer extends RpcService {
   private final IdentityApi identities;
   private final ServerServiceDefinition staleReads;
   private final Supplier<LeaseFsException> notLeader;
+  private final LockClientInterceptor lockClients = new LockClientInterceptor();
 
   /**
    * Wraps the services of one listener.
@@ -82,7 +83,7 @@ public final class MasterGroupServer extends RpcService {
             master.services().stream(),
             Stream.of(
                 MastersRpcs.TABLE.bind(group).build(), IdentityRpcs.TABLE.bind(identities).build()))
-        .map(service -> ServerInterceptors.intercept(service, routing))
+        .map(service -> ServerInterceptors.intercept(service, lockClients, routing))
         .toList();
   }
 

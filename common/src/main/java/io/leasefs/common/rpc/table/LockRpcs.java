@@ -36,29 +36,37 @@ public interface LockRpcs extends LockApi {
       TABLE.add(
           LockServiceGrpc.getOpenLockSessionMethod(),
           Access.CLIENTS,
-          (locks, request) ->
-              locks.openLockSession(
-                  request.getOwner(), request.getTtlNanos(), request.getDetached()),
+          (locks, request) -> locks.openLockSession(LockCodec.toModel(request)),
           LockCodec::toProto,
           LockCodec::toModel);
 
   @Override
   default CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached) {
-    return OPEN_SESSION.call(calls(), LockCodec.open(owner, ttlNanos, detached));
+    return openLockSession(new SessionRequest(owner, ttlNanos, detached, Optional.empty()));
+  }
+
+  @Override
+  default CompletableFuture<SessionId> openLockSession(SessionRequest request) {
+    return OPEN_SESSION.call(calls(), LockCodec.toProto(request));
   }
 
   Rpc<LockSessionProto, List<Long>> RENEW_SESSION =
       TABLE.add(
           LockServiceGrpc.getRenewLockSessionMethod(),
           Access.CLIENTS,
-          (locks, request) -> locks.renewLockSession(LockCodec.toModel(request)),
+          (locks, request) -> locks.renewLockSession(LockCodec.toRenewal(request)),
           revoked -> RenewLockSessionResponse.newBuilder().addAllRevoked(revoked).build(),
           RenewLockSessionResponse::getRevokedList);
 
   @Override
   default CompletableFuture<List<Long>> renewLockSession(SessionId session) {
-    return RENEW_SESSION.call(calls(), LockCodec.toProto(session));
+    return renewLockSession(new SessionRenewal(session, Optional.empty()));
+  }
+
+  @Override
+  default CompletableFuture<List<Long>> renewLockSession(SessionRenewal renewal) {
+    return RENEW_SESSION.call(calls(), LockCodec.toProto(renewal));
   }
 
   Rpc<LockSessionProto, Void> CLOSE_SESSION =
