@@ -40,6 +40,7 @@ nav:
       - Users and security: docs/operating/security.md
       - Space and quotas: docs/operating/quotas.md
       - Monitoring: docs/operating/monitoring.md
+      - Clients: docs/operating/clients.md
       - Servers and disks: docs/operating/servers.md
       - Backup and restore: docs/operating/backup.md
       - Mirror: docs/operating/mirror.md

@@ -18,6 +18,7 @@ import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.lookup.Lookups;
+import io.leasefs.client.meta.Announcer;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
@@ -39,6 +40,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Attributes;
@@ -47,6 +49,7 @@ import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
@@ -66,6 +69,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.Xattrs;
@@ -102,6 +106,7 @@ public final class LeaseFs implements AutoCloseable {
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ClientSession session;
+  private final Announcer announcer;
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
   private final MasterCalls masters;
@@ -144,6 +149,8 @@ public final class LeaseFs implements AutoCloseable {
     this.router =
         new MasterRouter(config.masters(), client, plain, RetryPolicy.DEFAULT, timeoutNanos);
     this.edges = config.credentials().isPresent() ? TokenNetwork.wrap(plain, router) : plain;
+    describe(router, config, plain.clock());
+    this.announcer = Announcer.of(edges, router);
     this.session = new ClientSession(edges, router);
     WriteLimits limits =
         new WriteLimits(
@@ -178,6 +185,21 @@ public final class LeaseFs implements AutoCloseable {
     this.handles = new FileHandles(this, writers, files, readers::forget);
     this.namespace = new NamespaceClient(files, session, handles.table());
     openWriters.add(handles, handles::flushAll);
+  }
+
+  private static void describe(MasterRouter router, LeaseFsConfig config, Clock clock) {
+    Program program = config.program().orElseGet(() -> Program.inThisJvm("java"));
+    ClientDescription atStart =
+        new ClientDescription(
+            LocalHost.name(),
+            ProcessHandle.current().pid(),
+            System.getProperty("user.name", ""),
+            program.name(),
+            program.detail(),
+            Release.CURRENT.version(),
+            0);
+    long started = clock.nanos();
+    router.describeAs(() -> atStart.after((clock.nanos() - started) / 1_000_000));
   }
 
   /** Creates a client. It connects on the first call that needs the cluster. */
@@ -1000,6 +1022,7 @@ public final class LeaseFs implements AutoCloseable {
       metadata.close().join();
     }
     session.stop();
+    announcer.close().join();
     router.close();
     openFiles.end();
     edges.network().close();

@@ -28,6 +28,7 @@ import java.util.function.Consumer;
  * @param cache the settings of the metadata cache; empty for none
  * @param credentials the certificate for a secure cluster; empty for plaintext
  * @param rack the client's rack; empty for that of {@code LEASEFS_RACK}
+ * @param program how the list of clients names this one; empty for the JVM's main class
  */
 public record LeaseFsConfig(
     List<ServerAddress> masters,
@@ -40,7 +41,8 @@ public record LeaseFsConfig(
     boolean writesOn,
     Optional<CacheOptions> cache,
     Optional<Credentials> credentials,
-    Optional<String> rack) {
+    Optional<String> rack,
+    Optional<Program> program) {
   public LeaseFsConfig {
     masters = List.copyOf(masters);
     check(!masters.isEmpty(), "no master address");
@@ -51,6 +53,34 @@ public record LeaseFsConfig(
     check(
         readAheadParts >= 0 && readAheadParts <= 64,
         "read-ahead must be 0 to 64 parts: " + readAheadParts);
+  }
+
+  /** Settings without a program. */
+  public LeaseFsConfig(
+      List<ServerAddress> masters,
+      Optional<String> clusterId,
+      Duration timeout,
+      long writeWindowBytes,
+      int readAheadParts,
+      ReadMode readMode,
+      boolean shortLived,
+      boolean writesOn,
+      Optional<CacheOptions> cache,
+      Optional<Credentials> credentials,
+      Optional<String> rack) {
+    this(
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        writesOn,
+        cache,
+        credentials,
+        rack,
+        Optional.empty());
   }
 
   /** Settings without a rack. */
@@ -177,6 +207,11 @@ public record LeaseFsConfig(
     return with(copy -> copy.rack = Optional.of(checked));
   }
 
+  /** Returns a copy whose client has this name in {@code leasefs client ls}. */
+  public LeaseFsConfig withProgram(Program named) {
+    return with(copy -> copy.program = Optional.of(named));
+  }
+
   /** Returns a copy with this timeout. */
   public LeaseFsConfig withTimeout(Duration bound) {
     return with(copy -> copy.timeout = bound);
@@ -231,7 +266,8 @@ public record LeaseFsConfig(
         copy.writesOn,
         copy.cache,
         copy.credentials,
-        copy.rack);
+        copy.rack,
+        copy.program);
   }
 
   /** The settings, in a form that can be changed. */
@@ -246,5 +282,6 @@ public record LeaseFsConfig(
     Optional<CacheOptions> cache = cache();
     Optional<Credentials> credentials = credentials();
     Optional<String> rack = rack();
+    Optional<Program> program = program();
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.console;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeStatus;
@@ -65,6 +66,7 @@ final class Leader implements AutoCloseable {
     LeaseFsConfig config =
         clientConfig()
             .withTimeout(CLIENT_TIMEOUT)
+            .withProgram(new Program("console", ""))
             .withWriteWindowBytes(WRITE_WINDOW_BYTES)
             .withReadAheadParts(READ_AHEAD_PARTS);
     if (user.isEmpty()) {

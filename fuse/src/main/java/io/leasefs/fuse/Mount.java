@@ -5,15 +5,18 @@ import io.leasefs.client.CacheOptions;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
+import io.leasefs.common.api.Caching;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.rpc.channel.LocalHost;
 import io.leasefs.common.security.Identity;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.kernel.FuseSession;
@@ -63,11 +66,15 @@ public final class Mount implements AutoCloseable {
     parts.register(session::close);
     MEMORY.addClient();
     parts.register(MEMORY::removeClient);
-    String name = "mount " + ProcessHandle.current().pid();
+    String name = sessionName();
+    String program = config.program().map(Program::name).orElse("mount");
     WaitLog waits = new WaitLog(point.path(), start.patience());
     LeaseFs fs =
         InternalAccess.connect(
-            config.withShortLived(false).withCache(new CacheOptions(name, CACHED_PATHS)),
+            config
+                .withShortLived(false)
+                .withProgram(new Program(program, point.path().toString()))
+                .withCache(new CacheOptions(name, CACHED_PATHS)),
             waits,
             MEMORY);
     parts.register(fs::close);
@@ -96,6 +103,12 @@ public final class Mount implements AutoCloseable {
     this.device = point.device();
     parts.register(this::unmount);
     ReadAhead.tryRaise(point.path());
+  }
+
+  /** Names the process as the holders of locks are named. */
+  private static String sessionName() {
+    String name = "mount " + ProcessHandle.current().pid() + "@" + LocalHost.name();
+    return name.substring(0, Math.min(name.length(), Caching.MAX_NAME_CHARS));
   }
 
   /** Mounts, in place of a mount whose process has ended. A live one is ALREADY_EXISTS. */

@@ -2,6 +2,7 @@ package io.leasefs.hadoop;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.Map;
@@ -18,7 +19,7 @@ final class Clients {
 
   /** Returns a new client that has reached its cluster. The caller closes it. */
   static LeaseFs connect(LeaseFsConfig config) {
-    LeaseFs client = LeaseFs.connect(config);
+    LeaseFs client = LeaseFs.connect(config.withProgram(Program.inThisJvm("hadoop")));
     try {
       client.greeting();
       return client;

@@ -7,6 +7,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.s3.access.Adoption;
 import io.leasefs.server.config.Config;
@@ -261,7 +262,10 @@ public final class S3Command extends BaseCommand {
   }
 
   private GatewayConfig gatewayConfig(Config config) {
-    LeaseFsConfig cluster = settings().clientConfig();
+    LeaseFsConfig cluster =
+        settings()
+            .clientConfig()
+            .withProgram(new Program("leasefs s3", config.get(GatewayKeys.LISTEN).toString()));
     if (timeoutNanos() > 0) {
       cluster = cluster.withTimeout(Duration.ofNanos(timeoutNanos()));
     }

@@ -2,6 +2,7 @@ package io.leasefs.cli.chunk;
 
 import com.google.common.collect.Multiset;
 import com.google.common.collect.TreeMultiset;
+import io.leasefs.cli.clients.HolderLines;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -10,6 +11,7 @@ import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -74,6 +76,8 @@ final class WhyCommand extends BaseCommand {
     if (!out().isJson() && chunk.startsWith("/")) {
       holders.stream().filter(holder -> !blocks(holder)).forEach(this::describe);
       describeLocks(FilePath.parse(chunk));
+      HolderLines.fetchIfSupported(this, FilePath.parse(chunk))
+          .ifPresent(found -> HolderLines.lines(found).forEach(out()::line));
     }
     return ExitCode.DONE;
   }
@@ -159,7 +163,7 @@ final class WhyCommand extends BaseCommand {
         (holder.delegates() ? "lookups and changes wait for " : "changes wait for ")
             + holder.name()
             + " (client "
-            + holder.client()
+            + ClientKey.of(holder.client())
             + ") to give up "
             + (holder.inherited()
                 ? (holder.delegates() ? "its delegations" : "its cache leases")

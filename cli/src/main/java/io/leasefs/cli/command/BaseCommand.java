@@ -219,7 +219,8 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** The settings of this run, with their sources. */
   protected Settings settings() {
     if (settings == null) {
-      settings = new Settings(options(), variables(), streams().directory(), this::warn);
+      settings =
+          new Settings(commandName(), options(), variables(), streams().directory(), this::warn);
     }
     return settings;
   }

@@ -7,6 +7,7 @@ import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.config.Credentials;
@@ -52,6 +53,7 @@ public final class Settings {
   /** Outlasts a reboot of the only master. Programs rarely recover from a failed write. */
   private static final Duration MOUNT_TIMEOUT = Duration.ofMinutes(5);
 
+  private final String command;
   private final GlobalOptions options;
   private final Map<String, String> environment;
   private final Path directory;
@@ -60,10 +62,12 @@ public final class Settings {
   private boolean fileIgnored;
 
   Settings(
+      String command,
       GlobalOptions options,
       Map<String, String> environment,
       Path directory,
       Consumer<String> warnings) {
+    this.command = command;
     this.directory = directory;
     this.warnings = warnings;
     this.options = options;
@@ -79,7 +83,7 @@ public final class Settings {
     for (String key : List.of(MASTER, TLS_CERT, TLS_KEY, TLS_CA, RACK)) {
       variables.remove(variableOf(key));
     }
-    return new Settings(chosen, variables, directory, warnings);
+    return new Settings(command, chosen, variables, directory, warnings);
   }
 
   private static String variableOf(String key) {
@@ -197,7 +201,8 @@ public final class Settings {
 
   /** The masters and credentials, with the library's defaults for the rest. */
   public LeaseFsConfig clientConfig() {
-    LeaseFsConfig plain = LeaseFsConfig.of(masters());
+    LeaseFsConfig plain =
+        LeaseFsConfig.of(masters()).withProgram(new Program("leasefs " + command, ""));
     if (!value(RACK).text().isBlank()) {
       plain = read(RACK, plain::withRack);
     }

@@ -1,14 +1,18 @@
 package io.leasefs.cli.namespace;
 
+import io.leasefs.cli.clients.HolderLines;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.HumanValues;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,6 +37,13 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
           "Text with {key} for the keys of the JSON form, or with %%s, %%n and others of GNU stat.")
   private @Nullable String format;
 
+  @Option(
+      names = "--holders",
+      description =
+          "Name the clients that write, lock or have the delegation of it. This is the default"
+              + " for a file with writers.")
+  private boolean holders;
+
   @Mixin private GlobOption glob = new GlobOption();
 
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files and directories.")
@@ -40,6 +51,9 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
 
   @Override
   protected int run() throws Exception {
+    if (holders && format != null) {
+      throw usageError("--holders cannot be used with --format");
+    }
     return each(
         glob.expand(this, paths),
         path -> {
@@ -49,7 +63,24 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
             return;
           }
           Map<String, Object> object = FileRows.json(status);
-          out().answer(object, HumanValues.lines(object));
+          List<String> lines = new ArrayList<>(List.of(HumanValues.lines(object)));
+          holdersOf(path, status)
+              .ifPresent(
+                  found -> {
+                    HolderLines.addTo(object, found);
+                    lines.addAll(HolderLines.lines(found));
+                  });
+          out().answer(object, String.join(System.lineSeparator(), lines));
         });
+  }
+
+  /** Only the leader knows them, so a stale lookup does not ask by itself. */
+  private Optional<Clients.Holders> holdersOf(FilePath path, FileStatus status) {
+    if (holders) {
+      return Optional.of(await(client().admin().fileHolders(path)));
+    }
+    return status.openWriters() > 0 && !acceptsStaleLookups()
+        ? HolderLines.fetchIfSupported(this, path)
+        : Optional.empty();
   }
 }

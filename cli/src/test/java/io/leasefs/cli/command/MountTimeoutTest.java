@@ -18,12 +18,12 @@ class MountTimeoutTest {
     GlobalOptions flags = new GlobalOptions();
     Map<String, String> variables =
         new HashMap<>(Map.of("LEASEFS_CONFIG", file.toString(), "LEASEFS_MASTER", "m1:9800"));
-    Settings unset = new Settings(flags, variables, home, _ -> {});
+    Settings unset = new Settings("mount", flags, variables, home, _ -> {});
     assertThat(unset.mountConfig().timeout()).isEqualTo(Duration.ofMinutes(5));
     assertThat(unset.commandConfig().timeout()).isEqualTo(Duration.ofSeconds(30));
 
     Files.writeString(file, "timeout: 30s\n");
-    Settings set = new Settings(flags, variables, home, _ -> {});
+    Settings set = new Settings("mount", flags, variables, home, _ -> {});
     assertThat(set.mountConfig().timeout()).isEqualTo(Duration.ofSeconds(30));
     variables.put("LEASEFS_TIMEOUT", "8s");
     assertThat(set.mountConfig().timeout()).isEqualTo(Duration.ofSeconds(8));

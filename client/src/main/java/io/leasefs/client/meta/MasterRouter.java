@@ -4,6 +4,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.SmallFiles;
@@ -29,6 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +92,12 @@ public final class MasterRouter {
   private volatile @Nullable MasterRouter parent;
   private volatile Patience patience = Patience.UNTIL_THE_LIMIT;
   private volatile OwnChanges ownChanges = OwnChanges.UNCACHED;
+  private volatile Supplier<ClientDescription> description = () -> ClientDescription.UNKNOWN;
+  private volatile Runnable leaderFound = () -> {};
+
+  /** Whether no leader has answered yet, or since an attempt last failed to reach one. */
+  private volatile boolean seeksLeader = true;
+
   private @Nullable CompletableFuture<Greeting> greeting;
 
   /**
@@ -161,6 +169,7 @@ public final class MasterRouter {
     MasterRouter child = new MasterRouter(masters, other, edges, policy, timeoutNanos);
     child.current = current;
     child.patience = patience;
+    child.description = description;
     child.everAnswered = everAnswered;
     child.parent = this;
     return child;
@@ -199,14 +208,31 @@ public final class MasterRouter {
       asked = new CompletableFuture<>();
       greeting = asked;
     }
-    Futures.pass(ask("the cluster", master -> master.greet(client, edges.locality())), asked);
+    Futures.pass(ask("the cluster", this::greet), asked);
     return asked;
   }
 
   /** Asks for the feature level, which may have risen since the cached greeting. */
   public CompletableFuture<FeatureLevel> featureLevel() {
-    return ask("the cluster", master -> master.greet(client, edges.locality()))
-        .thenApply(Greeting::featureLevel);
+    return ask("the cluster", this::greet).thenApply(Greeting::featureLevel);
+  }
+
+  private CompletableFuture<Greeting> greet(MasterApi master) {
+    return master.greet(client, edges.locality(), description());
+  }
+
+  /** Sets what the greetings say about this client. */
+  public void describeAs(Supplier<ClientDescription> current) {
+    description = current;
+  }
+
+  ClientDescription description() {
+    return description.get();
+  }
+
+  /** Sets who is told of the first answer, and of each that may be from a new leader. */
+  void whenLeaderFound(Runnable listener) {
+    leaderFound = listener;
   }
 
   /**
@@ -279,6 +305,29 @@ public final class MasterRouter {
             .toList();
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> answers.stream().flatMap(one -> one.join().stream()).toList());
+  }
+
+  /** Asks the presumed leader once. The result is empty unless it answers in time. */
+  <T> CompletableFuture<Optional<T>> askLeaderOnce(
+      long limitNanos, Function<MasterApi, CompletableFuture<T>> question) {
+    return askOnce(current, limitNanos, question);
+  }
+
+  /** Like {@link #ask}, for a request whose failures must not be reported to the user. */
+  <T> CompletableFuture<T> askQuietly(
+      String what, Function<MasterApi, CompletableFuture<T>> question) {
+    MasterRouter quiet = child(ids);
+    quiet.patience = Patience.UNTIL_THE_LIMIT;
+    ServerAddress presumed = current;
+    return quiet
+        .ask(what, question)
+        .thenApply(
+            answer -> {
+              if (current.equals(presumed)) {
+                current = quiet.current;
+              }
+              return answer;
+            });
   }
 
   private <T> CompletableFuture<Optional<T>> askOnce(
@@ -488,9 +537,17 @@ public final class MasterRouter {
 
   private void answeredBy(ServerAddress master) {
     current = master;
-    heardNanos = edges.clock().nanos();
+    heardFromLeader();
     everAnswered = true;
     patience.answered(master);
+  }
+
+  private void heardFromLeader() {
+    heardNanos = edges.clock().nanos();
+    if (seeksLeader) {
+      seeksLeader = false;
+      leaderFound.run();
+    }
   }
 
   /** Sets the listener for failed attempts. */
@@ -709,10 +766,12 @@ public final class MasterRouter {
       }
       boolean elsewhere = failure.code().reaction() == ErrorCode.Reaction.RETRY;
       if (!elsewhere || isWaitingAtLeader(failure)) {
-        heardNanos = edges.clock().nanos();
+        heardFromLeader();
         if (failure.code() != ErrorCode.BUSY) {
           queueTime.left(); // The master has looked at the request, so it no longer waits its turn.
         }
+      } else {
+        seeksLeader = true;
       }
       if (failure.reason() == ErrorReason.WAITING_FOR_DELEGATION
           || failure.reason() == ErrorReason.WAITING_FOR_COPY) {

@@ -3,7 +3,9 @@ package io.leasefs.client.meta;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
@@ -74,6 +76,21 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
     return ask("report on the space", 0, admin -> admin.countSpace(request));
+  }
+
+  @Override
+  public CompletableFuture<Clients.Page> listClients(Clients.Query query) {
+    return ask("list of clients", 0, admin -> admin.listClients(query));
+  }
+
+  @Override
+  public CompletableFuture<Clients.Details> getClient(ClientKey client) {
+    return ask("client " + client, 0, admin -> admin.getClient(client));
+  }
+
+  @Override
+  public CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
+    return ask("holders of " + path, 0, admin -> admin.fileHolders(path));
   }
 
   @Override

@@ -39,14 +39,14 @@ import picocli.CommandLine.Model.CommandSpec;
 @Timeout(120)
 class HelpExamplesTest {
   /**
-   * These start or signal whole processes, need a disk or a second cluster, or cannot be undone.
-   * They are parsed here and run by their own tests.
+   * These start or signal whole processes, need a disk, a client or a second cluster, or cannot be
+   * undone. They are parsed here and run by their own tests.
    */
   private static final Pattern PARSED_ONLY =
       Pattern.compile(
           "(mini|master|chunkserver|mount|s3|csi|demo|torture|bench|simulate)( .*)?|fault (kill|freeze) .*--yes"
               + "|snapshot lock .*|masters (add|rm) .*|disk (add|drain|undrain|rm|purge) .*"
-              + "|mirror .*dr:.*");
+              + "|mirror .*dr:.*|client get .*");
 
   private static final String PRELUDE =
       """

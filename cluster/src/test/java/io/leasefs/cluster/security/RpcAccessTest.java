@@ -92,6 +92,8 @@ class RpcAccessTest {
       -a-m ChunkService ServerEvents Fault Scrub ChangeDisk
       -a-m StatisticsService GetStatistics
       ua-m SpaceService CountSpace
+      ua-m ClientsService ListClients GetClient FileHolders
+      ua-m MasterService Announce
       -a-m DiagnosticsService DescribeHost ReadClock ListRegistered CheckLinks MeasureDisks
       ---m DiagnosticsService ProbeLinks
       uacm DirectReadService Offer

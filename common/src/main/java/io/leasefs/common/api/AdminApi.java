@@ -390,6 +390,24 @@ public interface AdminApi {
     return CompletableFuture.failedFuture(new UnsupportedOperationException("countSpace"));
   }
 
+  /** One page of the clients. A user gets only that user's. */
+  @Internal
+  default CompletableFuture<Clients.Page> listClients(Clients.Query query) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("listClients"));
+  }
+
+  /** One client and what it holds. Fails with NOT_FOUND if it is unknown, or another user's. */
+  @Internal
+  default CompletableFuture<Clients.Details> getClient(ClientKey client) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("getClient"));
+  }
+
+  /** Who writes, locks or has the delegation of a path. Needs the permissions of {@code stat}. */
+  @Internal
+  default CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("fileHolders"));
+  }
+
   /** One chunkserver. */
   record NodeStatus(
       ServerId server,

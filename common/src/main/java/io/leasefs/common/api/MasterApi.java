@@ -40,6 +40,19 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
     return greet(client);
   }
 
+  /** Also describes the client to the leader. */
+  @Internal
+  default CompletableFuture<Greeting> greet(
+      ClientId client, Locality locality, ClientDescription description) {
+    return greet(client, locality);
+  }
+
+  /** Keeps a client in the leader's list. Returns the nanoseconds until the next announcement. */
+  @Internal
+  default CompletableFuture<Long> announce(Clients.Announcement announcement) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("announce"));
+  }
+
   /**
    * The identity and settings of the cluster.
    *

@@ -35,6 +35,11 @@ public record Locality(List<String> hostNames, String rack) {
     return name;
   }
 
+  /** The host's first name other than localhost, which is an address if it has no name. */
+  public String hostName() {
+    return hostNames.stream().filter(name -> !name.equals("localhost")).findFirst().orElse("");
+  }
+
   public Locality withRack(String other) {
     return new Locality(hostNames, other);
   }

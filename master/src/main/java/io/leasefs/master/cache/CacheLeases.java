@@ -17,6 +17,8 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.PendingRenewals.Poll;
 import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.lease.CacheHolders;
+import io.leasefs.master.lease.CacheLeaseListing;
 import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.lease.HolderSearch;
@@ -180,6 +182,14 @@ public final class CacheLeases {
 
   public DelegationGrants grants() {
     return grants;
+  }
+
+  public CacheHolders holders() {
+    return table.holders();
+  }
+
+  public CacheLeaseListing listing() {
+    return table.listing();
   }
 
   public Allowances allowances() {

@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheStats;
+import io.leasefs.master.clients.ClientRegistry;
 import io.leasefs.master.cluster.OutageTimers;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
@@ -193,6 +194,15 @@ public final class ControlLoop {
 
   public LeaseFsException notServing() {
     return leadership.notServing();
+  }
+
+  /** The clients of the current term. */
+  public ClientRegistry clients() {
+    return leader.clients;
+  }
+
+  public long nanos() {
+    return clock.nanos();
   }
 
   public CacheStats cacheStats() {

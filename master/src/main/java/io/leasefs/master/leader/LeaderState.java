@@ -3,7 +3,10 @@ package io.leasefs.master.leader;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheLeases;
+import io.leasefs.master.clients.ClientListing;
+import io.leasefs.master.clients.ClientRegistry;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.CorruptionReports;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -127,6 +130,7 @@ public final class LeaderState {
   public final CorruptionReports corruptionReports;
   public final ReplicaFacts replicaFacts;
 
+  public final ClientRegistry clients = new ClientRegistry();
   public final CacheLeases caches;
   public final Reconfigurator reconfigurator;
   private final Reconfigurator.Parts parts;
@@ -646,6 +650,12 @@ public final class LeaderState {
 
   public FailureReports failureReports() {
     return parts.failures();
+  }
+
+  /** What this caller may know of the clients. */
+  public ClientListing clientListing(StateView view, Optional<Identity> caller) {
+    return new ClientListing(
+        view, clients, caches.holders(), caller, term.startNanos(), clock.nanos());
   }
 
   public RetentionPolicy retention() {

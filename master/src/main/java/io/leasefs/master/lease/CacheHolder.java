@@ -142,7 +142,7 @@ public final class CacheHolder implements Blocker {
   }
 
   /** The number of its leases or delegations, revoked or not. */
-  int leaseCount() {
+  public int leaseCount() {
     return session.delegates() ? delegations.size() : granted + unacknowledged.size();
   }
 

@@ -3,6 +3,7 @@ package io.leasefs.master.lease;
 import com.google.common.collect.Iterables;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.CacheSessionEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +22,15 @@ public final class CacheLeaseListing {
 
   public HolderSearch holdersOf(FilePath path) {
     return new HolderSearch(holders, shared, delegated, path);
+  }
+
+  /** A delegated directory, and the session that holds it. */
+  public record Delegated(FilePath directory, CacheSessionEntry session) {}
+
+  /** The delegation of this path or of a directory above it. */
+  public Optional<Delegated> delegationOf(FilePath path) {
+    return Optional.ofNullable(delegated.containing(path))
+        .map(one -> new Delegated(one.directory, one.holder.session()));
   }
 
   /** A page of delegations. The first also has the inherited sessions. */

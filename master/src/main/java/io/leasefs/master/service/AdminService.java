@@ -4,7 +4,9 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Rebalance;
@@ -24,6 +26,8 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.clients.ClientListing;
+import io.leasefs.master.clients.FileHolders;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.leader.ControlLoop;
@@ -126,6 +130,37 @@ public final class AdminService implements AdminApi {
         (leader, reply) ->
             leader.leaderCheck.answer(
                 reply, () -> new SpaceCount(leader, request, caller, reply).start()));
+  }
+
+  @Override
+  public CompletableFuture<Clients.Page> listClients(Clients.Query query) {
+    return aboutClients(listing -> listing.page(query));
+  }
+
+  @Override
+  public CompletableFuture<Clients.Details> getClient(ClientKey client) {
+    return aboutClients(listing -> listing.details(client));
+  }
+
+  @Override
+  public CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
+    Optional<Identity> caller = Caller.current();
+    return query(
+        leader ->
+            leader.metadata.read(
+                view ->
+                    new FileHolders(
+                            view,
+                            leader.clientListing(view, caller),
+                            leader.caches.listing(),
+                            caller)
+                        .of(path)));
+  }
+
+  private <T> CompletableFuture<T> aboutClients(Function<ClientListing, T> question) {
+    Optional<Identity> caller = Caller.current();
+    return query(
+        leader -> leader.metadata.read(view -> question.apply(leader.clientListing(view, caller))));
   }
 
   @Override

@@ -3,6 +3,8 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.HoleChange;
@@ -72,6 +74,7 @@ public final class ClientService implements MasterApi {
   private final ChangeService changes;
   private final Ownership ownership;
   private final NameFilter names;
+  private final ClientContacts contacts;
   private final OpenFileService openFiles;
   private final SpareService spares;
   private final LayoutService chunks;
@@ -100,6 +103,7 @@ public final class ClientService implements MasterApi {
     this.state = state;
     this.ownership = new Ownership(state);
     this.names = new NameFilter(state);
+    this.contacts = new ClientContacts(loop);
     Layouts layouts = new Layouts(side, loop::slowServers);
     this.cacheLookups = new CacheLookups(loop, layouts);
     this.cacheReleases = new CacheReleases(loop, cacheLookups, ownership);
@@ -124,6 +128,13 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
+    return greet(client, locality, ClientDescription.UNKNOWN);
+  }
+
+  @Override
+  public CompletableFuture<Greeting> greet(
+      ClientId client, Locality locality, ClientDescription description) {
+    contacts.greeted(client, locality, description);
     return requests.lookUp(
         view -> {
           String cluster =
@@ -147,6 +158,11 @@ public final class ClientService implements MasterApi {
               view.featureLevel(),
               view.hosts().rackOf(locality).orElse(""));
         });
+  }
+
+  @Override
+  public CompletableFuture<Long> announce(Clients.Announcement announcement) {
+    return contacts.announced(announcement);
   }
 
   @Override
@@ -382,6 +398,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Long> renew(ClientId client, SessionId session) {
     ownership.checkSession(session);
+    contacts.renewed(client, settings.clientTtlNanos() / 10);
     return loop.urgently(
         (leader, answer) -> {
           // Also without TLS: the lease table holds the chunkservers' sessions too.
@@ -425,6 +442,7 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged) {
     ownership.checkSession(session.id());
+    contacts.renewed(session.client(), settings.terms().ttlNanos() / 2);
     return loop.urgently(
         (leader, reply) -> leader.caches.renewSession(session, acknowledged, reply));
   }

@@ -1,7 +1,7 @@
 package io.leasefs.master.state;
 
-import com.google.common.collect.ArrayListMultimap;
-import com.google.common.collect.ListMultimap;
+import com.google.common.collect.TreeMultimap;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
@@ -9,32 +9,43 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The logged cache sessions, which tell a new leader whom it must wait for. */
 final class CacheSessionTable {
   private final Map<SessionId, CacheSessionEntry> sessions = new TreeMap<>();
 
-  /** By the part of the client's id that its writers share. */
-  private final ListMultimap<Long, CacheSessionEntry> byClient = ArrayListMultimap.create();
+  private final TreeMultimap<ClientKey, CacheSessionEntry> byClient =
+      TreeMultimap.create(
+          Comparator.naturalOrder(), Comparator.comparing(CacheSessionEntry::session));
 
   void add(CacheSessionEntry entry) {
     sessions.put(entry.session(), entry);
-    byClient.put(entry.client().high(), entry);
+    byClient.put(ClientKey.of(entry.client()), entry);
   }
 
   void remove(SessionId session) {
     CacheSessionEntry entry = sessions.remove(session);
     if (entry != null) {
-      byClient.remove(entry.client().high(), entry);
+      byClient.remove(ClientKey.of(entry.client()), entry);
     }
   }
 
   List<CacheSessionEntry> of(ClientId client) {
-    return List.copyOf(byClient.get(client.high()));
+    return of(ClientKey.of(client));
+  }
+
+  List<CacheSessionEntry> of(ClientKey client) {
+    return List.copyOf(byClient.get(client));
+  }
+
+  @Nullable ClientKey ceiling(ClientKey from) {
+    return byClient.keySet().ceiling(from);
   }
 
   /** Rejects a change from an earlier term: it was not checked against the current leases. */

@@ -1,11 +1,13 @@
 package io.leasefs.server.rpc;
 
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.rpc.codec.ClusterCodec;
 import io.leasefs.common.rpc.table.AdminRpcs;
+import io.leasefs.common.rpc.table.ClientsRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
@@ -53,12 +55,14 @@ public final class MasterServer extends RpcService {
                     "Heartbeat", this::heartbeat))
             .build();
     return List.of(
-        MasterRpcs.TABLE.bind(master).build(),
+        ServerInterceptors.intercept(
+            MasterRpcs.TABLE.bind(master).build(), new AddressInterceptor()),
         LockRpcs.TABLE.bind(master).build(),
         MirrorRpcs.TABLE.bind(master).build(),
         SnapshotRpcs.TABLE.bind(master).build(),
         AdminRpcs.TABLE.bind(admin).build(),
         SpaceRpcs.TABLE.bind(admin).build(),
+        ClientsRpcs.TABLE.bind(admin).build(),
         clusterService);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.DiagnosticsApi;
 import io.leasefs.common.api.LockApi;
@@ -133,7 +134,7 @@ class EveryMethodTest {
           .as("seed %s", seed)
           .isEqualTo(expected.get().arguments());
       assertThat(given.subList(arguments.length, given.size()))
-          .isSubsetOf(0, List.of(), Locality.UNKNOWN);
+          .isSubsetOf(0, List.of(), Locality.UNKNOWN, ClientDescription.UNKNOWN);
     }
   }
 }

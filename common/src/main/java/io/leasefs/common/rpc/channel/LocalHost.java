@@ -24,7 +24,7 @@ public final class LocalHost {
   /** Without a configured rack, that of {@code LEASEFS_RACK} is used. */
   public static Locality locality(Optional<String> rack) {
     Set<String> names = new LinkedHashSet<>();
-    String name = hostName().strip().toLowerCase(Locale.ROOT);
+    String name = name().toLowerCase(Locale.ROOT);
     names.add("localhost");
     names.add(name);
     names.add(name.substring(0, Math.max(0, name.indexOf('.'))));
@@ -42,11 +42,12 @@ public final class LocalHost {
     }
   }
 
-  private static String hostName() {
+  /** Empty if it is unknown. */
+  public static String name() {
     try {
-      return Files.readString(Path.of("/proc/sys/kernel/hostname"));
+      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
     } catch (IOException notLinux) {
-      return System.getenv().getOrDefault("HOSTNAME", "");
+      return System.getenv().getOrDefault("HOSTNAME", "").strip();
     }
   }
 

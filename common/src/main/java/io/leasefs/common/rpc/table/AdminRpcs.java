@@ -4,7 +4,9 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.IdentityApi;
@@ -21,6 +23,7 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.CopiesCodec;
 import io.leasefs.common.rpc.codec.ErasureCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
@@ -45,8 +48,10 @@ import io.leasefs.proto.v1.DrainRequest;
 import io.leasefs.proto.v1.ErasurePoliciesRequest;
 import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
+import io.leasefs.proto.v1.FileHoldersRequest;
 import io.leasefs.proto.v1.FinalizeUpgradeRequest;
 import io.leasefs.proto.v1.FinalizeUpgradeResponse;
+import io.leasefs.proto.v1.GetClientRequest;
 import io.leasefs.proto.v1.GetCopyRateRequest;
 import io.leasefs.proto.v1.LeasesRequest;
 import io.leasefs.proto.v1.LeasesResponse;
@@ -134,6 +139,23 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
     return SpaceRpcs.COUNT.call(calls(), SpaceCodec.toProto(request));
+  }
+
+  @Override
+  default CompletableFuture<Clients.Page> listClients(Clients.Query query) {
+    return ClientsRpcs.LIST.call(calls(), ClientsCodec.toProto(query));
+  }
+
+  @Override
+  default CompletableFuture<Clients.Details> getClient(ClientKey client) {
+    return ClientsRpcs.GET.call(
+        calls(), GetClientRequest.newBuilder().setClient(client.value()).build());
+  }
+
+  @Override
+  default CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
+    return ClientsRpcs.FILE_HOLDERS.call(
+        calls(), FileHoldersRequest.newBuilder().setPath(path.text()).build());
   }
 
   Rpc<DrainRequest, Void> DRAIN =

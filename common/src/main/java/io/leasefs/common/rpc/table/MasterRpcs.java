@@ -5,6 +5,8 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi;
@@ -32,6 +34,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
 import io.leasefs.common.rpc.codec.ChecksumsCodec;
+import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.PathChangeCodec;
@@ -42,6 +45,8 @@ import io.leasefs.common.rpc.codec.VersionsCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
 import io.leasefs.proto.v1.AllocateSpareRequest;
+import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.AnnounceResponse;
 import io.leasefs.proto.v1.AttachSpareRequest;
 import io.leasefs.proto.v1.AttachSpareResponse;
 import io.leasefs.proto.v1.CacheChangePathRequest;
@@ -117,7 +122,8 @@ public interface MasterRpcs extends MasterApi {
           (master, request) ->
               master.greet(
                   ProtoCodec.toModel(request.getClient()),
-                  ProtoCodec.toModel(request.getLocality())),
+                  ProtoCodec.toModel(request.getLocality()),
+                  ClientsCodec.toModel(request.getDescription())),
           MasterCodec::toProto,
           MasterCodec::toModel);
 
@@ -128,12 +134,32 @@ public interface MasterRpcs extends MasterApi {
 
   @Override
   default CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
+    return greet(client, locality, ClientDescription.UNKNOWN);
+  }
+
+  @Override
+  default CompletableFuture<Greeting> greet(
+      ClientId client, Locality locality, ClientDescription description) {
     return GREET.call(
         calls(),
         GreetRequest.newBuilder()
+            .setDescription(ClientsCodec.toProto(description))
             .setLocality(ProtoCodec.toProto(locality))
             .setClient(ProtoCodec.toProto(client))
             .build());
+  }
+
+  Rpc<AnnounceRequest, Long> ANNOUNCE =
+      TABLE.add(
+          MasterServiceGrpc.getAnnounceMethod(),
+          Access.CLIENTS,
+          (master, request) -> master.announce(ClientsCodec.toModel(request)),
+          interval -> AnnounceResponse.newBuilder().setIntervalNanos(interval).build(),
+          AnnounceResponse::getIntervalNanos);
+
+  @Override
+  default CompletableFuture<Long> announce(Clients.Announcement announcement) {
+    return ANNOUNCE.call(calls(), ClientsCodec.toProto(announcement));
   }
 
   Rpc<CreateRequest, OpenFile> CREATE =

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.session;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.RequestId;
@@ -68,6 +69,12 @@ public final class RequestHistory {
         .stream()
         .flatMap(client -> client.session.stream())
         .toList();
+  }
+
+  /** The lowest key of a client that is not below this one. */
+  public @Nullable ClientKey ceiling(ClientKey from) {
+    ClientId found = clients.ceilingKey(new ClientId(from.value(), 0));
+    return found == null ? null : ClientKey.of(found);
   }
 
   /** A new session of a new or returning client. */

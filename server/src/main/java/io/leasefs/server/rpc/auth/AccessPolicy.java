@@ -9,6 +9,7 @@ import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.table.Access;
 import io.leasefs.common.rpc.table.AdminRpcs;
 import io.leasefs.common.rpc.table.ChunkRpcs;
+import io.leasefs.common.rpc.table.ClientsRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
 import io.leasefs.common.rpc.table.DiagnosticsRpcs;
 import io.leasefs.common.rpc.table.IdentityRpcs;
@@ -47,6 +48,7 @@ public final class AccessPolicy {
             ClusterRpcs.TABLE,
             StatisticsRpcs.TABLE,
             SpaceRpcs.TABLE,
+            ClientsRpcs.TABLE,
             DiagnosticsRpcs.TABLE,
             ChunkRpcs.TABLE)
         .forEach(table -> RULES.putAll(table.access()));

@@ -1,0 +1,91 @@
+package io.leasefs.cli.clients;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.HumanValues;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.common.api.Clients;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs client get}. */
+@Command(
+    name = "get",
+    description = "Show one client with its open files, locks and delegations.",
+    footer =
+        """
+        Examples:
+          leasefs client get 3fa9
+          leasefs client get 3fa9 --json
+        """)
+final class ClientGetCommand extends BaseCommand {
+  @Parameters(paramLabel = "ID", description = ClientIds.HELP)
+  private String id = "";
+
+  @Override
+  protected int run() {
+    Clients.Details details = await(client().admin().getClient(ClientIds.resolve(this, id)));
+    Map<String, Object> json = ClientText.json(details.status());
+    json.put("holdings", details.holdings().stream().map(ClientGetCommand::json).toList());
+    List<String> sections = new ArrayList<>();
+    sections.add(observed(details.status()));
+    sections.add(reported(details.status()));
+    if (!details.holdings().isEmpty()) {
+      sections.add(holdings(details));
+    }
+    out().answer(json, String.join("\n\n", sections));
+    return ExitCode.DONE;
+  }
+
+  private static Map<String, Object> json(Clients.Holding holding) {
+    return Json.object("kind", ClientText.word(holding.kind()), "name", holding.name());
+  }
+
+  private static String observed(Clients.Status status) {
+    return HumanValues.lines(
+        Json.object(
+            "id", status.client(),
+            "state", ClientText.word(status.state()),
+            "last contactMillis", status.silentMillis(),
+            "identity",
+                status.identity().isEmpty()
+                    ? "none (no certificate)"
+                    : status.identity() + " (proved by its certificate)",
+            "address",
+                status.address().isEmpty()
+                    ? "unknown"
+                    : status.address() + " (as the master sees it)",
+            "open files", status.openFiles(),
+            "locks", status.locks(),
+            "delegations", status.delegations(),
+            "cache leases", status.cacheLeases()));
+  }
+
+  private static String reported(Clients.Status status) {
+    Map<String, Object> said = ClientText.reported(status);
+    return said.isEmpty()
+        ? "It has not described itself to this leader."
+        : section("It says about itself (not verified):", HumanValues.lines(said));
+  }
+
+  private static String holdings(Clients.Details details) {
+    List<String> lines = new ArrayList<>();
+    for (Clients.Holding one : details.holdings()) {
+      lines.add("%-16s  %s".formatted(ClientText.word(one.kind()), Printable.of(one.name())));
+    }
+    Clients.Status status = details.status();
+    int omitted = status.openFiles() + status.locks() + status.delegations() - lines.size();
+    if (omitted > 0) {
+      lines.add("and " + omitted + " more");
+    }
+    return section("It holds:", String.join("\n", lines));
+  }
+
+  private static String section(String title, String body) {
+    return title + "\n" + body.indent(2).stripTrailing();
+  }
+}

@@ -1,0 +1,63 @@
+package io.leasefs.cli.clients;
+
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Finds clients by the first digits of their ids. */
+public final class ClientIds {
+  /** The description of a command's parameter. */
+  public static final String HELP = "A client's id, or enough of its first digits.";
+
+  private ClientIds() {}
+
+  /**
+   * Returns the one client whose id begins so. Clients that {@code client ls} shows only with
+   * {@code --all} count only if no other matches. A whole id is returned without asking.
+   */
+  public static ClientKey resolve(BaseCommand command, String prefix) {
+    ClientKey first = ClientKey.first(prefix);
+    if (prefix.isEmpty()) {
+      throw invalid("the client's id is empty", "see 'leasefs client ls'");
+    }
+    if (prefix.length() == ClientKey.DIGITS) {
+      return first;
+    }
+    List<ClientKey> found = new ArrayList<>();
+    forEach(command, prefix, false, status -> found.add(status.client()));
+    if (found.isEmpty()) {
+      forEach(command, prefix, true, status -> found.add(status.client()));
+    }
+    if (found.isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, "no client's id begins with " + prefix, "see 'leasefs client ls'");
+    }
+    if (found.size() > 1) {
+      throw invalid(
+          "the ids of %d clients begin with %s, such as %s and %s"
+              .formatted(found.size(), prefix, found.get(0), found.get(1)),
+          "give more digits");
+    }
+    return found.getFirst();
+  }
+
+  /** Visits the clients of all pages; see {@link Clients.Query}. */
+  public static void forEach(
+      BaseCommand command, String prefix, boolean all, Consumer<Clients.Status> visitor) {
+    Optional<ClientKey> from = Optional.empty();
+    do {
+      Clients.Page page =
+          command.await(command.client().admin().listClients(new Clients.Query(prefix, all, from)));
+      page.clients().forEach(visitor);
+      from = page.next();
+    } while (from.isPresent());
+  }
+}

@@ -1,0 +1,82 @@
+package io.leasefs.cli.clients;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Says who holds a file, for {@code stat} and {@code why}. */
+public final class HolderLines {
+  private HolderLines() {}
+
+  /** Empty if the master is too old to tell. */
+  public static Optional<Clients.Holders> fetchIfSupported(BaseCommand command, FilePath path) {
+    return Tolerated.ifSupported(() -> command.await(command.client().admin().fileHolders(path)));
+  }
+
+  /** Adds the holders to a file's JSON. */
+  public static void addTo(Map<String, Object> file, Clients.Holders found) {
+    file.put("holders", found.holders().stream().map(HolderLines::json).toList());
+    if (found.omitted() > 0) {
+      file.put("omittedHolders", found.omitted());
+    }
+  }
+
+  private static Map<String, Object> json(Clients.Holder holder) {
+    return Json.object(
+        "kind", ClientText.word(holder.held().kind()),
+        "name", holder.held().name(),
+        "client", holder.client().map(ClientText::json).orElse(null));
+  }
+
+  /** One escaped sentence for each holder. */
+  public static List<String> lines(Clients.Holders found) {
+    List<String> lines = new ArrayList<>(found.holders().stream().map(HolderLines::line).toList());
+    if (found.omitted() > 0) {
+      lines.add("and " + found.omitted() + " more holders");
+    }
+    return lines;
+  }
+
+  private static String line(Clients.Holder holder) {
+    String what =
+        switch (holder.held().kind()) {
+          case WRITER -> "open for writing";
+          case EXCLUSIVE_WRITER -> "open for exclusive writing";
+          case DELEGATION -> "delegated with " + holder.held().name();
+          case FILE_LOCK, LOCK -> "locked";
+        };
+    String who =
+        holder.client().map(HolderLines::name).orElse("another user's client, or an unknown one");
+    return Printable.of(what + ": " + who);
+  }
+
+  /** What the master knows of the client, and then what the client says. */
+  private static String name(Clients.Status client) {
+    String host = client.description().host();
+    long pid = client.description().pid();
+    String said =
+        words(ClientText.program(client), pid == 0 ? "" : "pid " + pid, with("on ", host));
+    return words(
+        "client " + client.client(),
+        with("of ", client.identity()),
+        with("at ", client.address()),
+        client.state() == Clients.State.ACTIVE ? "" : "[" + ClientText.word(client.state()) + "]",
+        said.isEmpty() ? "" : "(says: " + said + ")");
+  }
+
+  private static String with(String preposition, String word) {
+    return word.isEmpty() ? "" : preposition + word;
+  }
+
+  private static String words(String... words) {
+    return String.join(" ", Stream.of(words).filter(word -> !word.isEmpty()).toList());
+  }
+}

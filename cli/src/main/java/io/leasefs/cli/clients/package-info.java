@@ -1,0 +1,5 @@
+/** Commands about the clients of a cluster. */
+@NullMarked
+package io.leasefs.cli.clients;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,214 @@
+package io.leasefs.master.clients;
+
+import static io.leasefs.common.api.Clients.Details.MAX_HOLDINGS;
+
+import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.api.Clients.Holding;
+import io.leasefs.common.api.Clients.Kind;
+import io.leasefs.common.api.Clients.State;
+import io.leasefs.common.api.Clients.Status;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.clients.ClientRegistry.Entry;
+import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.lease.CacheHolders;
+import io.leasefs.master.state.ClientReads;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.namespace.KnownNames;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Answers one caller's question about clients, from the registry and the logged sessions. A user
+ * sees only that user's clients. Control loop only; it must not be kept beyond the read of its
+ * view.
+ */
+public final class ClientListing {
+  /** A page ends after this many clients, or after this many keys and sessions were looked at. */
+  static final int PAGE = 250;
+
+  static final int MAX_STEPS = 2_000;
+
+  private final StateView view;
+  private final ClientReads logged;
+  private final ClientRegistry registry;
+  private final CacheHolders caches;
+  private final Optional<Identity> caller;
+  private final KnownNames names;
+  private final long termStartNanos;
+  private final long now;
+  private int steps;
+
+  /** The parts of a client that the caller may see. */
+  private record Client(
+      ClientKey key, Optional<Entry> entry, List<SessionId> writers, List<CacheHolder> caches) {
+
+    Stream<SessionId> sessions() {
+      return Stream.concat(writers.stream(), caches.stream().map(one -> one.session().session()));
+    }
+  }
+
+  public ClientListing(
+      StateView view,
+      ClientRegistry registry,
+      CacheHolders caches,
+      Optional<Identity> caller,
+      long termStartNanos,
+      long now) {
+    this.view = view;
+    this.logged = new ClientReads(view);
+    this.registry = registry;
+    this.caches = caches;
+    this.caller = caller;
+    this.names = view.access(caller).knownNames(List.of(), false);
+    this.termStartNanos = termStartNanos;
+    this.now = now;
+  }
+
+  public Clients.Page page(Clients.Query query) {
+    ClientKey first = ClientKey.first(query.prefix());
+    ClientKey last = ClientKey.last(query.prefix());
+    List<Status> found = new ArrayList<>();
+    ClientKey visited = first;
+    Optional<ClientKey> next =
+        ceiling(query.from().filter(from -> from.compareTo(first) > 0).orElse(first), last);
+    while (next.isPresent() && found.size() < PAGE && steps++ < MAX_STEPS) {
+      ClientKey key = next.get();
+      find(key)
+          .filter(one -> query.all() || isPresent(one))
+          .map(this::status)
+          .ifPresent(found::add);
+      visited = key;
+      next = key.equals(last) ? Optional.empty() : ceiling(new ClientKey(key.value() + 1), last);
+    }
+    return new Clients.Page(
+        found, next.isEmpty() ? next : Optional.of(between(visited, next.get())));
+  }
+
+  /**
+   * The roundest key above one and up to the other, so that a cursor gives away no client's key.
+   */
+  private static ClientKey between(ClientKey visited, ClientKey next) {
+    return new ClientKey(next.value() & -Long.highestOneBit(visited.value() ^ next.value()));
+  }
+
+  /** Fails with NOT_FOUND if the client is unknown, or another user's. */
+  public Clients.Details details(ClientKey key) {
+    Client client =
+        find(key)
+            .orElseThrow(
+                () ->
+                    new LeaseFsException(
+                        ErrorCode.NOT_FOUND, "no client " + key, "see 'leasefs client ls'"));
+    List<Holding> holdings = new ArrayList<>();
+    for (SessionId session : client.writers()) {
+      logged.openFiles(session).stream()
+          .limit(MAX_HOLDINGS - holdings.size())
+          .forEach(file -> holdings.add(new Holding(writerKind(file), name(file))));
+    }
+    client.caches().stream()
+        .flatMap(holder -> holder.directories().stream())
+        .limit(MAX_HOLDINGS)
+        .forEach(path -> holdings.add(new Holding(Kind.DELEGATION, names.shown(path).text())));
+    return new Clients.Details(status(client), holdings);
+  }
+
+  /** Empty if the client is unknown, or another user's. */
+  public Optional<Status> status(ClientKey key) {
+    return find(key).map(this::status);
+  }
+
+  private Status status(Client client) {
+    Optional<Entry> entry = client.entry();
+    return new Status(
+        client.key(),
+        entry.map(one -> one.state(now)).orElse(State.SILENT),
+        entry.map(one -> one.descriptionAt(now)).orElse(ClientDescription.UNKNOWN),
+        client.caches().stream().map(one -> one.session().name()).findFirst().orElse(""),
+        client
+            .sessions()
+            .flatMap(session -> view.identities().owner(session).stream())
+            .findFirst()
+            .or(() -> entry.map(one -> one.origin().identity()))
+            .orElse(""),
+        entry.map(one -> one.origin().address()).orElse(""),
+        Math.max(0, now - entry.map(Entry::heardNanos).orElse(termStartNanos)) / 1_000_000,
+        openFiles(client),
+        0,
+        leases(client, true),
+        leases(client, false));
+  }
+
+  private Optional<ClientKey> ceiling(ClientKey from, ClientKey last) {
+    return Stream.concat(Stream.ofNullable(registry.ceiling(from)), logged.ceiling(from).stream())
+        .min(Comparator.naturalOrder())
+        .filter(key -> key.compareTo(last) <= 0);
+  }
+
+  private Optional<Client> find(ClientKey key) {
+    List<SessionId> writers = logged.writeSessions(key);
+    steps += writers.size();
+    Client client =
+        new Client(
+            key,
+            registry.find(key, now).filter(entry -> maySee(entry.origin().identity())),
+            writers.stream().filter(this::maySee).toList(),
+            logged.cacheSessions(key).stream()
+                .filter(session -> maySee(session.session()))
+                .map(session -> caches.find(session.session()))
+                .filter(Objects::nonNull)
+                .toList());
+    return client.entry().isPresent() || client.sessions().findAny().isPresent()
+        ? Optional.of(client)
+        : Optional.empty();
+  }
+
+  /** A write session alone does not count, because it outlives each short command. */
+  private boolean isPresent(Client client) {
+    return client.entry().filter(one -> one.lasting() && one.state(now) == State.ACTIVE).isPresent()
+        || !client.caches().isEmpty()
+        || openFiles(client) > 0;
+  }
+
+  private int openFiles(Client client) {
+    return client.writers().stream().mapToInt(session -> logged.openFiles(session).size()).sum();
+  }
+
+  private static int leases(Client client, boolean delegations) {
+    return client.caches().stream()
+        .filter(holder -> holder.session().delegates() == delegations)
+        .mapToInt(CacheHolder::leaseCount)
+        .sum();
+  }
+
+  private Kind writerKind(FileId file) {
+    boolean exclusive =
+        view.file(file).stream()
+            .flatMap(entry -> entry.openings().stream().limit(1))
+            .anyMatch(FileEntry.Opening::exclusive);
+    return exclusive ? Kind.EXCLUSIVE_WRITER : Kind.WRITER;
+  }
+
+  private String name(FileId file) {
+    return view.path(file).map(names::shown).orElse(FilePath.ofId(file)).text();
+  }
+
+  boolean maySee(SessionId session) {
+    return maySee(view.identities().owner(session).orElse(""));
+  }
+
+  private boolean maySee(String owner) {
+    return caller.map(one -> one.isSuperuser() || one.name().equals(owner)).orElse(true);
+  }
+}

@@ -1,0 +1,89 @@
+package io.leasefs.master.clients;
+
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.api.Clients.Kind;
+import io.leasefs.common.api.Delegating;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.lease.CacheLeaseListing;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.FileEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds who holds one path: its writers, its locks and the delegation that covers it. It recalls
+ * nothing, so it answers while a holder is stuck. Control loop only; use an instance once.
+ */
+public final class FileHolders {
+  private final StateView view;
+  private final ClientListing clients;
+  private final CacheLeaseListing leases;
+  private final FileAccess access;
+  private final List<Clients.Holder> holders = new ArrayList<>();
+  private int omitted;
+
+  public FileHolders(
+      StateView view, ClientListing clients, CacheLeaseListing leases, Optional<Identity> caller) {
+    this.view = view;
+    this.clients = clients;
+    this.leases = leases;
+    this.access = view.access(caller);
+  }
+
+  /** Needs the permissions of {@code stat}. The path may exist only at a delegation's holder. */
+  public Clients.Holders of(FilePath path) {
+    access.check(path, 0);
+    leases
+        .delegationOf(view.canonical(path))
+        .ifPresent(
+            held ->
+                add(
+                    Kind.DELEGATION,
+                    access.knownNames(List.of(path), false).shown(held.directory()).text(),
+                    held.session().session(),
+                    Optional.of(ClientKey.of(held.session().client()))));
+    if (view.exists(path)) {
+      FileId file = view.lookUp(path);
+      view.file(file).ifPresent(entry -> addWriters(entry, path));
+      addLocks(file, path);
+    }
+    return new Clients.Holders(holders, omitted);
+  }
+
+  private void addWriters(FileEntry file, FilePath path) {
+    for (FileEntry.Opening opening : file.openings()) {
+      add(
+          opening.exclusive() ? Kind.EXCLUSIVE_WRITER : Kind.WRITER,
+          path.text(),
+          opening.session(),
+          view.session(opening.session()).flatMap(session -> session.client()).map(ClientKey::of));
+    }
+  }
+
+  private void addLocks(FileId file, FilePath path) {
+    for (String family : List.of("flock", "fcntl")) {
+      String lock = Delegating.lockName(family, file);
+      for (SessionId session : view.locks().ranges().countsBySession(lock).keySet()) {
+        add(Kind.FILE_LOCK, path.text(), session, Optional.empty());
+      }
+    }
+  }
+
+  private void add(Kind kind, String name, SessionId session, Optional<ClientKey> client) {
+    if (holders.size() == Clients.Holders.MAX) {
+      omitted++;
+      return;
+    }
+    holders.add(
+        new Clients.Holder(
+            new Clients.Holding(kind, name),
+            session,
+            client.filter(_ -> clients.maySee(session)).flatMap(clients::status)));
+  }
+}

@@ -1,0 +1,57 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Locality;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.CallerAddress;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.clients.ClientRegistry;
+import io.leasefs.master.leader.ControlLoop;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Passes the clients' signs of life to the leader's {@link ClientRegistry}. Call it on the thread
+ * that received the request, where the caller is known.
+ */
+final class ClientContacts {
+  private final ControlLoop loop;
+
+  ClientContacts(ControlLoop loop) {
+    this.loop = loop;
+  }
+
+  void greeted(ClientId client, Locality locality, ClientDescription description) {
+    if (isLeader()) {
+      ClientDescription known =
+          description.equals(ClientDescription.UNKNOWN)
+              ? new ClientDescription(locality.hostName(), 0, "", "", "", "", 0)
+              : description;
+      loop.clients().greeted(ClientKey.of(client), known, origin(), loop.nanos());
+    }
+  }
+
+  CompletableFuture<Long> announced(Clients.Announcement announcement) {
+    return isLeader()
+        ? CompletableFuture.completedFuture(
+            loop.clients().announced(announcement, origin(), loop.nanos()))
+        : CompletableFuture.failedFuture(loop.notServing());
+  }
+
+  void renewed(ClientId client, long intervalNanos) {
+    if (isLeader()) {
+      loop.clients().renewed(ClientKey.of(client), origin(), intervalNanos, loop.nanos());
+    }
+  }
+
+  private boolean isLeader() {
+    return loop.role().leading() && loop.role().ready();
+  }
+
+  private static ClientRegistry.Origin origin() {
+    return new ClientRegistry.Origin(
+        Caller.current().map(Identity::name).orElse(""), CallerAddress.current());
+  }
+}

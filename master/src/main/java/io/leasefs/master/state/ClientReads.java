@@ -1,0 +1,42 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.SessionId;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Reads the logged sessions by client. It must not be kept beyond the read of its view. */
+public final class ClientReads {
+  private final StateView view;
+
+  public ClientReads(StateView view) {
+    this.view = view;
+  }
+
+  /** The lowest key, from this one on, of a client that has a session or recently had one. */
+  public Optional<ClientKey> ceiling(ClientKey from) {
+    return Stream.of(view.history.ceiling(from), view.cacheSessions.ceiling(from))
+        .filter(Objects::nonNull)
+        .min(Comparator.naturalOrder());
+  }
+
+  public List<SessionId> writeSessions(ClientKey client) {
+    return view.history.sessionsOf(client.value());
+  }
+
+  /** The sessions of its cache leases and of its delegations. */
+  public List<CacheSessionEntry> cacheSessions(ClientKey client) {
+    return view.cacheSessions.of(client);
+  }
+
+  /** Like {@link StateView#openFiles}, without a copy. */
+  public Collection<FileId> openFiles(SessionId session) {
+    return Collections.unmodifiableCollection(view.namespace.writers().openFiles(session));
+  }
+}
