@@ -8,16 +8,22 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Random;
 
-/** Measures a mount with the workloads w1 and r1, and with tar, find and rm. */
+/** Measures a mount with the workloads w1 and r1, scattered writes, and tar, find and rm. */
 public final class MountBench implements AutoCloseable {
   private static final int FILE_BYTES = 4096;
   private static final int FILES_PER_DIRECTORY = 100;
   private static final int STATS = 10_000;
+  private static final int PAGE_BYTES = 8192;
+  private static final int SCATTERED_WRITES = 400;
+
+  /** How many times longer the sparse file is than the file of w1. */
+  private static final int SPARSE_FACTOR = 8;
 
   private interface Work {
     void run() throws IOException, InterruptedException;
@@ -44,11 +50,38 @@ public final class MountBench implements AutoCloseable {
     Path archive = archive();
     Path directory = Files.createDirectory(parent.resolve(scratch.getFileName()));
     try {
+      measureScatteredWrites(target, directory.resolve("image"));
       measure(target, "unpack", () -> execute(directory, "tar", "-xf", archive.toString()));
       measure(target, "find", () -> execute(directory, "find", "tree"));
       measure(target, "delete", () -> execute(directory, "rm", "-r", "tree"));
     } finally {
       MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+    }
+  }
+
+  /** The first pass fills the holes, so that the second one measures overwrites. */
+  private void measureScatteredWrites(String target, Path image)
+      throws IOException, InterruptedException {
+    long length = ((long) mebibytes << 20) * SPARSE_FACTOR;
+    try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
+      file.setLength(length);
+    }
+    Work pass = () -> writePages(image, length / PAGE_BYTES);
+    pass.run();
+    report(target, "scatter", SCATTERED_WRITES / seconds(pass), "writes/s");
+  }
+
+  /** Writes and syncs the same random pages in every call. */
+  private static void writePages(Path image, long pages) throws IOException {
+    Random random = new Random(1);
+    byte[] page = new byte[PAGE_BYTES];
+    random.nextBytes(page);
+    try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
+      for (int i = 0; i < SCATTERED_WRITES; i++) {
+        file.seek(random.nextLong(pages) * PAGE_BYTES);
+        file.write(page);
+        file.getChannel().force(false);
+      }
     }
   }
 

@@ -26,8 +26,9 @@ import picocli.CommandLine.Parameters;
     footer =
         """
 
-        Writes and reads one large file, then unpacks, lists and removes a tree with tar, find
-        and rm. DIR must be in a mount of the current cluster.
+        Writes and reads one large file. Overwrites 400 random pages of 8 KiB in a sparse file of
+        eight times that size, with a sync after each. Then unpacks, lists and removes a tree with
+        tar, find and rm. DIR must be in a mount of the current cluster.
 
         Examples:
           leasefs bench mount ~/leasefs
