@@ -133,8 +133,12 @@ final class CheckedDirectory {
 
   /** The request of a put. */
   void upload(LeaseFs sender, Operation.Put put, PublishOptions options) {
+    upload(sender, put, options(), options);
+  }
+
+  void upload(LeaseFs sender, Operation.Put put, CreateOptions settings, PublishOptions options) {
     try (AtomicPut upload =
-        sender.put(path(put.name()), options(), put.ifExists() != IfExists.FAIL)) {
+        sender.put(path(put.name()), settings, put.ifExists() != IfExists.FAIL)) {
       try {
         upload.writer().write(put.content().buffer());
       } catch (LeaseFsException e) {

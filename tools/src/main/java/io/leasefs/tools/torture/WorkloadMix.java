@@ -86,6 +86,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(SmallFileWorkload.NAME, new SmallFileWorkload());
     workloads.put(EditWorkload.NAME, new EditWorkload());
     workloads.put(HoleWorkload.NAME, new HoleWorkload());
+    workloads.put(LargeFileWorkload.NAME, new LargeFileWorkload(upgrade));
     workloads.put(ErasureWorkload.NAME, new ErasureWorkload());
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
     workloads.put(RenameWorkload.NAME, new RenameWorkload(clients, upgrade));
