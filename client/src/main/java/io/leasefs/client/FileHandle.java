@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.file.Descriptor;
@@ -40,6 +41,7 @@ public final class FileHandle implements AutoCloseable {
   private final OpenFile file;
   private final FileStatus status;
   private final StreamBuffers buffers;
+  private final ActivityMeter meter;
   private final Supplier<FileReader> uncachedReaders;
 
   // Guarded by this.
@@ -56,8 +58,10 @@ public final class FileHandle implements AutoCloseable {
       Descriptor descriptor,
       FileStatus status,
       StreamBuffers buffers,
+      ActivityMeter meter,
       Supplier<FileReader> uncachedReaders) {
     this.buffers = buffers;
+    this.meter = meter;
     this.descriptor = descriptor;
     this.file = descriptor.file();
     this.status = status;
@@ -271,6 +275,7 @@ public final class FileHandle implements AutoCloseable {
         throw Waits.interrupted(ErrorCode.TIMED_OUT, new InterruptedException());
       }
       int bytes = Math.min(source.remaining(), Frame.MAX_PAYLOAD);
+      long startNanos = meter.beginCall();
       CompletableFuture<Void> written =
           write.apply(
               offset == APPEND ? APPEND : offset + done, source.slice(source.position(), bytes));
@@ -282,6 +287,7 @@ public final class FileHandle implements AutoCloseable {
       }
       source.position(source.position() + bytes);
       done += bytes;
+      meter.endCall(startNanos, status.path().text(), 0, bytes);
     }
   }
 

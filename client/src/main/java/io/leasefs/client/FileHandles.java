@@ -94,7 +94,11 @@ public final class FileHandles {
         return open(creator.status());
       }
     }
-    AsyncAppender creator = writers.createInBatch(options.request(path).asExclusive(false));
+    AsyncAppender creator =
+        client
+            .activity()
+            .call(
+                path, false, () -> writers.createInBatch(options.request(path).asExclusive(false)));
     return handle(table.adopt(creator), creator.status());
   }
 
@@ -134,6 +138,10 @@ public final class FileHandles {
 
   FileHandle handle(Descriptor descriptor, FileStatus file) {
     return new FileHandle(
-        descriptor, file, buffers, () -> client.uncachedReader(file.id(), file.path()));
+        descriptor,
+        file,
+        buffers,
+        client.activity(),
+        () -> client.uncachedReader(file.id(), file.path()));
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.client.read.AsyncReader;
@@ -103,6 +104,8 @@ public final class FileReader implements AutoCloseable {
     if (target.isReadOnly()) {
       throw new ReadOnlyBufferException();
     }
+    ActivityMeter meter = reader.activity();
+    long startNanos = meter.beginCall();
     int count = 0;
     try (DirectCursor cursor = reader.directCursor(0)) {
       long end = at + Math.min(target.remaining(), Long.MAX_VALUE - at);
@@ -111,6 +114,7 @@ public final class FileReader implements AutoCloseable {
       }
     }
     int rest = target.hasRemaining() ? readOverRpc(at + count, target) : 0;
+    meter.endCall(startNanos, path().text(), count + Math.max(0, rest), 0);
     return count == 0 ? rest : count + Math.max(0, rest);
   }
 

@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.NamespaceClient;
@@ -26,6 +27,10 @@ public final class InternalAccess {
 
   public static NamespaceClient namespace(LeaseFs client) {
     return client.namespace;
+  }
+
+  public static ActivityMeter activity(LeaseFs client) {
+    return client.activity();
   }
 
   public static FileContext files(LeaseFs client) {

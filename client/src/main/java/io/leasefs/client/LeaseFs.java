@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.client.blocking.MasterCalls;
@@ -18,6 +19,7 @@ import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.lookup.Lookups;
+import io.leasefs.client.meta.ActivityReporter;
 import io.leasefs.client.meta.Announcer;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
@@ -82,6 +84,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +109,7 @@ public final class LeaseFs implements AutoCloseable {
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ClientSession session;
+  private final ActivityReporter reporter;
   private final Announcer announcer;
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
@@ -134,14 +138,17 @@ public final class LeaseFs implements AutoCloseable {
     this.buffers = buffers;
     this.config = config;
     this.scheduler = new ThreadScheduler();
+    Clock clock = new NanoTimeClock();
+    ActivityMeter meter = new ActivityMeter(clock);
     ClientEdges plain =
         new ClientEdges(
-            new NanoTimeClock(),
+            clock,
             scheduler,
             random,
-            new MonitoredNetwork(network, scheduler),
+            new MonitoredNetwork(network, scheduler, meter),
             LocalHost.locality(config.rack()),
-            memory);
+            memory,
+            meter);
     long timeoutNanos = config.timeoutNanos();
     // Every client needs a new id: its requests and frames are numbered from 1, so under a reused
     // id they would be treated as duplicates.
@@ -152,6 +159,8 @@ public final class LeaseFs implements AutoCloseable {
     describe(router, config, plain.clock());
     this.announcer = Announcer.of(edges, router);
     this.session = new ClientSession(edges, router);
+    this.reporter = new ActivityReporter(edges, router);
+    reporter.start();
     WriteLimits limits =
         new WriteLimits(
             config.writeWindowBytes(),
@@ -269,7 +278,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates a file and opens it for writing. */
   public FileWriter create(String path, CreateOptions options) {
-    return new FileWriter(writers.create(options.request(path)));
+    return new FileWriter(counted(path, () -> writers.create(options.request(path))));
   }
 
   /**
@@ -278,7 +287,7 @@ public final class LeaseFs implements AutoCloseable {
    * much more.
    */
   public FileWriter createWithChunk(String path, CreateOptions options) {
-    return new FileWriter(writers.createWithChunk(options.request(path)));
+    return new FileWriter(counted(path, () -> writers.createWithChunk(options.request(path))));
   }
 
   /**
@@ -288,7 +297,8 @@ public final class LeaseFs implements AutoCloseable {
    * @param overwrite whether an existing file is permanently deleted in the same step
    */
   public FileWriter createExclusive(String path, CreateOptions options, boolean overwrite) {
-    return new FileWriter(writers.createExclusive(options.request(path), overwrite));
+    return new FileWriter(
+        counted(path, () -> writers.createExclusive(options.request(path), overwrite)));
   }
 
   /** Returns the interface for open files with the semantics of local ones. */
@@ -301,7 +311,7 @@ public final class LeaseFs implements AutoCloseable {
    * FILE_IN_USE if the file has a writer.
    */
   public FileWriter appendExclusive(String path) {
-    return new FileWriter(writers.appendExclusive(path));
+    return new FileWriter(counted(path, () -> writers.appendExclusive(path)));
   }
 
   /**
@@ -376,7 +386,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param token 0 for none
    */
   public FileWriter append(String path, long token) {
-    return new FileWriter(writers.append(path, token));
+    return new FileWriter(counted(path, () -> writers.append(path, token)));
   }
 
   /**
@@ -429,10 +439,11 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   private LeaseFsChannel channel(String path, long token) {
-    AsyncEditor editor = writers.openEditor(path, token);
+    AsyncEditor editor = counted(path, () -> writers.openEditor(path, token));
     FileReader reader = uncachedReader(editor.file(), editor.path());
     LeaseFsChannel channel =
-        new LeaseFsChannel(editor, reader, openWriters, () -> readers.forget(editor.file()));
+        new LeaseFsChannel(
+            editor, reader, openWriters, activity(), () -> readers.forget(editor.file()));
     openWriters.add(channel, channel::closeUnchecked);
     return channel;
   }
@@ -448,10 +459,11 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file for record appends with a fencing token; see {@link #append(String, long)}. */
   public RecordAppender recordAppender(String path, long token) {
-    AsyncAppender appender = writers.openAppender(path, token);
+    AsyncAppender appender = counted(path, () -> writers.openAppender(path, token));
     long maxBytes = 2 * Math.min(config.writeWindowBytes(), Long.MAX_VALUE / 2);
     RecordAppender records =
-        new RecordAppender(appender, callbacks, openWriters, maxBytes, config.shortLived());
+        new RecordAppender(
+            appender, callbacks, openWriters, activity(), maxBytes, config.shortLived());
     openWriters.add(records, records::close);
     return records;
   }
@@ -460,7 +472,9 @@ public final class LeaseFs implements AutoCloseable {
   public FileStatus touch(String path, CreateOptions options, long modifiedMillis) {
     Attributes time =
         new Attributes(Optional.empty(), Optional.empty(), Optional.of(modifiedMillis));
-    return Tolerated.get(() -> writers.createEmpty(options.request(path)), ErrorCode.ALREADY_EXISTS)
+    return Tolerated.get(
+            () -> counted(path, () -> writers.createEmpty(options.request(path))),
+            ErrorCode.ALREADY_EXISTS)
         .orElseGet(() -> setAttributes(path, time));
   }
 
@@ -481,7 +495,8 @@ public final class LeaseFs implements AutoCloseable {
    * @param token 0 for none
    */
   public AtomicPut put(String path, CreateOptions options, boolean replace, long token) {
-    return new AtomicPut(masters, writers.put(path, options::request, replace, token), replace);
+    return new AtomicPut(
+        masters, counted(path, () -> writers.put(path, options::request, replace, token)), replace);
   }
 
   // reading ----------------------------------------------------------------------------------
@@ -501,7 +516,8 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file for reading with the given consistency instead of the configured one. */
   public FileReader open(String path, ReadMode mode) {
-    return new FileReader(readers.open(path, mode), buffers.reads(), config.readAheadParts());
+    return new FileReader(
+        counted(path, () -> readers.open(path, mode)), buffers.reads(), config.readAheadParts());
   }
 
   /** Returns the use of the metadata cache; all zero without {@link LeaseFsConfig#withCache}. */
@@ -773,7 +789,7 @@ public final class LeaseFs implements AutoCloseable {
   /** Sets the access and modification times that are present, to the nanosecond. */
   public FileStatus setTimes(String path, ExactTimes times) {
     PathChange.At change = new PathChange.SetTimes(times).at(FilePath.parse(path));
-    return Waits.change(namespace().atomically(List.of(change))).get(0);
+    return atomically(List.of(change)).get(0);
   }
 
   /** Renames a file, with a condition and extended attributes. */
@@ -788,7 +804,7 @@ public final class LeaseFs implements AutoCloseable {
    * @return the status after each change; empty, with nothing changed, if a master is too old
    */
   public Optional<List<FileStatus>> tryAtomically(List<PathChange.At> changes) {
-    return Tolerated.ifSupported(() -> Waits.change(namespace().atomically(changes)));
+    return Tolerated.ifSupported(() -> atomically(changes));
   }
 
   /**
@@ -798,7 +814,24 @@ public final class LeaseFs implements AutoCloseable {
    * @return the status after the last change; empty if that is a deletion
    */
   public Optional<FileStatus> apply(List<PathChange.At> changes) {
-    return Waits.change(namespace().apply(changes));
+    return counted(changes, () -> Waits.change(namespace().apply(changes)));
+  }
+
+  private List<FileStatus> atomically(List<PathChange.At> changes) {
+    return counted(changes, () -> Waits.change(namespace().atomically(changes)));
+  }
+
+  private <T> T counted(List<PathChange.At> changes, Supplier<T> call) {
+    return counted(changes.isEmpty() ? "/" : changes.get(0).path().text(), call);
+  }
+
+  /** Counts a call as one operation in the directory that holds this path. */
+  private <T> T counted(String path, Supplier<T> call) {
+    return activity().call(path, false, call);
+  }
+
+  ActivityMeter activity() {
+    return edges.activity();
   }
 
   private FileStatus change(String path, PathChange change) {
@@ -1022,7 +1055,7 @@ public final class LeaseFs implements AutoCloseable {
       metadata.close().join();
     }
     session.stop();
-    announcer.close().join();
+    CompletableFuture.allOf(reporter.close(), announcer.close()).join();
     router.close();
     openFiles.end();
     edges.network().close();

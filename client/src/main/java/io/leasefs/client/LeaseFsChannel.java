@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.edge.Futures;
@@ -34,13 +35,19 @@ public final class LeaseFsChannel implements SeekableByteChannel {
   private final AsyncEditor editor;
   private final FileReader reader;
   private final UnclosedWriters openWriters;
+  private final ActivityMeter meter;
   private final Runnable onChange;
   private final AtomicBoolean closed = new AtomicBoolean();
   private long position;
   private Optional<AppendResult> lastWrite = Optional.empty();
 
   LeaseFsChannel(
-      AsyncEditor editor, FileReader reader, UnclosedWriters openWriters, Runnable onChange) {
+      AsyncEditor editor,
+      FileReader reader,
+      UnclosedWriters openWriters,
+      ActivityMeter meter,
+      Runnable onChange) {
+    this.meter = meter;
     this.editor = editor;
     this.reader = reader;
     this.openWriters = openWriters;
@@ -88,7 +95,9 @@ public final class LeaseFsChannel implements SeekableByteChannel {
             // A frame can outlive this call, so it must not share the caller's memory.
             byte[] copy = new byte[Math.min(source.remaining(), Frame.MAX_PAYLOAD)];
             source.get(source.position(), copy);
+            long startNanos = meter.beginCall();
             AsyncEditor.Part part = await(editor.write(offset + written, ByteBuffer.wrap(copy)));
+            meter.endCall(startNanos, editor.path().text(), 0, part.bytes());
             lastWrite = part.place();
             source.position(source.position() + part.bytes());
             written += part.bytes();

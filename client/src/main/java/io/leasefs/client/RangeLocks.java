@@ -4,6 +4,7 @@ import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.common.lease.LockLimits;
 import io.leasefs.common.model.LockRange;
+import io.leasefs.common.peer.WaitTimer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -43,8 +44,14 @@ public final class RangeLocks implements AutoCloseable {
   public Optional<LockRange> conflict(String name, LockRange range, Duration wait) {
     LockLimits.checkName(name);
     LockLimits.checkRange(range);
-    return Waits.join(
-        session.conflict(name, range, Math.max(0, TimeUnit.NANOSECONDS.convert(wait))));
+    WaitTimer timer = session.waitTimer();
+    timer.begin();
+    try {
+      return Waits.join(
+          session.conflict(name, range, Math.max(0, TimeUnit.NANOSECONDS.convert(wait))));
+    } finally {
+      timer.end();
+    }
   }
 
   /** Whether the locks are held. Turns false a tenth of the TTL before others can take them. */

@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
@@ -41,6 +42,7 @@ public final class RecordAppender implements AutoCloseable {
   private final AsyncAppender appender;
   private final Callbacks callbacks;
   private final UnclosedWriters openWriters;
+  private final ActivityMeter meter;
   private final boolean endsSession;
   private final AppendPermits permits;
   private final Phaser underWay = new Phaser(1);
@@ -51,11 +53,13 @@ public final class RecordAppender implements AutoCloseable {
       AsyncAppender appender,
       Callbacks callbacks,
       UnclosedWriters openWriters,
+      ActivityMeter meter,
       long maxBytesUnderWay,
       boolean endsSession) {
     this.appender = appender;
     this.callbacks = callbacks;
     this.openWriters = openWriters;
+    this.meter = meter;
     this.endsSession = endsSession;
     this.permits = new AppendPermits(maxBytesUnderWay);
   }
@@ -109,6 +113,7 @@ public final class RecordAppender implements AutoCloseable {
       throw Waits.interrupted(ErrorCode.TIMED_OUT, cause);
     }
     CompletableFuture<AppendResult> result = new CompletableFuture<>();
+    long startNanos = meter.beginCall();
     CompletableFuture<Written> written;
     synchronized (this) {
       if (closed) {
@@ -131,7 +136,10 @@ public final class RecordAppender implements AutoCloseable {
         };
     Futures.onDone(
         written,
-        done -> deliver.accept(() -> result.complete(done.result().orElseThrow())),
+        done -> {
+          meter.endCall(startNanos, status().path().text(), 0, length);
+          deliver.accept(() -> result.complete(done.result().orElseThrow()));
+        },
         failure -> deliver.accept(() -> result.completeExceptionally(failure)));
     return result;
   }

@@ -120,6 +120,7 @@ final class AccountTable implements AutoCloseable {
         new User(
             cluster.credentials().map(AccountTable::identityOf),
             InternalAccess.connect(cluster, Patience.UNTIL_THE_LIMIT, memory));
+    InternalAccess.activity(user.client()).leaveCountingToFrontEnd();
     memory.addClient();
     return user;
   }

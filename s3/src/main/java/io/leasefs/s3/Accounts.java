@@ -21,6 +21,7 @@ final class Accounts {
   private final Authenticator authenticator;
   private final SettingsReader settings;
   private final LeaseFs anyClient;
+  private final LeaseFs ownClient;
 
   Accounts(
       GatewayConfig config,
@@ -43,6 +44,7 @@ final class Accounts {
         new Authenticator(
             keys.stream().collect(Collectors.toMap(AccessKey::id, AccessKey::secret)));
     settings = new SettingsReader(List.copyOf(users.values()), accounts);
+    ownClient = Objects.requireNonNull(users.get(Optional.empty())).client();
     anyClient = users.values().iterator().next().client();
   }
 
@@ -61,6 +63,11 @@ final class Accounts {
   /** The client of the first key or, if there is none, the gateway's own. */
   LeaseFs anyClient() {
     return anyClient;
+  }
+
+  /** The client with the gateway's own identity. */
+  LeaseFs ownClient() {
+    return ownClient;
   }
 
   /** The clients of the keys' identities. */

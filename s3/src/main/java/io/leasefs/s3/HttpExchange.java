@@ -33,13 +33,18 @@ final class HttpExchange {
   private final Request request;
   private final Response response;
   private final InputStream body;
+  private final RequestActivity activity = new RequestActivity();
   private final String id =
       HexFormat.of().withUpperCase().toHexDigits(ThreadLocalRandom.current().nextLong());
 
   HttpExchange(Request request, Response response) {
     this.request = request;
     this.response = response;
-    this.body = Content.Source.asInputStream(request);
+    this.body = activity.counting(Content.Source.asInputStream(request));
+  }
+
+  RequestActivity activity() {
+    return activity;
   }
 
   String id() {
@@ -141,6 +146,7 @@ final class HttpExchange {
           content.fill(buffer);
         }
         left -= buffer.flip().remaining();
+        activity.sent(response.getStatus(), buffer.remaining());
         Content.Sink.write(response, left == 0, buffer);
       } while (left > 0);
     } finally {

@@ -50,10 +50,12 @@ final class RequestHandler extends Handler.Abstract {
     } catch (IOException e) {
       broken = e;
     } finally {
+      long nanos = System.nanoTime() - request.getHeadersNanoTime();
+      exchange.activity().finished(nanos);
       metrics.finished(
           router.label(),
           response.getStatus(),
-          System.nanoTime() - request.getHeadersNanoTime(),
+          nanos,
           Request.getContentBytesRead(request),
           Response.getContentBytesWritten(response));
     }

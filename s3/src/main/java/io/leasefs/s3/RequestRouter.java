@@ -1,5 +1,6 @@
 package io.leasefs.s3;
 
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.access.Account;
 import io.leasefs.s3.access.Authorizer;
@@ -106,7 +107,10 @@ final class RequestRouter {
           "The request is not signed. Configure an access key and a secret key."
               + " Public access needs a gateway with --allow-anonymous.");
     }
-    Authorizer admitted = authorizer(parsed, accessKey.map(accounts::account));
+    Optional<Account> account = accessKey.map(accounts::account);
+    LeaseFs client = account.map(one -> one.user().client()).orElse(accounts.ownClient());
+    exchange.activity().admitted(client, accessKey.orElse(""), parsed);
+    Authorizer admitted = authorizer(parsed, account);
     if (accessKey.isPresent()) {
       admitted.addFacts(
           Map.of(

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Makes blocking requests to the masters. Thread-safe. */
 public final class MasterCalls {
@@ -81,7 +82,7 @@ public final class MasterCalls {
   public <T> T ask(
       String what, String path, BiFunction<MasterApi, FilePath, CompletableFuture<T>> request) {
     FilePath parsed = FilePath.parse(path);
-    return ask(what + " " + path, master -> request.apply(master, parsed));
+    return counted(parsed, () -> ask(what + " " + path, master -> request.apply(master, parsed)));
   }
 
   /** Sends a change, which takes effect at most once. */
@@ -92,6 +93,12 @@ public final class MasterCalls {
 
   public <T> T change(String what, String path, PathRequest<T> request) {
     FilePath parsed = FilePath.parse(path);
-    return change(what + " " + path, (master, id) -> request.send(master, id, parsed));
+    return counted(
+        parsed, () -> change(what + " " + path, (master, id) -> request.send(master, id, parsed)));
+  }
+
+  /** Counts a call as one operation in the directory that holds this path. */
+  public <T> T counted(FilePath path, Supplier<T> call) {
+    return router.activity().call(path.text(), false, call);
   }
 }

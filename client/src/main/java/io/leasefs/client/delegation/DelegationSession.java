@@ -3,6 +3,7 @@ package io.leasefs.client.delegation;
 import com.google.common.collect.Iterables;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.SendTime;
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -158,12 +160,13 @@ final class DelegationSession {
       return;
     }
     long reported = acknowledged;
+    Optional<ActivityReport> activity = holder.router.activity().takeForRenewal();
     monitor.send(
         () ->
             holder.router.askTimed(
                 "renewal of delegations",
                 id.pollNanos(),
-                master -> master.renewCacheSession(id, reported)),
+                master -> master.renewCacheSession(id, reported, activity)),
         timed -> renewed(timed.reply(), reported, timed.requested()),
         failure -> {
           end();

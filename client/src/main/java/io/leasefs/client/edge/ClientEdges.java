@@ -1,18 +1,30 @@
 package io.leasefs.client.edge;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.Locality;
 
-/** The client's external dependencies, which the simulator replaces. */
+/** The client's external dependencies, which the simulator replaces, and its meter. */
 public record ClientEdges(
     Clock clock,
     Scheduler scheduler,
     RandomSource random,
     Network network,
     Locality locality,
-    MemoryShare memory) {
+    MemoryShare memory,
+    ActivityMeter activity) {
+  public ClientEdges(
+      Clock clock,
+      Scheduler scheduler,
+      RandomSource random,
+      Network network,
+      Locality locality,
+      MemoryShare memory) {
+    this(clock, scheduler, random, network, locality, memory, new ActivityMeter(clock));
+  }
+
   public ClientEdges(
       Clock clock, Scheduler scheduler, RandomSource random, Network network, Locality locality) {
     this(clock, scheduler, random, network, locality, MemoryShare.FULL);

@@ -1,5 +1,6 @@
 package io.leasefs.client.edge;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.DirectReads;
@@ -15,8 +16,19 @@ public final class MonitoredNetwork implements Network {
   private final FailureDetector detector;
 
   public MonitoredNetwork(Network network, Scheduler scheduler) {
+    this(network, new FailureDetector(network.paced(scheduler), Optional.empty()));
+  }
+
+  /** Also counts the waits for each chunkserver. */
+  public MonitoredNetwork(Network network, Scheduler scheduler, ActivityMeter meter) {
+    this(
+        network,
+        new FailureDetector(network.paced(scheduler), Optional.empty(), meter::chunkServer));
+  }
+
+  private MonitoredNetwork(Network network, FailureDetector detector) {
     this.network = network;
-    this.detector = new FailureDetector(network.paced(scheduler), Optional.empty());
+    this.detector = detector;
   }
 
   @Override

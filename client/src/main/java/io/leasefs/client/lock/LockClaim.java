@@ -87,7 +87,7 @@ public final class LockClaim {
     LockRequest request = new LockRequest(id, name, value, waitNanos > 0);
     long wait = Math.min(LockClient.WAIT_NANOS, remainingNanos());
     client.onDone(
-        client.router.ask("lock " + name, wait, master -> master.acquireLock(request, wait)),
+        client.router.poll("lock " + name, wait, master -> master.acquireLock(request, wait)),
         token -> ifWaiting(id, () -> answered(id, token)),
         failure -> ifWaiting(id, () -> refused(id, failure)));
   }

@@ -8,6 +8,7 @@ import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.peer.WaitTimer;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -70,6 +71,9 @@ public final class LockClient {
     reserveWait(name);
     LockClaim claim = new LockClaim(this, name, value, settings, waitNanos);
     Futures.onDone(claim.granted(), token -> waiting.release(), failure -> waiting.release());
+    WaitTimer timer = edges.activity().locks();
+    timer.begin();
+    Futures.onDone(claim.granted(), token -> timer.end(), failure -> timer.end());
     executor.execute(claim::enter);
     return claim;
   }
@@ -129,7 +133,7 @@ public final class LockClient {
           waiting.release();
         };
     onDone(
-        router.ask(
+        router.poll(
             "observe " + name, WAIT_NANOS, master -> master.getLock(name, knownToken, WAIT_NANOS)),
         lock -> {
           long token = lock.map(LockStatus::token).orElse(0L);

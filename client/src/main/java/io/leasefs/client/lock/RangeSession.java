@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.peer.WaitTimer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -101,8 +102,13 @@ public final class RangeSession {
   public CompletableFuture<Optional<LockRange>> conflict(
       String name, LockRange range, long waitNanos) {
     long wait = Math.min(waitNanos, LockClient.WAIT_NANOS);
-    return client.router.ask(
+    return client.router.poll(
         "lock " + name, wait, master -> master.testRangeLock(id, name, range, wait));
+  }
+
+  /** Returns the timer with which a caller counts its whole wait for a range. */
+  public WaitTimer waitTimer() {
+    return client.router.activity().locks();
   }
 
   /** Completes with a conflicting range, without recalling the delegations of this session. */

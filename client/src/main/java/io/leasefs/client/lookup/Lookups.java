@@ -63,7 +63,8 @@ public final class Lookups {
       return cached;
     }
     masters.beforeRequest();
-    return Waits.join(cache.stat(FilePath.parse(path)));
+    FilePath parsed = FilePath.parse(path);
+    return masters.counted(parsed, () -> Waits.join(cache.stat(parsed)));
   }
 
   public FileStatus uncachedStatus(String path) {
@@ -88,16 +89,18 @@ public final class Lookups {
   }
 
   public List<FileStatus> list(String path, String after, int limit) {
-    return lengths.completeAll(loggedEntries(path, after, limit), IfUnavailable.SKIP);
+    FilePath parsed = FilePath.parse(path);
+    List<FileStatus> page =
+        masters.router().activity().call(path, true, () -> loggedEntries(parsed, after, limit));
+    return lengths.completeAll(page, IfUnavailable.SKIP);
   }
 
-  private List<FileStatus> loggedEntries(String path, String after, int limit) {
+  private List<FileStatus> loggedEntries(FilePath path, String after, int limit) {
     if (cache == null) {
-      return masters.ask("list", path, (master, parsed) -> master.list(parsed, after, limit));
+      return masters.ask("list " + path, master -> master.list(path, after, limit));
     }
-    FilePath parsed = FilePath.parse(path);
     masters.beforeRequest();
-    return Waits.join(cache.list(parsed, after, limit));
+    return Waits.join(cache.list(path, after, limit));
   }
 
   public Iterator<FileStatus> list(String path) {

@@ -2,11 +2,13 @@ package io.leasefs.client.meta;
 
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -70,8 +72,9 @@ public final class ClientSession {
       }
     }
     SessionId asked = renewed;
+    Optional<ActivityReport> report = edges.activity().takeForRenewal();
     Futures.onDone(
-        router.ask("renew the session", master -> master.renew(router.client(), asked)),
+        router.poll("renew the session", 0, master -> master.renew(router.client(), asked, report)),
         ttl -> renewIn(Math.max(1, ttl / 10)),
         failure -> notRenewed(asked, failure));
   }

@@ -1,5 +1,6 @@
 package io.leasefs.client.meta;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.retry.RetryPolicy;
@@ -18,6 +19,7 @@ import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.peer.WaitTimer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -272,11 +274,35 @@ public final class MasterRouter {
       long waitNanos,
       QueueTime queueTime,
       Function<MasterApi, CompletableFuture<T>> question) {
-    Request<T> request =
-        new Request<>(
-            what, waitNanos, a -> question.apply(edges.network().master(a)), Set.of(), queueTime);
+    return start(question(what, waitNanos, queueTime, question).timed());
+  }
+
+  /**
+   * Like {@link #ask}, for a renewal or a wait for a lock. Its time does not count as a wait for
+   * the master.
+   */
+  public <T> CompletableFuture<T> poll(
+      String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> question) {
+    return start(question(what, waitNanos, new QueueTime(), question));
+  }
+
+  private <T> Request<T> question(
+      String what,
+      long waitNanos,
+      QueueTime queueTime,
+      Function<MasterApi, CompletableFuture<T>> question) {
+    return new Request<>(
+        what, waitNanos, a -> question.apply(edges.network().master(a)), Set.of(), queueTime);
+  }
+
+  private static <T> CompletableFuture<T> start(Request<T> request) {
     request.next();
     return request.result;
+  }
+
+  /** Returns what counts this client's work. */
+  public ActivityMeter activity() {
+    return edges.activity();
   }
 
   /** Whether this client has so many requests under way that it should send no needless ones. */
@@ -320,7 +346,7 @@ public final class MasterRouter {
     quiet.patience = Patience.UNTIL_THE_LIMIT;
     ServerAddress presumed = current;
     return quiet
-        .ask(what, question)
+        .poll(what, 0, question)
         .thenApply(
             answer -> {
               if (current.equals(presumed)) {
@@ -347,7 +373,7 @@ public final class MasterRouter {
   /** Asks for a lease or its renewal. */
   public <T> CompletableFuture<Timed<T>> askTimed(
       String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> question) {
-    return ask(
+    return poll(
         what,
         waitNanos,
         master -> {
@@ -511,7 +537,7 @@ public final class MasterRouter {
             result.completeExceptionally(failure.ofRequest(id.toString()));
           }
         });
-    request.next();
+    request.timed().next();
   }
 
   /** Whether there is a cache session whose leases {@link #writeFiles} can release. */
@@ -612,6 +638,8 @@ public final class MasterRouter {
     /** Whether this is a change, and an attempt may have been applied without a reply. */
     private boolean inDoubt;
 
+    private @Nullable WaitTimer waitTimer;
+
     Request(
         String what,
         long waitNanos,
@@ -626,6 +654,13 @@ public final class MasterRouter {
       this.deadline = begun + waitNanos + limitNanos;
       underWay.incrementAndGet();
       queueTime.entered(begun + waitNanos, () -> hasManyRequests() ? heardNanos : Long.MIN_VALUE);
+    }
+
+    /** Counts the time until the result as a wait for the master. */
+    Request<T> timed() {
+      waitTimer = edges.activity().master();
+      waitTimer.begin();
+      return this;
     }
 
     private void succeed(T value) {
@@ -643,6 +678,9 @@ public final class MasterRouter {
       if (!left.getAndSet(true)) {
         queueTime.left();
         underWay.decrementAndGet();
+        if (waitTimer != null) {
+          waitTimer.end();
+        }
       }
     }
 

@@ -3,6 +3,7 @@ package io.leasefs.client.meta;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.CacheSession.Entry;
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
@@ -390,11 +391,12 @@ public final class MetadataCache {
       Futures.ignore(end(session));
       return;
     }
+    Optional<ActivityReport> report = edges.activity().takeForRenewal();
     Futures.onDone(
         router.askTimed(
             "renewal of cache leases",
             session.id.pollNanos(),
-            master -> master.renewCacheSession(session.id, acknowledged)),
+            master -> master.renewCacheSession(session.id, acknowledged, report)),
         renewal -> {
           if (renewal.reply().ended()) {
             Futures.ignore(end(session));

@@ -1,6 +1,7 @@
 package io.leasefs.client.meta;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
@@ -76,6 +77,11 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
     return ask("report on the space", 0, admin -> admin.countSpace(request));
+  }
+
+  @Override
+  public CompletableFuture<Activity.Sample> activity(Activity.Query query) {
+    return ask("activity of the clients", 0, admin -> admin.activity(query));
   }
 
   @Override

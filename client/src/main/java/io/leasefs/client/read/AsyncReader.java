@@ -1,5 +1,6 @@
 package io.leasefs.client.read;
 
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.FileErrors;
@@ -141,6 +142,10 @@ public final class AsyncReader {
     read.triesOpenChunks &= target.remaining() < ReadWindow.PART;
     read.go();
     return read.result;
+  }
+
+  public ActivityMeter activity() {
+    return source.edges().activity();
   }
 
   Source source() {

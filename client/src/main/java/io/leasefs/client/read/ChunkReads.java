@@ -24,6 +24,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.peer.WaitTimer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -352,10 +353,17 @@ public final class ChunkReads {
         var range =
             new DirectReads.ChunkRange(
                 chunk.handle(), chunk.seal().get(), from, from + wantedBytes);
-        return edges
-            .network()
-            .directReads()
-            .readInBackground(location.address(), range, this::acceptVerified);
+        CompletableFuture<Boolean> read =
+            edges
+                .network()
+                .directReads()
+                .readInBackground(location.address(), range, this::acceptVerified);
+        if (read != null) {
+          WaitTimer timer = edges.activity().chunkServer(location.address());
+          timer.begin();
+          Futures.onDone(read, complete -> timer.end(), failure -> timer.end());
+        }
+        return read;
       }
 
       private void directReadEnded(boolean complete) {

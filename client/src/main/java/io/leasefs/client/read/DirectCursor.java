@@ -9,6 +9,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.peer.WaitTimer;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
@@ -149,6 +150,8 @@ public final class DirectCursor implements AutoCloseable {
       prepare(preparedTo);
     }
     selector.addLoad(server, load);
+    WaitTimer timer = source.edges().activity().chunkServer(server);
+    timer.begin();
     try {
       while (transfer != null && left > 0 && target.hasRemaining()) {
         long startedAt = source.edges().clock().nanos();
@@ -168,6 +171,7 @@ public final class DirectCursor implements AutoCloseable {
         }
       }
     } finally {
+      timer.end();
       selector.addLoad(server, -load);
     }
   }

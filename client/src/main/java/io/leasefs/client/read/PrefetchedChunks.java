@@ -8,6 +8,7 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.peer.WaitTimer;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
@@ -64,6 +65,8 @@ public final class PrefetchedChunks {
     }
     DirectReads direct = edges.network().directReads();
     for (var batch : batches.entrySet()) {
+      WaitTimer timer = edges.activity().chunkServer(batch.getKey());
+      timer.begin();
       try {
         direct.readBatch(
             batch.getKey(), batch.getValue(), selector.directSilenceNanos(), this::put);
@@ -73,6 +76,8 @@ public final class PrefetchedChunks {
         return;
       } catch (IOException failed) {
         return;
+      } finally {
+        timer.end();
       }
     }
   }

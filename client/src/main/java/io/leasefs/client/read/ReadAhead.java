@@ -1,10 +1,12 @@
 package io.leasefs.client.read;
 
+import io.leasefs.client.activity.StreamCounter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads a file sequentially, from a {@link DirectCursor} or a {@link ReadWindow}. Not thread-safe.
@@ -13,12 +15,14 @@ public final class ReadAhead {
   private final Clock clock;
   private final DirectCursor direct;
   private final ReadWindow window;
+  private final StreamCounter counter;
   private long position;
 
   public ReadAhead(AsyncReader reader, BoundedBufferPool pool, int readAheadParts) {
     this.clock = reader.source().edges().clock();
     this.direct = reader.directCursor((long) readAheadParts * ReadWindow.PART);
     this.window = new ReadWindow(reader, pool, readAheadParts, direct::canRead);
+    this.counter = new StreamCounter(reader.activity(), reader.path());
   }
 
   public long position() {
@@ -44,6 +48,7 @@ public final class ReadAhead {
       count = readFromWindow(target);
     }
     position += Math.max(0, count);
+    counter.read(Math.max(0, count));
     return count;
   }
 
@@ -54,6 +59,7 @@ public final class ReadAhead {
     window.skip(count);
     if (waits && count > 0) {
       window.waitedSince(startedAt);
+      counter.waitedSince(startedAt);
     }
     return count;
   }
@@ -61,7 +67,13 @@ public final class ReadAhead {
   private int readFromWindow(ByteBuffer target) {
     direct.close();
     try {
-      Waits.join(window.fetch(target.remaining()));
+      CompletableFuture<?> fetched = window.fetch(target.remaining());
+      boolean waits = !fetched.isDone();
+      long startedAt = waits ? clock.nanos() : 0;
+      Waits.join(fetched);
+      if (waits) {
+        counter.waitedSince(startedAt);
+      }
     } catch (LeaseFsException failed) {
       window.release();
       throw failed;
@@ -73,6 +85,7 @@ public final class ReadAhead {
 
   /** Releases the buffers and the connection. Reads still work. */
   public void release() {
+    counter.flush();
     direct.close();
     window.release();
   }

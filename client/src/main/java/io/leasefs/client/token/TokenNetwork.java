@@ -33,7 +33,8 @@ public final class TokenNetwork implements Network {
         edges.random(),
         new TokenNetwork(edges, router),
         edges.locality(),
-        edges.memory());
+        edges.memory(),
+        edges.activity());
   }
 
   @Override

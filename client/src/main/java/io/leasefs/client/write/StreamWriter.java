@@ -1,5 +1,6 @@
 package io.leasefs.client.write;
 
+import io.leasefs.client.activity.StreamCounter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool.Loan;
 import io.leasefs.client.buffer.StreamBuffers;
@@ -44,6 +45,7 @@ public final class StreamWriter implements AutoCloseable {
 
   private final AsyncAppender appender;
   private final FileSync fileSync;
+  private final StreamCounter counter;
   private final SmallFileClient smallFiles;
   private final UnclosedWriters openWriters;
   private final RecentFiles recent;
@@ -99,6 +101,7 @@ public final class StreamWriter implements AutoCloseable {
     this.appender = appender;
     this.status = appender.status();
     this.fileSync = context.fileSync(appender);
+    this.counter = new StreamCounter(context.edges().activity(), status.path());
     this.smallFiles = context.smallFiles();
     this.openWriters = openWriters;
     this.recent = recent;
@@ -131,6 +134,7 @@ public final class StreamWriter implements AutoCloseable {
   public synchronized void write(int b) {
     room(1).put((byte) b);
     written++;
+    counter.wrote(1);
   }
 
   public synchronized void write(byte[] bytes, int from, int length) {
@@ -144,6 +148,7 @@ public final class StreamWriter implements AutoCloseable {
       at += part;
       left -= part;
       written += part;
+      counter.wrote(part);
     }
   }
 
@@ -156,6 +161,7 @@ public final class StreamWriter implements AutoCloseable {
       buffer.put(slice);
       bytes.position(bytes.position() + part);
       written += part;
+      counter.wrote(part);
     }
   }
 
@@ -390,9 +396,11 @@ public final class StreamWriter implements AutoCloseable {
 
   private <T> T await(CompletableFuture<T> future) {
     waiting = true;
+    long startNanos = counter.now();
     try {
       return Waits.change(future);
     } finally {
+      counter.waitedSince(startNanos);
       waiting = false;
     }
   }
@@ -432,6 +440,7 @@ public final class StreamWriter implements AutoCloseable {
     while (!underWay.isEmpty()) {
       settleFirst();
     }
+    counter.flush();
     throwFailure();
   }
 
@@ -504,9 +513,16 @@ public final class StreamWriter implements AutoCloseable {
   }
 
   private synchronized void close(Optional<Publication> publication) {
-    if (closed) {
-      return;
+    if (!closed) {
+      try {
+        closeOnce(publication);
+      } finally {
+        counter.flush();
+      }
     }
+  }
+
+  private void closeOnce(Optional<Publication> publication) {
     closed = true;
     openWriters.remove(this);
     recent.closed(failure == null ? written : 0);

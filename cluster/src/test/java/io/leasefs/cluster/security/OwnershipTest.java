@@ -78,14 +78,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Calls each RPC that names a session, lock, reservation, id or handle with another's. */
 class OwnershipTest {
   /**
-   * Greet and Announce change no entry of another identity's client, and each call in a batch is
-   * checked by itself. GetChecksums does not fail for a file that the caller may not read, but
-   * leaves its checksum out.
+   * Greet, Announce and ReportActivity change no entry of another identity's client, and each call
+   * in a batch is checked by itself. GetChecksums does not fail for a file that the caller may not
+   * read, but leaves its checksum out.
    */
   private static final String NAME_NO_OWNED_OBJECT =
       """
       ListMirrors OfferCalls CountSpace GetChecksums
-      Announce
+      Announce ReportActivity GetActivity
       Greet Stat List Usage Trash ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots CompareDirectories ListSnapshotSchedules ListSchedules

@@ -91,6 +91,8 @@ class RpcAccessTest {
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault Scrub ChangeDisk
       -a-m StatisticsService GetStatistics
+      ua-m ActivityService GetActivity
+      ua-m MasterService ReportActivity
       ua-m SpaceService CountSpace
       ua-m ClientsService ListClients GetClient FileHolders
       ua-m MasterService Announce

@@ -408,6 +408,12 @@ public interface AdminApi {
     return CompletableFuture.failedFuture(new UnsupportedOperationException("fileHolders"));
   }
 
+  /** Which clients load the cluster. A user gets only that user's. */
+  @Internal
+  default CompletableFuture<Activity.Sample> activity(Activity.Query query) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("activity"));
+  }
+
   /** One chunkserver. */
   record NodeStatus(
       ServerId server,

@@ -353,6 +353,19 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /** Renews the client's session and returns its TTL in nanoseconds. */
   CompletableFuture<Long> renew(ClientId client, SessionId session);
 
+  /** Also reports what the client has done. An older master ignores that. */
+  @Internal
+  default CompletableFuture<Long> renew(
+      ClientId client, SessionId session, Optional<ActivityReport> activity) {
+    return renew(client, session);
+  }
+
+  /** Reports what a client has done, if no renewal does. */
+  @Internal
+  default CompletableFuture<Void> reportActivity(ClientId client, ActivityReport report) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("reportActivity"));
+  }
+
   CompletableFuture<FileStatus> stat(FilePath path);
 
   /**
@@ -571,6 +584,13 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   default CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged) {
     return Caching.unsupported();
+  }
+
+  /** Also reports what the client has done. An older master ignores that. */
+  @Internal
+  default CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged, Optional<ActivityReport> activity) {
+    return renewCacheSession(session, acknowledged);
   }
 
   /** Gives up all leases of a session. The client must already have stopped using them. */

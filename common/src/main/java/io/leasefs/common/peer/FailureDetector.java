@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,7 @@ public final class FailureDetector {
 
   private final Scheduler scheduler;
   private final Optional<ServerId> self;
+  private final Function<ServerAddress, @Nullable WaitTimer> timers;
 
   // This object's lock guards these, and the fields of all peers and watches.
   private final Map<ServerAddress, Peer> peers = new HashMap<>();
@@ -54,6 +56,15 @@ public final class FailureDetector {
 
   /** Creates the detector of this chunkserver, or of a client if {@code self} is empty. */
   public FailureDetector(Scheduler scheduler, Optional<ServerId> self) {
+    this(scheduler, self, address -> null);
+  }
+
+  /** Also times each unanswered request with its server's timer. */
+  public FailureDetector(
+      Scheduler scheduler,
+      Optional<ServerId> self,
+      Function<ServerAddress, @Nullable WaitTimer> timers) {
+    this.timers = timers;
     this.scheduler = scheduler;
     this.self = self;
   }
@@ -176,6 +187,7 @@ public final class FailureDetector {
     private final ChunkApi server;
     private final Consumer<String> failed;
     private @Nullable Peer peer;
+    private @Nullable WaitTimer timer;
     private int unanswered;
     private long waitsUntil;
     private long progressAt;
@@ -190,7 +202,12 @@ public final class FailureDetector {
     /** Waits until the matching call of {@link #answered}. */
     public void requested() {
       synchronized (FailureDetector.this) {
-        unanswered++;
+        if (unanswered++ == 0 && !closed) {
+          timer = timers.apply(address);
+        }
+        if (timer != null) {
+          timer.begin();
+        }
         waitFor(0);
       }
     }
@@ -224,6 +241,9 @@ public final class FailureDetector {
     /** Records the answer to one request. */
     public void answered() {
       synchronized (FailureDetector.this) {
+        if (timer != null && unanswered > 0) {
+          timer.end();
+        }
         unanswered = Math.max(0, unanswered - 1);
         progressed();
       }
@@ -233,6 +253,10 @@ public final class FailureDetector {
     public void close() {
       synchronized (FailureDetector.this) {
         closed = true;
+        for (int i = 0; timer != null && i < unanswered; i++) {
+          timer.end();
+        }
+        timer = null;
         if (peer != null) {
           peer.watches.remove(this);
         }

@@ -3,6 +3,7 @@ package io.leasefs.fuse.fs;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.meta.RoutedMirrors;
@@ -44,6 +45,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   private final LeaseFs fs;
   private final DelegationClient delegations;
+  private final ActivityMeter activity;
   private final boolean secure;
   private final InodeTable inodes;
   private final InodeEvictor evictor;
@@ -83,6 +85,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.delegations = delegations;
     Owners owners = new Owners(fs, identity, owner);
     this.fs = fs;
+    this.activity = InternalAccess.activity(fs);
+    activity.leaveCountingToFrontEnd();
     this.secure = identity.isPresent();
     this.inodes = new InodeTable(root, leases::forget);
     this.lookups = new Lookups(fs, delegations, leases);
@@ -118,6 +122,13 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   /** Where an inode was last seen, if the kernel still knows it. */
   public Optional<FilePath> lastPathOf(long inode) {
     return inodes.find(inode).map(known -> known.path);
+  }
+
+  @Override
+  public void answered(long inode, long readBytes, long writtenBytes, long nanos) {
+    Inode known = inodes.findOrNull(inode);
+    String path = known == null ? "/" : known.path.text();
+    activity.count(path, known == null || known.isDirectory, readBytes, writtenBytes, nanos);
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LockLimits;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LockRange;
+import io.leasefs.common.peer.WaitTimer;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.Operations;
@@ -82,6 +83,8 @@ final class FileLocks implements AutoCloseable {
       if (lock.family() == FileLock.Family.FLOCK) {
         giveUpOldLock(handle, lock);
       }
+      WaitTimer timer = InternalAccess.activity(fs).locks();
+      timer.begin();
       try (LockQueue.Place place = handle.file.lockWaiters.join(lock)) {
         boolean granted = false;
         while (!granted) {
@@ -94,6 +97,8 @@ final class FileLocks implements AutoCloseable {
                   && conflict(handle, lock, POLL).isEmpty()
                   && trySet(handle, lock);
         }
+      } finally {
+        timer.end();
       }
     }
     undoIfGone(handle, lock, waiter);

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The inodes to which the kernel holds references. {@link InodeEvictor} bounds their number. */
 final class InodeTable {
@@ -55,7 +56,11 @@ final class InodeTable {
   }
 
   Optional<Inode> find(long number) {
-    return Optional.ofNullable(inodes.get(number));
+    return Optional.ofNullable(findOrNull(number));
+  }
+
+  @Nullable Inode findOrNull(long number) {
+    return inodes.get(number);
   }
 
   /** Adds a reference to the inode with this status. */

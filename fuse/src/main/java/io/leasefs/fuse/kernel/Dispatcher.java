@@ -144,7 +144,7 @@ final class Dispatcher {
   private void add(Slot slot, Handler handler) {
     NativeFunction.Callback callback =
         arguments -> {
-          Request request = new Request(fuse, slot, arguments);
+          Request request = new Request(fuse, fs, slot, arguments);
           running.count(slot);
           running.serve(
               request, () -> OverflowThreads.inTurn(request, () -> handler.handle(request)), fs);

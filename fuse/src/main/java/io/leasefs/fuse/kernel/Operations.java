@@ -234,4 +234,7 @@ public interface Operations {
 
   /** Waits for a lock, or fails with EINTR once the caller has been interrupted. */
   void awaitLock(long handle, FileLock lock, Waiter waiter);
+
+  /** Counts a request on a file or in a directory. Must not block or fail. */
+  void answered(long inode, long readBytes, long writtenBytes, long nanos);
 }

@@ -23,6 +23,7 @@ final class Request implements Operations.Waiter {
   final Slot slot;
   final long receivedNanos = System.nanoTime();
   private final Libfuse fuse;
+  private final Operations fs;
   private final long[] arguments;
   private final long id;
   private final Operations.Caller caller;
@@ -32,7 +33,8 @@ final class Request implements Operations.Waiter {
   // Guarded by this.
   private boolean answered;
 
-  Request(Libfuse fuse, Slot slot, long[] arguments) {
+  Request(Libfuse fuse, Operations fs, Slot slot, long[] arguments) {
+    this.fs = fs;
     this.slot = slot;
     this.fuse = fuse;
     this.arguments = arguments;
@@ -155,11 +157,15 @@ final class Request implements Operations.Waiter {
   }
 
   void replyWritten(long bytes) {
-    reply(fuse.replyWrite, id, bytes);
+    if (claim(0, slot == Slot.WRITE ? bytes : 0)) { // A copied range moves no data.
+      fuse.replyWrite.call(id, bytes);
+    }
   }
 
   void replyBytes(MemorySegment buffer, long bytes) {
-    reply(fuse.replyBuffer, id, buffer.address(), bytes);
+    if (claim(slot == Slot.READ ? bytes : 0, 0)) {
+      fuse.replyBuffer.call(id, buffer.address(), bytes);
+    }
   }
 
   void replyBytes(byte[] bytes) {
@@ -241,7 +247,21 @@ final class Request implements Operations.Waiter {
     return isLate() ? stat.uncached() : stat;
   }
 
-  private synchronized boolean claim() {
+  private boolean claim() {
+    return claim(0, 0);
+  }
+
+  /** Returns whether this is the first answer, and then counts the request. */
+  private boolean claim(long readBytes, long writtenBytes) {
+    boolean first = markAnswered();
+    if (first && slot != Slot.FORGET) {
+      long inode = slot == Slot.SYMLINK ? longAt(2) : inode();
+      fs.answered(inode, readBytes, writtenBytes, System.nanoTime() - receivedNanos);
+    }
+    return first;
+  }
+
+  private synchronized boolean markAnswered() {
     boolean first = !answered;
     answered = true;
     return first;

@@ -56,6 +56,15 @@ final class Authors {
         || (operation instanceof Operation.EmptyTrash empty && empty.call().isPresent());
   }
 
+  /** The call of a client's change of the namespace. */
+  static Optional<Operation.ClientCall> callOf(Operation operation) {
+    return switch (operation) {
+      case Operation.NamespaceOperation o -> Optional.of(o.call());
+      case Operation.WriteFiles o -> Optional.of(o.call());
+      default -> Optional.empty();
+    };
+  }
+
   /** The call of an operation that only opens, truncates or closes a file. */
   private static Optional<Operation.ClientCall> writerCall(Operation operation) {
     return switch (operation) {

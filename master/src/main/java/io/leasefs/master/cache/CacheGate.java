@@ -9,6 +9,8 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.activity.ActivityTable;
 import io.leasefs.master.cache.Waiters.Waiter;
 import io.leasefs.master.lease.Blocker;
 import io.leasefs.master.lease.CacheHolder;
@@ -50,6 +52,7 @@ public final class CacheGate implements ProposalGate {
   private final CacheLeaseTable table;
   private final BooleanSupplier hasSessions;
   private final Waiters waiters;
+  private final ActivityTable activity;
   final PendingWrites pending = new PendingWrites();
 
   /** The requests that are not operations, and keep delegations from being granted. */
@@ -63,7 +66,9 @@ public final class CacheGate implements ProposalGate {
       LeaderCheck leaderCheck,
       CacheLeaseTable table,
       BooleanSupplier hasSessions,
-      Waiters waiters) {
+      Waiters waiters,
+      ActivityTable activity) {
+    this.activity = activity;
     this.settings = context.settings();
     this.clock = context.clock();
     this.metadata = context.metadata();
@@ -84,16 +89,24 @@ public final class CacheGate implements ProposalGate {
     WriteSet writes = metadata.read(view -> new WriteSet(operation, view));
     pending.add(writes);
     CompletableFuture<Committed> result = new CompletableFuture<>();
-    waiters.enter(
-        new Waiter(
-            more -> blocker(operation, writes, more),
-            () -> appendPending(writes, append.apply(operation), result),
-            Authors.isFromClient(operation)
-                ? Optional.of(
-                    failure ->
-                        appendPending(writes, CompletableFuture.failedFuture(failure), result))
-                : Optional.empty(),
-            result));
+    boolean waits =
+        waiters.enter(
+            new Waiter(
+                more -> blocker(operation, writes, more),
+                () -> appendPending(writes, append.apply(operation), result),
+                Authors.isFromClient(operation)
+                    ? Optional.of(
+                        failure ->
+                            appendPending(writes, CompletableFuture.failedFuture(failure), result))
+                    : Optional.empty(),
+                result));
+    if (waits) {
+      Authors.callOf(operation)
+          .ifPresent(
+              call ->
+                  activity.recalling(
+                      call.caller().map(Identity::name).orElse(""), call.id().client(), result));
+    }
     return result;
   }
 
@@ -218,14 +231,19 @@ public final class CacheGate implements ProposalGate {
       Optional<Caching.Session> session, Scope scope, CompletableFuture<?> reply, Runnable lookup) {
     if (table.delegations().mayHaveAny()) {
       FlushRequest flush = table.delegations().flushFor(session);
-      admit(
-          reply,
-          more -> reply.isDone() ? null : flush.advance(resolve(scope), more, clock.nanos()),
-          () -> {
-            if (!reply.isDone()) {
-              lookup.run();
-            }
-          });
+      boolean waits =
+          admit(
+              reply,
+              more -> reply.isDone() ? null : flush.advance(resolve(scope), more, clock.nanos()),
+              () -> {
+                if (!reply.isDone()) {
+                  lookup.run();
+                }
+              });
+      if (waits && session.isPresent()) {
+        String user = metadata.read(view -> view.identities().owner(session.get().id())).orElse("");
+        activity.recalling(user, session.get().client(), reply);
+      }
     } else {
       lookup.run();
     }
@@ -255,10 +273,11 @@ public final class CacheGate implements ProposalGate {
     return metadata.read(view -> WriteSet.recalling(view, reach.apply(view)).reach);
   }
 
-  private void admit(CompletableFuture<?> reply, Waiters.Check check, Runnable request) {
+  /** Returns whether the request has to wait. */
+  private boolean admit(CompletableFuture<?> reply, Waiters.Check check, Runnable request) {
     if (isFull() && waiters.isBlocked(check)) {
       leaderCheck.refuse(reply, tooManyWaiters());
-      return;
+      return false;
     }
     Runnable guarded =
         () -> {
@@ -268,7 +287,8 @@ public final class CacheGate implements ProposalGate {
             leaderCheck.refuse(reply, failure);
           }
         };
-    waiters.enter(new Waiter(check, guarded, Optional.of(reply::completeExceptionally), reply));
+    return waiters.enter(
+        new Waiter(check, guarded, Optional.of(reply::completeExceptionally), reply));
   }
 
   /** Operations need no such check, because their proposers bound them. */

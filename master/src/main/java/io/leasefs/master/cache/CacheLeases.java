@@ -15,6 +15,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.activity.ActivityTable;
 import io.leasefs.master.cache.PendingRenewals.Poll;
 import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.CacheHolders;
@@ -102,7 +103,8 @@ public final class CacheLeases {
       FeatureGate features,
       HeapGuard heap,
       PauseDetector pauses,
-      SiteLeases sites) {
+      SiteLeases sites,
+      ActivityTable activity) {
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
@@ -130,7 +132,12 @@ public final class CacheLeases {
     this.purging = SlicedJob.untilDone(tasks, () -> table.purge(slice()::take));
     this.gate =
         new CacheGate(
-            context, leaderCheck, table, () -> table.holders().count() + opening > 0, waiters);
+            context,
+            leaderCheck,
+            table,
+            () -> table.holders().count() + opening > 0,
+            waiters,
+            activity);
     this.grants =
         new DelegationGrants(
             context, heap, sites, this, table.delegations(), List.of(gate.pending, gate.recalling));

@@ -61,11 +61,14 @@ final class Waiters {
     this.publish = publish;
   }
 
-  void enter(Waiter waiter) {
-    if (!proceedOrWait(waiter)) {
+  /** Returns whether it has to wait. */
+  boolean enter(Waiter waiter) {
+    boolean waits = !proceedOrWait(waiter);
+    if (waits) {
       delayed++;
     }
     publish.run();
+    return waits;
   }
 
   /** Checks a request that cannot wait. */

@@ -6,10 +6,12 @@ import io.leasefs.common.api.Registration;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.activity.ActivityTable;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.clients.ClientRegistry;
 import io.leasefs.master.cluster.OutageTimers;
@@ -105,7 +107,9 @@ public final class ControlLoop {
       Optional<Identity> caller,
       BiFunction<LeaderState, ClientCall, Operation> operation,
       BiFunction<LeaderState, OperationResult.Value, T> toReply) {
-    return later(
+    return laterFor(
+        id.client(),
+        caller,
         (state, reply) -> {
           CompletableFuture<OperationResult> logged = new CompletableFuture<>();
           var _ =
@@ -132,6 +136,19 @@ public final class ControlLoop {
   public <T> CompletableFuture<T> later(BiConsumer<LeaderState, CompletableFuture<T>> handler) {
     CompletableFuture<T> reply = new CompletableFuture<>();
     queue.request(reply, () -> serve(confirmingRefusals(handler), reply));
+    return reply;
+  }
+
+  /** Like {@link #later}, and counts the request and its time as this client's. */
+  public <T> CompletableFuture<T> laterFor(
+      ClientId client,
+      Optional<Identity> caller,
+      BiConsumer<LeaderState, CompletableFuture<T>> handler) {
+    long startNanos = clock.nanos();
+    CompletableFuture<T> reply = later(handler);
+    if (role().leading()) {
+      activity().request(caller.map(Identity::name).orElse(""), client, reply, startNanos);
+    }
     return reply;
   }
 
@@ -199,6 +216,11 @@ public final class ControlLoop {
   /** The clients of the current term. */
   public ClientRegistry clients() {
     return leader.clients;
+  }
+
+  /** What those clients have done lately. */
+  public ActivityTable activity() {
+    return leader.activity;
   }
 
   public long nanos() {

@@ -4,6 +4,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.activity.ActivityTable;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.clients.ClientListing;
 import io.leasefs.master.clients.ClientRegistry;
@@ -130,6 +131,7 @@ public final class LeaderState {
   public final CorruptionReports corruptionReports;
   public final ReplicaFacts replicaFacts;
 
+  public final ActivityTable activity;
   public final ClientRegistry clients = new ClientRegistry();
   public final CacheLeases caches;
   public final Reconfigurator reconfigurator;
@@ -209,7 +211,8 @@ public final class LeaderState {
     Origins origins = new Origins(metadata, replicas);
 
     // Leases, sessions and heartbeats.
-    caches = new CacheLeases(context, log, leaderCheck, features, heap, pauses, sites);
+    activity = new ActivityTable(context.clock());
+    caches = new CacheLeases(context, log, leaderCheck, features, heap, pauses, sites, activity);
     reconfigurator =
         new Reconfigurator(
             context,

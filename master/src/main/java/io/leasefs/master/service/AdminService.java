@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
@@ -84,6 +85,7 @@ public final class AdminService implements AdminApi {
   }
 
   private final ControlLoop loop;
+  private final ActivityService activity;
   private final Layouts layouts;
   private final EventLog events;
   private final Scheduler scheduler;
@@ -95,6 +97,7 @@ public final class AdminService implements AdminApi {
   public AdminService(
       ControlLoop loop, Layouts layouts, EventLog events, Scheduler scheduler, LongSupplier nanos) {
     this.loop = loop;
+    this.activity = new ActivityService(loop);
     this.layouts = layouts;
     this.events = events;
     this.scheduler = scheduler;
@@ -130,6 +133,11 @@ public final class AdminService implements AdminApi {
         (leader, reply) ->
             leader.leaderCheck.answer(
                 reply, () -> new SpaceCount(leader, request, caller, reply).start()));
+  }
+
+  @Override
+  public CompletableFuture<Activity.Sample> activity(Activity.Query query) {
+    return activity.sample(query);
   }
 
   @Override

@@ -38,6 +38,7 @@ final class CacheLookups {
     return read(
         session,
         path,
+        caller,
         (caches, view) -> caches.lease(session, view, path, find(view, path, maxChunks, caller)));
   }
 
@@ -46,6 +47,7 @@ final class CacheLookups {
     return read(
         session,
         path,
+        caller,
         (caches, view) -> {
           FileAccess access = view.access(caller);
           access.checkList(path);
@@ -106,8 +108,13 @@ final class CacheLookups {
 
   /** Reads once other sessions have flushed the path, and this master is known to lead. */
   private <T> CompletableFuture<T> read(
-      Caching.Session session, FilePath path, BiFunction<CacheLeases, StateView, T> reads) {
-    return loop.later(
+      Caching.Session session,
+      FilePath path,
+      Optional<Identity> caller,
+      BiFunction<CacheLeases, StateView, T> reads) {
+    return loop.laterFor(
+        session.client(),
+        caller,
         (leader, reply) -> {
           Runnable answer =
               () -> reply.complete(leader.metadata.read(view -> reads.apply(leader.caches, view)));

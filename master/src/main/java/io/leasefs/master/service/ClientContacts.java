@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
@@ -44,6 +45,15 @@ final class ClientContacts {
     if (isLeader()) {
       loop.clients().renewed(ClientKey.of(client), origin(), intervalNanos, loop.nanos());
     }
+  }
+
+  /** Returns false if this master does not lead, and so has no use for the report. */
+  boolean reported(ClientId client, ActivityReport report) {
+    boolean leads = isLeader();
+    if (leads) {
+      loop.activity().report(Caller.current().map(Identity::name).orElse(""), client, report);
+    }
+    return leads;
   }
 
   private boolean isLeader() {

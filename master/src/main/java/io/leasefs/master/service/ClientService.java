@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
@@ -396,6 +397,21 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<Void> reportActivity(ClientId client, ActivityReport report) {
+    return contacts.reported(client, report)
+        ? CompletableFuture.completedFuture(null)
+        : CompletableFuture.failedFuture(loop.notServing());
+  }
+
+  @Override
+  public CompletableFuture<Long> renew(
+      ClientId client, SessionId session, Optional<ActivityReport> activity) {
+    CompletableFuture<Long> renewal = renew(client, session);
+    activity.ifPresent(report -> contacts.reported(client, report));
+    return renewal;
+  }
+
+  @Override
   public CompletableFuture<Long> renew(ClientId client, SessionId session) {
     ownership.checkSession(session);
     contacts.renewed(client, settings.clientTtlNanos() / 10);
@@ -436,6 +452,14 @@ public final class ClientService implements MasterApi {
     Optional<Identity> caller = Caller.current();
     return loop.later(
         (leader, reply) -> leader.caches.openSession(client, name, maxLeases, caller, reply));
+  }
+
+  @Override
+  public CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged, Optional<ActivityReport> activity) {
+    CompletableFuture<Caching.Renewal> renewal = renewCacheSession(session, acknowledged);
+    activity.ifPresent(report -> contacts.reported(session.client(), report));
+    return renewal;
   }
 
   @Override

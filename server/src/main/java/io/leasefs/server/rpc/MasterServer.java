@@ -6,6 +6,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.rpc.codec.ClusterCodec;
+import io.leasefs.common.rpc.table.ActivityRpcs;
 import io.leasefs.common.rpc.table.AdminRpcs;
 import io.leasefs.common.rpc.table.ClientsRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
@@ -61,6 +62,7 @@ public final class MasterServer extends RpcService {
         MirrorRpcs.TABLE.bind(master).build(),
         SnapshotRpcs.TABLE.bind(master).build(),
         AdminRpcs.TABLE.bind(admin).build(),
+        ActivityRpcs.TABLE.bind(admin).build(),
         SpaceRpcs.TABLE.bind(admin).build(),
         ClientsRpcs.TABLE.bind(admin).build(),
         clusterService);

@@ -134,7 +134,7 @@ class EveryMethodTest {
           .as("seed %s", seed)
           .isEqualTo(expected.get().arguments());
       assertThat(given.subList(arguments.length, given.size()))
-          .isSubsetOf(0, List.of(), Locality.UNKNOWN, ClientDescription.UNKNOWN);
+          .isSubsetOf(0, List.of(), Optional.empty(), Locality.UNKNOWN, ClientDescription.UNKNOWN);
     }
   }
 }

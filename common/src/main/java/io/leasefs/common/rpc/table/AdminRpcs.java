@@ -2,6 +2,7 @@ package io.leasefs.common.rpc.table;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
+import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
@@ -22,6 +23,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.rpc.codec.CachingCodec;
 import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.CopiesCodec;
@@ -139,6 +141,11 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
     return SpaceRpcs.COUNT.call(calls(), SpaceCodec.toProto(request));
+  }
+
+  @Override
+  default CompletableFuture<Activity.Sample> activity(Activity.Query query) {
+    return ActivityRpcs.GET.call(calls(), ActivityCodec.toProto(query));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.leasefs.common.rpc.table;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
@@ -32,6 +33,7 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.rpc.codec.CachingCodec;
 import io.leasefs.common.rpc.codec.ChecksumsCodec;
 import io.leasefs.common.rpc.codec.ClientsCodec;
@@ -91,6 +93,7 @@ import io.leasefs.proto.v1.RenameRequest;
 import io.leasefs.proto.v1.RenewCacheSessionRequest;
 import io.leasefs.proto.v1.RenewRequest;
 import io.leasefs.proto.v1.RenewResponse;
+import io.leasefs.proto.v1.ReportActivityRequest;
 import io.leasefs.proto.v1.ReportDamagedRequest;
 import io.leasefs.proto.v1.ReportSilentRequest;
 import io.leasefs.proto.v1.ReserveChunksRequest;
@@ -600,17 +603,42 @@ public interface MasterRpcs extends MasterApi {
           Access.CLIENTS,
           (master, request) ->
               master.renew(
-                  ProtoCodec.toModel(request.getClient()), new SessionId(request.getSession())),
+                  ProtoCodec.toModel(request.getClient()),
+                  new SessionId(request.getSession()),
+                  ActivityCodec.toModel(request.hasActivity(), request.getActivity())),
           ttl -> RenewResponse.newBuilder().setTtlNanos(ttl).build(),
           RenewResponse::getTtlNanos);
 
   @Override
   default CompletableFuture<Long> renew(ClientId client, SessionId session) {
-    return RENEW.call(
+    return renew(client, session, Optional.empty());
+  }
+
+  @Override
+  default CompletableFuture<Long> renew(
+      ClientId client, SessionId session, Optional<ActivityReport> activity) {
+    RenewRequest.Builder request =
+        RenewRequest.newBuilder().setClient(ProtoCodec.toProto(client)).setSession(session.value());
+    activity.ifPresent(report -> request.setActivity(ActivityCodec.toProto(report)));
+    return RENEW.call(calls(), request.build());
+  }
+
+  Rpc<ReportActivityRequest, Void> REPORT_ACTIVITY =
+      TABLE.addVoid(
+          MasterServiceGrpc.getReportActivityMethod(),
+          Access.CLIENTS,
+          (master, request) ->
+              master.reportActivity(
+                  ProtoCodec.toModel(request.getClient()),
+                  ActivityCodec.toModel(request.getReport())));
+
+  @Override
+  default CompletableFuture<Void> reportActivity(ClientId client, ActivityReport report) {
+    return REPORT_ACTIVITY.call(
         calls(),
-        RenewRequest.newBuilder()
+        ReportActivityRequest.newBuilder()
             .setClient(ProtoCodec.toProto(client))
-            .setSession(session.value())
+            .setReport(ActivityCodec.toProto(report))
             .build());
   }
 
@@ -1162,20 +1190,27 @@ public interface MasterRpcs extends MasterApi {
           Access.CLIENTS,
           (master, request) ->
               master.renewCacheSession(
-                  CachingCodec.toModel(request.getSession()), request.getAcknowledged()),
+                  CachingCodec.toModel(request.getSession()),
+                  request.getAcknowledged(),
+                  ActivityCodec.toModel(request.hasActivity(), request.getActivity())),
           CachingCodec::toProto,
           CachingCodec::toModel);
 
   @Override
   default CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged) {
-    return RENEW_CACHE_SESSION.call(
-        calls(),
+    return renewCacheSession(session, acknowledged, Optional.empty());
+  }
+
+  @Override
+  default CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged, Optional<ActivityReport> activity) {
+    RenewCacheSessionRequest.Builder request =
         RenewCacheSessionRequest.newBuilder()
             .setSession(CachingCodec.toProto(session))
-            .setAcknowledged(acknowledged)
-            .build(),
-        session.pollNanos());
+            .setAcknowledged(acknowledged);
+    activity.ifPresent(report -> request.setActivity(ActivityCodec.toProto(report)));
+    return RENEW_CACHE_SESSION.call(calls(), request.build(), session.pollNanos());
   }
 
   Rpc<CacheSessionProto, Void> CLOSE_CACHE_SESSION =

@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.table.Access;
+import io.leasefs.common.rpc.table.ActivityRpcs;
 import io.leasefs.common.rpc.table.AdminRpcs;
 import io.leasefs.common.rpc.table.ChunkRpcs;
 import io.leasefs.common.rpc.table.ClientsRpcs;
@@ -47,6 +48,7 @@ public final class AccessPolicy {
             IdentityRpcs.TABLE,
             ClusterRpcs.TABLE,
             StatisticsRpcs.TABLE,
+            ActivityRpcs.TABLE,
             SpaceRpcs.TABLE,
             ClientsRpcs.TABLE,
             DiagnosticsRpcs.TABLE,

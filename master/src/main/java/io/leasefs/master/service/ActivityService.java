@@ -1,0 +1,80 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.Activity;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.activity.ActivitySurvey;
+import io.leasefs.master.clients.ClientListing;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.FileAccess;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+
+/** Answers {@code leasefs top}, in background steps of the control loop. Thread-safe. */
+final class ActivityService {
+  /** Surveys that need more than one step keep their tables meanwhile. */
+  private static final int MAX_LONG_SURVEYS = 16;
+
+  private final ControlLoop loop;
+  private final Semaphore longSurveys = new Semaphore(MAX_LONG_SURVEYS);
+
+  ActivityService(ControlLoop loop) {
+    this.loop = loop;
+  }
+
+  CompletableFuture<Activity.Sample> sample(Activity.Query query) {
+    Optional<Identity> caller = Caller.current();
+    return loop.later(
+        (leader, reply) -> {
+          ActivitySurvey survey = new ActivitySurvey(leader.activity, query, caller);
+          survey.step(leader.clock.nanos());
+          if (!survey.isDone()) {
+            if (!longSurveys.tryAcquire()) {
+              throw new LeaseFsException(
+                  ErrorCode.BUSY, "too many callers are asking for the activity", "try again");
+            }
+            var _ = reply.whenComplete((_, _) -> longSurveys.release());
+          }
+          proceed(leader, survey, caller, reply);
+        });
+  }
+
+  private static void proceed(
+      LeaderState leader,
+      ActivitySurvey survey,
+      Optional<Identity> caller,
+      CompletableFuture<Activity.Sample> reply) {
+    if (survey.isDone()) {
+      reply.complete(leader.metadata.read(view -> finish(leader, view, survey, caller)));
+      return;
+    }
+    leader.tasks.background(
+        reply,
+        () -> {
+          survey.step(leader.clock.nanos());
+          proceed(leader, survey, caller, reply);
+        });
+  }
+
+  private static Activity.Sample finish(
+      LeaderState leader, StateView view, ActivitySurvey survey, Optional<Identity> caller) {
+    FileAccess access = view.access(caller);
+    ClientListing clients = leader.clientListing(view, caller);
+    return survey.finish(directory -> mayList(access, directory), clients::status);
+  }
+
+  private static boolean mayList(FileAccess access, FilePath directory) {
+    try {
+      access.checkList(directory);
+      return true;
+    } catch (LeaseFsException denied) {
+      return false;
+    }
+  }
+}
