@@ -158,8 +158,12 @@ final class DefaultsCommand extends CommandGroup {
       if (chunkSize == null && replication == null && durability == null) {
         throw invalid("no setting given", "pass --chunk-size, --replication or --durability");
       }
-      FileDefaults _ = update(FileDefaults.NONE); // Rejects a value once, not for each path.
-      return changeAll(this::update);
+      FileDefaults given = update(FileDefaults.NONE); // Rejects a value once, not for each path.
+      int exit = changeAll(this::update);
+      if (exit == 0 && given.replication() > 1) {
+        warnOfTooFewServers(given.replication());
+      }
+      return exit;
     }
 
     private FileDefaults update(FileDefaults current) {
@@ -171,7 +175,14 @@ final class DefaultsCommand extends CommandGroup {
     }
 
     private static long parseChunkSize(String text) {
-      return text.equals(CLUSTER) ? 0 : Quantities.parseSize(text);
+      if (text.equals(CLUSTER)) {
+        return 0;
+      }
+      long bytes = Quantities.parseSize(text);
+      if (bytes == 0) {
+        throw invalid("--chunk-size: must be 1 MiB to 1 GiB, or 'cluster'");
+      }
+      return bytes;
     }
 
     private static int parseReplication(String text) {

@@ -69,6 +69,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private Reflink reflink = Reflink.NEVER;
   private @Nullable CopiedOwners owners;
   private CopiedAcls acls;
+  private boolean keepsFileDefaults;
 
   /** {@code time} turns a source's modification time into that of its copy; empty means now. */
   ClusterTree(
@@ -105,8 +106,12 @@ final class ClusterTree implements FileTree<FilePath> {
     owners = copied;
   }
 
-  /** Makes the copy of an entry without an ACL have none, even under a default ACL. */
-  void keepExactAcls() {
+  /**
+   * Makes the copy of an entry without an ACL have none, even under a default ACL, and the copy of
+   * a directory keep its file defaults.
+   */
+  void copyExactly() {
+    keepsFileDefaults = true;
     acls = new CopiedAcls(directories, /* exact= */ true);
   }
 
@@ -224,11 +229,7 @@ final class ClusterTree implements FileTree<FilePath> {
     if (!(source.path() instanceof FilePath)) {
       return own;
     }
-    FileDefaults all =
-        directories
-            .of(path.parent())
-            .fileDefaults()
-            .orElse(new FileDefaults(own.replication(), own.chunkBytes(), own.durability()));
+    FileDefaults all = directories.of(path.parent()).fileDefaults().orElse(source.storage());
     return new CreateOptions(
         own.parents(), all.replication(), all.chunkBytes(), all.durability(), own.creationMode());
   }
@@ -373,7 +374,20 @@ final class ClusterTree implements FileTree<FilePath> {
   @Override
   public boolean hasPermissions(TreeEntry<FilePath> entry, TreeEntry<?> source) {
     TreeEntry<FilePath> wanted = acls.wanted(entry, source);
-    return entry.hasModeOf(wanted) && entry.acl().equals(wanted.acl());
+    return entry.hasModeOf(wanted)
+        && entry.acl().equals(wanted.acl())
+        && missingDefaults(entry, source).isEmpty();
+  }
+
+  /**
+   * A directory takes from its source the file defaults that it neither has nor inherits. It gets
+   * them with its other attributes, so that the copies in it keep their own settings.
+   */
+  private Optional<PathChange> missingDefaults(TreeEntry<FilePath> copy, TreeEntry<?> source) {
+    FileDefaults wanted = copy.storage().orElse(source.storage());
+    return keepsFileDefaults && source.isDirectory() && !wanted.equals(copy.storage())
+        ? Optional.of(new PathChange.SetFileDefaults(wanted))
+        : Optional.empty();
   }
 
   @Override
@@ -404,6 +418,7 @@ final class ClusterTree implements FileTree<FilePath> {
         present.acl().withMode(wanted.mode()).equals(wanted.acl())
             ? List.of(mode)
             : List.of(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()), mode));
+    missingDefaults(present, source).ifPresent(change -> setIfPermitted(path, List.of(change)));
     if (owners != null && source.owner() != null) {
       FileStatus copy = client.stat(path.text());
       for (PathChange change : CopiedOwners.changes(TreeEntry.Owner.of(copy), source.owner())) {

@@ -53,7 +53,7 @@ final class CpCommand extends TransferCommand {
   @Option(
       names = {"-p", "--preserve"},
       description =
-          "Keep modification times and, for an administrator, owners and groups, and inherit no default ACL. Modes and ACLs are always kept.")
+          "Keep modification times, file defaults and, for an administrator, owners and groups, and inherit no default ACL. Modes and ACLs are always kept.")
   private boolean preserve;
 
   @Option(
@@ -122,7 +122,7 @@ final class CpCommand extends TransferCommand {
             this::attributesNotSet);
     cluster.setReflink(reflink);
     if (preserve || archive) {
-      cluster.keepExactAcls();
+      cluster.copyExactly();
       administratorName().ifPresent(name -> cluster.keepOwners(new CopiedOwners(client(), name)));
     }
     boolean copiedFile =

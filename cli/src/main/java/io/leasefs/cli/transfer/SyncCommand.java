@@ -102,7 +102,7 @@ final class SyncCommand extends TransferCommand {
             this::attributesNotSet);
     CopyReport report;
     if (remote) {
-      cluster.keepExactAcls();
+      cluster.copyExactly();
       report = sync(cluster, clusterSource(), cluster, separateTarget());
     } else if (download) {
       report = sync(cluster, clusterSource(), local, localPath(target));

@@ -3,6 +3,7 @@ package io.leasefs.cli.transfer;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileStatus;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -142,6 +143,11 @@ record TreeEntry<P>(
   /** Java drops repeated and trailing slashes when it creates a local link. */
   boolean hasLinkTargetOf(TreeEntry<?> other) {
     return Path.of(linkTarget).equals(Path.of(other.linkTarget));
+  }
+
+  /** The settings of a file, or the file defaults of a directory. */
+  FileDefaults storage() {
+    return new FileDefaults(options.replication(), options.chunkBytes(), options.durability());
   }
 
   int mode() {

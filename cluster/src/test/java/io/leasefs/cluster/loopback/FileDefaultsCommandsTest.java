@@ -51,6 +51,9 @@ class FileDefaultsCommandsTest {
 
     run("defaults set /edit").mustFail(2, "no setting given");
     run("defaults set --chunk-size 4KiB /edit").mustFail(2, "1 MiB to 1 GiB");
+    run("defaults set --chunk-size 0 /edit").mustFail(2, "1 MiB to 1 GiB");
+    assertThat(run("defaults set -R --replication 3 /edit").err()).isEmpty();
+    assertThat(run("defaults set -R --replication 4 /edit").err()).contains("only 3 servers");
     run("defaults set --replication 17 /edit").mustFail(2, "1 to 16");
     run("defaults set --durability fast /edit").mustFail(2, "unknown kind");
     run("defaults clear -R /edit").mustBe(0);
@@ -97,6 +100,31 @@ class FileDefaultsCommandsTest {
         .isEqualTo(DEFAULTS.withDurability(Durability.REPLICATED));
     assertThat(settings("/chosen/all"))
         .isEqualTo(new FileDefaults(3, chunkBytes, Durability.REPLICATED));
+  }
+
+  @Test
+  void anExactCopyKeepsTheDefaultsThatItsNewParentDoesNotSet() {
+    directory("/kept");
+    fs.mkdir("/kept/sub");
+    FileDefaults own = DEFAULTS.withReplication(1);
+    fs.setFileDefaults("/kept/sub", own);
+    put("/kept/chosen", CreateOptions.DEFAULT.withReplication(3));
+    fs.mkdir("/receiver");
+    fs.setFileDefaults("/receiver", FileDefaults.NONE.withChunkBytes(5 << 20));
+
+    run("cp -a /kept /exact").mustBe(0);
+    run("cp -a --reflink /kept /cloned").mustBe(0);
+    run("cp -a /kept /receiver/exact").mustBe(0);
+    run("cp -r /kept /plain").mustBe(0);
+
+    for (String copy : List.of("/exact", "/cloned")) {
+      assertThat(fs.stat(copy).fileDefaults()).as(copy).isEqualTo(DEFAULTS);
+      assertThat(fs.stat(copy + "/sub").fileDefaults()).as(copy).isEqualTo(own);
+      assertThat(settings(copy + "/chosen")).as(copy).isEqualTo(DEFAULTS.withReplication(3));
+    }
+    assertThat(fs.stat("/receiver/exact/sub").fileDefaults())
+        .isEqualTo(own.withChunkBytes(5 << 20));
+    assertThat(fs.stat("/plain").fileDefaults()).isEqualTo(FileDefaults.NONE);
   }
 
   private void directory(String path) {

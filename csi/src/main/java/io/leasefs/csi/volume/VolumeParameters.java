@@ -3,6 +3,7 @@ package io.leasefs.csi.volume;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.config.DataSize;
+import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.Quota;
@@ -56,11 +57,19 @@ public record VolumeParameters(int mode, long maxFiles, FileDefaults fileDefault
   }
 
   private static long chunkBytes(@Nullable String text) {
+    if (text == null) {
+      return 0;
+    }
+    long bytes;
     try {
-      return text == null ? 0 : DataSize.parse(text).bytes();
+      bytes = DataSize.parse(text).bytes();
     } catch (IllegalArgumentException notASize) {
       throw invalid("chunkSize '" + text + "' is not a size", "use 1MiB to 1GiB");
     }
+    if (bytes < ChunkSpec.MIN_CAPACITY || bytes > ChunkSpec.MAX_CAPACITY) {
+      throw invalid("chunkSize '" + text + "' is out of range", "use 1MiB to 1GiB");
+    }
+    return bytes;
   }
 
   private static Durability durability(String text) {

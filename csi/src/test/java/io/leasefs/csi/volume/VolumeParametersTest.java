@@ -21,6 +21,7 @@ class VolumeParametersTest {
       assertThatThrownBy(() -> VolumeParameters.parse(Map.of(key, "17")))
           .hasMessageContaining("17");
       assertThatThrownBy(() -> VolumeParameters.parse(Map.of(key, "x"))).hasMessageContaining(key);
+      assertThatThrownBy(() -> VolumeParameters.parse(Map.of(key, "0"))).hasMessageContaining(key);
     }
   }
 
