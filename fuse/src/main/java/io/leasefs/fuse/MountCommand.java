@@ -3,7 +3,7 @@ package io.leasefs.fuse;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
+import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.kernel.FuseSession;
 import io.leasefs.fuse.kernel.KernelVersion;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.leasefs.fuse;
 
-import io.leasefs.cli.output.Printable;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.kernel.WaitingCall;
 import java.nio.file.Path;
 import java.util.Optional;

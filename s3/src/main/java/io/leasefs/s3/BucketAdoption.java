@@ -3,11 +3,11 @@ package io.leasefs.s3;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.text.Printable;
 import io.leasefs.s3.access.Adoption;
 import io.leasefs.s3.access.SettingSigner;
 import io.leasefs.s3.protocol.S3Exception;

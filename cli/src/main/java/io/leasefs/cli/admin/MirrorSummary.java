@@ -2,12 +2,12 @@ package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.text.Printable;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.leasefs.cli.admin;
 
-import io.leasefs.cli.output.Printable;
 import io.leasefs.common.api.Problem;
+import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.leasefs.cli.clients;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.output.StandardOutput;
@@ -14,6 +13,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,11 +1,11 @@
 package io.leasefs.cli.command;
 
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;

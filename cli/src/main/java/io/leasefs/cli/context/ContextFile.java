@@ -2,10 +2,10 @@ package io.leasefs.cli.context;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.cli.output.Printable;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Splitter;
 import io.leasefs.cli.mirror.SwitchReport.Kind;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.text.Printable;
 import java.net.URLDecoder;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -2,9 +2,9 @@ package io.leasefs.cli.mirror;
 
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.text.Printable;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package io.leasefs.cli.mirror;
 
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.text.Printable;
 import io.leasefs.mirror.Gaps;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Site;

@@ -2,8 +2,8 @@ package io.leasefs.cli.mirror;
 
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.text.Printable;
 import io.leasefs.mirror.MirrorOptions;
 import io.leasefs.mirror.Repair;
 import io.leasefs.mirror.Site;

@@ -2,8 +2,8 @@ package io.leasefs.cli.mirror;
 
 import com.google.common.base.CaseFormat;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

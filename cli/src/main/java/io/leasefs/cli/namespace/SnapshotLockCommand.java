@@ -2,12 +2,12 @@ package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.text.Printable;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;

@@ -2,6 +2,7 @@ package io.leasefs.cli.output;
 
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.text.Printable;
 import java.util.Map;
 
 /** Formats cluster events. */

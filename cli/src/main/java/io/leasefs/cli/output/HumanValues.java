@@ -1,5 +1,6 @@
 package io.leasefs.cli.output;
 
+import io.leasefs.common.text.Printable;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

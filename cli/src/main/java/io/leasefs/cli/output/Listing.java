@@ -2,6 +2,7 @@ package io.leasefs.cli.output;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

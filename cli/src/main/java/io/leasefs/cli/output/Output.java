@@ -1,6 +1,7 @@
 package io.leasefs.cli.output;
 
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

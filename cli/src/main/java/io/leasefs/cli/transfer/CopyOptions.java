@@ -2,8 +2,8 @@ package io.leasefs.cli.transfer;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.leasefs.cli.transfer;
 
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.text.Printable;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Option;
 

@@ -4,7 +4,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import com.google.common.base.Throwables;
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
@@ -16,6 +15,7 @@ import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.UnaryOperator;

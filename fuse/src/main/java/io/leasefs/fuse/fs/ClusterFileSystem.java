@@ -1,6 +1,5 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.cli.output.Printable;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.activity.ActivityMeter;
@@ -15,6 +14,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
+import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.KernelCache;

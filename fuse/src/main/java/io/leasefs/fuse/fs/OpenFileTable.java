@@ -1,6 +1,5 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.cli.output.Printable;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
@@ -11,6 +10,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.util.Map;

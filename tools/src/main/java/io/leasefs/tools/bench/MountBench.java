@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
+import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import java.io.IOException;
 import java.io.RandomAccessFile;

@@ -1,4 +1,4 @@
-package io.leasefs.cli.output;
+package io.leasefs.common.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.leasefs.cli.output;
+package io.leasefs.common.text;
 
 /**
  * Escapes names for display. Otherwise anyone who can create a file could forge table rows or send
