@@ -48,7 +48,8 @@ public final class Cli {
     } catch (StandardOutput.ClosedPipeException e) {
       return ExitCode.CLOSED_PIPE;
     } catch (LeaseFsException e) {
-      streams.err().println("leasefs: " + e.getMessage() + "\nhint: " + e.hint());
+      streams.err().println(Printable.of("leasefs: " + e.getMessage()));
+      streams.err().println(Printable.of("hint: " + e.hint()));
       return e.code().exitCode();
     } catch (java.io.IOException e) {
       streams.err().println("leasefs: standard output: " + e.getMessage());
@@ -166,7 +167,7 @@ public final class Cli {
     RootCommand root = (RootCommand) parsed.commandSpec().root().userObject();
     boolean json = wantsJson(parsed.originalArgs().toArray(String[]::new));
     if (root.options.trace && !StandardOutput.isFailure(error)) {
-      error.printStackTrace(streams.err());
+      streams.err().print(Printable.stackTrace(error));
     }
     LeaseFsException told = ErrorReport.explain(error);
     new ErrorReport(told, command).print(streams.err(), json);

@@ -6,6 +6,7 @@ import io.leasefs.cli.CommandCatalogue.Group;
 import io.leasefs.cli.ProcessArguments;
 import io.leasefs.cli.command.Streams;
 import io.leasefs.server.start.InstalledFiles;
+import io.leasefs.server.start.LogSetup;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 import java.util.Map;
@@ -28,7 +29,7 @@ public final class LeaseFsMain {
   private LeaseFsMain() {}
 
   public static void main(String[] arguments) throws Exception {
-    prepareForUpgrades(arguments);
+    prepareIfLongRunning(arguments);
     String service = arguments.length == 0 ? null : SERVICES.get(arguments[0]);
     if (service != null) {
       runService(service, Arrays.copyOfRange(arguments, 1, arguments.length));
@@ -57,10 +58,11 @@ public final class LeaseFsMain {
   }
 
   /** After leading flags, any word may be the command. A wrong guess only costs time. */
-  private static void prepareForUpgrades(String[] arguments) {
+  private static void prepareIfLongRunning(String[] arguments) {
     for (String word : arguments) {
       if (LONG_RUNNING.contains(word)) {
         InstalledFiles.holdOpen();
+        LogSetup.forProcess();
         if (word.equals("mount") || word.equals("csi")) {
           // A mount runs fusermount3 when it ends. By default, Java starts a program through the
           // runtime's jspawnhelper, which refuses a JVM of another version.

@@ -6,7 +6,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.kernel.WaitingCall;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -147,6 +146,6 @@ final class WaitLog implements Patience {
   }
 
   private void write(String event, String details) {
-    lines.accept(Printable.of(event + " mount=" + mountPoint + details));
+    lines.accept(event + " mount=" + mountPoint + details);
   }
 }

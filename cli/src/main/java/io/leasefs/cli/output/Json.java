@@ -2,6 +2,7 @@ package io.leasefs.cli.output;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import io.leasefs.common.text.Printable;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +27,9 @@ public final class Json {
     return object;
   }
 
-  /** Formats a value on one line. */
+  /** Formats a value on one line that is safe to show in a terminal or a log. */
   public static String line(Object value) {
-    return COMPACT.toJson(value);
+    return Printable.of(COMPACT.toJson(value));
   }
 
   /** Formats a value with indentation. */

@@ -14,7 +14,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
-import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.KernelCache;
@@ -113,10 +112,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   private static void logLoss(LeaseFsException cause, int changes) {
     log.warn(
-        "delayed changes failed count={} code={}: {}",
-        changes,
-        cause.code(),
-        Printable.of(String.valueOf(cause.getMessage())));
+        "delayed changes failed count={} code={}: {}", changes, cause.code(), cause.getMessage());
   }
 
   /** Where an inode was last seen, if the kernel still knows it. */

@@ -10,7 +10,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.util.Map;
@@ -69,7 +68,7 @@ final class OpenFileTable implements AutoCloseable {
           "a program has opened {} for reading and appending, and this kernel cannot map such a"
               + " file; if a program reports that mmap fails with \"No such device\", use Linux 6.6"
               + " or later, or turn off its mappings (in Dovecot, set mmap_disable = yes)",
-          Printable.of(inode.path.text()));
+          inode.path.text());
     }
     return new Operations.Opened(handle.number, opening.keepsPages, opening.bypassesPages);
   }
@@ -218,11 +217,7 @@ final class OpenFileTable implements AutoCloseable {
 
   private void lost(FileId id, LeaseFsException cause) {
     lastLoss.set(cause);
-    log.warn(
-        "buffered writes failed file={} code={}: {}",
-        id,
-        cause.code(),
-        Printable.of(String.valueOf(cause.getMessage())));
+    log.warn("buffered writes failed file={} code={}: {}", id, cause.code(), cause.getMessage());
     OpenInode file = files.get(id);
     if (file != null) {
       file.pages.discard();

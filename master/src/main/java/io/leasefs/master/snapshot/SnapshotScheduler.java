@@ -36,8 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,9 +55,6 @@ public final class SnapshotScheduler {
 
   /** The most warnings of each sort in the status. */
   private static final int MAX_PROBLEMS = 32;
-
-  /** What could end a field or a line of the log, or control a terminal. */
-  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\"]");
 
   /** A failed snapshot, and when it is tried again. Each attempt can pause writers. */
   private record Failure(Problem problem, long retryNanos) {}
@@ -308,16 +303,9 @@ public final class SnapshotScheduler {
           new Failure(problem(due.id(), failure), clock.nanos() + pauseMillis * 1_000_000));
       logger.warn(
           "scheduled snapshot failed directory={} reason=\"{}\"",
-          printable(due.directory().text()),
-          printable(String.valueOf(Throwables.getRootCause(failure).getMessage())));
+          due.directory().text().replace('"', '\''),
+          String.valueOf(Throwables.getRootCause(failure).getMessage()).replace('"', '\''));
     }
     advance();
-  }
-
-  private static String printable(String text) {
-    return UNPRINTABLE
-        .matcher(text)
-        .replaceAll(
-            found -> Matcher.quoteReplacement("\\u%04x".formatted(found.group().codePointAt(0))));
   }
 }

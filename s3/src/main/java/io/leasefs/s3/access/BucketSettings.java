@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.policy.BucketPolicy;
-import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.settings.CorsRules;
 import io.leasefs.s3.settings.LifecycleRules;
@@ -90,7 +89,7 @@ public record BucketSettings(
     } catch (S3Exception invalid) {
       LOG.warn(
           "invalid setting bucket={} setting={} error={}",
-          PercentEncoding.printable(bucket.path().name()),
+          bucket.path().name(),
           setting,
           invalid.description());
       return Optional.of(ifInvalid);

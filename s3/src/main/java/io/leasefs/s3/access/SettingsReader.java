@@ -1,5 +1,6 @@
 package io.leasefs.s3.access;
 
+import com.google.common.base.Ascii;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Iterables;
@@ -9,7 +10,6 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
-import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.Buckets;
 import io.leasefs.s3.store.Setting;
@@ -159,9 +159,9 @@ public final class SettingsReader {
     if (setter.isEmpty()) {
       LOG.warn(
           "this gateway does not act for a setting, as it lacks the key or the bucket was restored or mirrored; run 'leasefs s3 --adopt' bucket={} setting={} key={}",
-          PercentEncoding.printable(bucket.path().name()),
+          bucket.path().name(),
           setting,
-          PercentEncoding.printable(stored.get().accessKey(bucket)));
+          Ascii.truncate(stored.get().accessKey(bucket), 200, "..."));
     }
     return setter;
   }

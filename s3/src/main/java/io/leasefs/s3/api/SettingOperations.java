@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.policy.BucketPolicy;
-import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.StrictJson;
@@ -113,7 +112,7 @@ final class SettingOperations {
     if (!unaffected.isEmpty()) {
       LOG.warn(
           "an Allow does not limit keys that have full access; write KEY:policy in the key file bucket={} keys={}",
-          PercentEncoding.printable(call.bucket().name()),
+          call.bucket().name(),
           unaffected);
     }
     return S3Response.noContent();

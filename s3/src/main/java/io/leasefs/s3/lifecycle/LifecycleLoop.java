@@ -11,7 +11,6 @@ import io.leasefs.s3.access.Account;
 import io.leasefs.s3.access.BucketSettings;
 import io.leasefs.s3.access.BucketView;
 import io.leasefs.s3.access.SettingsReader;
-import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.store.Bucket;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -200,7 +199,7 @@ public final class LifecycleLoop implements AutoCloseable {
     if (deleted.objects() + deleted.uploads() > 0) {
       LOG.info(
           "expired bucket={} objects={} uploads={}",
-          PercentEncoding.printable(bucket.name()),
+          bucket.name(),
           deleted.objects(),
           deleted.uploads());
     }
@@ -213,10 +212,7 @@ public final class LifecycleLoop implements AutoCloseable {
       return true;
     } catch (RuntimeException e) {
       if (!closed) {
-        LOG.warn(
-            "lifecycle rules were not applied bucket={} error={}",
-            PercentEncoding.printable(bucket),
-            PercentEncoding.printable(Causes.describe(e)));
+        LOG.warn("lifecycle rules were not applied bucket={} error={}", bucket, Causes.describe(e));
       }
       return false;
     }

@@ -5,10 +5,11 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import io.leasefs.common.text.Printable;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Prints one JSON value in one line. Keys keep their order. */
+/** Prints one JSON value in one line that is safe to show in a terminal. Keys keep their order. */
 public final class JsonLine {
   private JsonLine() {}
 
@@ -17,7 +18,7 @@ public final class JsonLine {
    * of its toString.
    */
   public static String print(@Nullable Object value) {
-    return tree(value).toString();
+    return Printable.of(tree(value).toString());
   }
 
   private static JsonElement tree(@Nullable Object value) {

@@ -8,6 +8,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -171,7 +172,7 @@ public final class EventLines implements Consumer<ClusterEvent>, AutoCloseable {
       event.fields().forEach(fields::addProperty);
       json.add("fields", fields);
     }
-    return json.toString();
+    return Printable.of(json.toString());
   }
 
   /** The event on a line; empty if the line is incomplete or corrupt. */

@@ -19,6 +19,7 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.util.FileSize;
+import io.leasefs.common.text.Printable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -29,7 +30,8 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 /**
  * Configures logging without a configuration file. Logback discovers this configurator, which logs
  * warnings to stderr for commands; a server then calls {@link #forServer}. A file given by {@code
- * -Dlogback.configurationFile}, or logback-test.xml, takes precedence over both.
+ * -Dlogback.configurationFile}, or logback-test.xml, takes precedence over both. In each case
+ * {@link PrintableEncoder} escapes users' text, so code that logs a name need not.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_LOW_PRIORITY)
 public final class LogSetup extends ContextAwareBase implements Configurator {
@@ -58,14 +60,27 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
   }
 
   /**
-   * Logs one line per event to stderr or to a rotated file (10 files of 10 MiB), including gRPC's
-   * java.util.logging output.
+   * Escapes what would bypass the built-in layout: gRPC's java.util.logging output, uncaught
+   * exceptions, and the layouts of an operator's configuration. This changes the whole JVM, so it
+   * is for LeaseFS's own long-running processes, not for programs that embed a server.
+   */
+  public static void forProcess() {
+    SLF4JBridgeHandler.removeHandlersForRootLogger();
+    SLF4JBridgeHandler.install();
+    Thread.setDefaultUncaughtExceptionHandler(LogSetup::printUncaught);
+    if (isConfigured() && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+      PrintableEncoder.wrapLayouts(context);
+    }
+  }
+
+  /**
+   * Calls {@link #forProcess}, and logs one line per event to stderr or to a rotated file (10 files
+   * of 10 MiB).
    *
    * @param level error, warn, info, debug or trace
    */
   public static void forServer(String level, Optional<Path> file) {
-    SLF4JBridgeHandler.removeHandlersForRootLogger();
-    SLF4JBridgeHandler.install();
+    forProcess();
     if (isConfigured()) {
       return;
     }
@@ -86,6 +101,12 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
   }
 
+  /** Does not use the logger, which short commands turn off. */
+  private static void printUncaught(Thread thread, Throwable thrown) {
+    String name = Printable.of(thread.getName());
+    System.err.print("Exception in thread \"" + name + "\" " + Printable.stackTrace(thrown));
+  }
+
   /** Whether the user has supplied a logback configuration file. */
   private static boolean isConfigured() {
     return System.getProperty("logback.configurationFile") != null
@@ -93,7 +114,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         || LogSetup.class.getResource("/logback.xml") != null;
   }
 
-  private static void install(
+  static void install(
       LoggerContext context, OutputStreamAppender<ILoggingEvent> appender, Level level) {
     PatternLayout layout = new PatternLayout();
     layout.setContext(context);
@@ -107,7 +128,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     encoder.setContext(context);
     encoder.setLayout(layout);
     encoder.start();
-    appender.setEncoder(encoder);
+    appender.setEncoder(new PrintableEncoder(encoder));
     appender.start();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(level);

@@ -9,6 +9,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.text.Printable;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.config.Config;
@@ -152,7 +153,7 @@ public final class ServerProcess implements AutoCloseable {
       System.exit(e.code().exitCode());
     } catch (Exception e) {
       logger.error("start failed role={}", role, e);
-      System.err.println("leasefs: " + role + ": start failed: " + e);
+      printError("leasefs: " + role + ": start failed: " + e);
       System.exit(1);
     }
   }
@@ -372,7 +373,7 @@ public final class ServerProcess implements AutoCloseable {
         "ready role=" + role + " " + Joiner.on(' ').withKeyValueSeparator('=').join(facts);
     logger.info(line);
     if (!within) {
-      System.out.println(line);
+      System.out.println(Printable.of(line));
       System.out.flush();
     }
   }
@@ -392,7 +393,7 @@ public final class ServerProcess implements AutoCloseable {
       if (within) {
         return;
       }
-      System.err.println("leasefs: " + role + ": halted: " + why + ": " + cause);
+      printError("leasefs: " + role + ": halted: " + why + ": " + cause);
       System.err.flush();
     } finally {
       if (!within) {
@@ -477,10 +478,14 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private static void print(String role, LeaseFsException e) {
-    System.err.println("leasefs: " + role + ": " + e.getMessage());
+    printError("leasefs: " + role + ": " + e.getMessage());
     if (e.hint() != null) {
-      System.err.println("hint: " + e.hint());
+      printError("hint: " + e.hint());
     }
+  }
+
+  private static void printError(String line) {
+    System.err.println(Printable.of(line));
   }
 
   private static void printHelp(PrintStream out, String role, List<ConfigKey<?>> keys) {

@@ -31,12 +31,12 @@ class EventLogTest {
 
   @Test
   void lineIsJsonWithEveryAwkwardCharacterEscaped() {
-    record("why", "a \"b\" \\ \n c");
+    record("why", "a \"b\" \\ \n c\u009b\u202e");
     assertThat(EventLines.toJson(heard.get(0)))
         .isEqualTo(
             "{\"number\":1,\"recorder\":\"cs1\",\"wallMillis\":1000,\"monotonicNanos\":77,"
                 + "\"kind\":\"HOLDER_GRANTED\",\"subject\":\"cs2\",\"chunk\":\"0x51c\",\"version\":8,\"fields\":{\"why\":\"a"
-                + " \\\"b\\\" \\\\ \\n c\"}}");
+                + " \\\"b\\\" \\\\ \\n c\\u009b\\u202e\"}}");
   }
 
   @Test

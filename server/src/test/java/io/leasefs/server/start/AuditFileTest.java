@@ -21,7 +21,7 @@ class AuditFileTest {
   void appendsAfterARestartAndReportsDroppedEvents(@TempDir Path folder) throws IOException {
     Path path = folder.resolve("audit.jsonl");
     try (AuditFile file = new AuditFile(path)) {
-      file.accept(event("/a\n{}"));
+      file.accept(event("/a\n{}\u009b\u202e"));
     }
     try (AuditFile file = new AuditFile(path)) {
       file.accept(event("x".repeat(5 << 20)));
@@ -29,7 +29,7 @@ class AuditFileTest {
     }
     assertThat(Files.readAllLines(path))
         .satisfiesExactly(
-            line -> assertThat(line).contains("/a\\n{}"),
+            line -> assertThat(line).contains("/a\\n{}\\u009b\\u202e"),
             line -> assertThat(line).contains("/b"),
             line -> assertThat(line).contains("\"dropped\":1"));
   }

@@ -134,6 +134,12 @@ class ServerProcessTest {
   }
 
   @Test
+  void refusalOnStandardErrorIsEscaped() throws Exception {
+    assertThat(refusal("--a\nhint: \u001b[2J").getFirst())
+        .isEqualTo("leasefs: sample: unknown argument '--a\\nhint: \\u001b[2J'");
+  }
+
+  @Test
   void errorOnAnyThreadEndsTheProcessAndIsLogged() throws Exception {
     Path log = temporary.resolve("log");
     Process process = start("--data", data(), "--log-file", log.toString(), "--crash");

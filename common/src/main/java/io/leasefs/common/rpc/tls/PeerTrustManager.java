@@ -53,7 +53,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
             "the certificate of " + chain[0].getSubjectX500Principal() + " " + e.getMessage();
         log.warn(
             "connection refused reason=\"{}\"",
-            Ascii.truncate(reason, 400, "...").replaceAll("[^ -~]|\"", "?"));
+            Ascii.truncate(reason, 400, "...").replace('"', '\''));
       }
       throw e;
     }
