@@ -12,6 +12,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -75,9 +76,11 @@ final class WhyCommand extends BaseCommand {
     }
     if (!out().isJson() && chunk.startsWith("/")) {
       holders.stream().filter(holder -> !blocks(holder)).forEach(this::describe);
-      describeLocks(FilePath.parse(chunk));
-      HolderLines.fetchIfSupported(this, FilePath.parse(chunk))
-          .ifPresent(found -> HolderLines.lines(found).forEach(out()::line));
+      FilePath file = FilePath.parse(chunk);
+      Clients.Holders found =
+          HolderLines.fetchIfSupported(this, file).orElse(new Clients.Holders(List.of(), 0));
+      describeLocks(file, found);
+      HolderLines.writers(found).forEach(out()::line);
     }
     return ExitCode.DONE;
   }
@@ -115,10 +118,14 @@ final class WhyCommand extends BaseCommand {
                 " holds "
                     + count(holder, holder.leases())
                     + (holder.delegates() ? " below this path" : " at, above or below this path"));
-    out().line(Printable.of(holder.name() + what));
+    out().line(Printable.of(holder.name() + what + idOf(ClientKey.of(holder.client()))));
   }
 
-  private void describeLocks(FilePath file) {
+  private static String idOf(ClientKey client) {
+    return " [client " + client + "]";
+  }
+
+  private void describeLocks(FilePath file, Clients.Holders found) {
     for (ClientLease lock : ClientLeaseRows.fetchIfSupported(this, ClientLease.Kind.RANGE_LOCK)) {
       if (lock.path().filter(file::equals).isPresent()) {
         out()
@@ -128,7 +135,13 @@ final class WhyCommand extends BaseCommand {
                     + Quantities.count(lock.count(), "range", "ranges")
                     + " of this file (expires in "
                     + Quantities.duration(lock.remainingNanos())
-                    + " unless renewed)");
+                    + " unless renewed)"
+                    + found.holders().stream()
+                        .filter(holder -> holder.session().equals(lock.session()))
+                        .flatMap(holder -> holder.client().stream())
+                        .findFirst()
+                        .map(client -> idOf(client.client()))
+                        .orElse(""));
       }
     }
   }

@@ -9,6 +9,7 @@ import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -67,6 +68,7 @@ final class ClientGetCommand extends BaseCommand {
 
   private static String reported(Clients.Status status) {
     Map<String, Object> said = ClientText.reported(status);
+    Optional.ofNullable(said.remove("sessionName")).ifPresent(name -> said.put("name", name));
     return said.isEmpty()
         ? "It has not described itself to this leader."
         : section("It says about itself (not verified):", HumanValues.lines(said));

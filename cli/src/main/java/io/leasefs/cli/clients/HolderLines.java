@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Says who holds a file, for {@code stat} and {@code why}. */
@@ -45,6 +46,15 @@ public final class HolderLines {
     return lines;
   }
 
+  /** The sentences about the writers alone. */
+  public static List<String> writers(Clients.Holders found) {
+    Set<Clients.Kind> kinds = Set.of(Clients.Kind.WRITER, Clients.Kind.EXCLUSIVE_WRITER);
+    return lines(
+        new Clients.Holders(
+            found.holders().stream().filter(one -> kinds.contains(one.held().kind())).toList(),
+            found.omitted()));
+  }
+
   private static String line(Clients.Holder holder) {
     String what =
         switch (holder.held().kind()) {
@@ -63,7 +73,7 @@ public final class HolderLines {
     String host = client.description().host();
     long pid = client.description().pid();
     String said =
-        words(ClientText.program(client), pid == 0 ? "" : "pid " + pid, with("on ", host));
+        words(ClientText.program(client), with("on ", host), pid == 0 ? "" : "with pid " + pid);
     return words(
         "client " + client.client(),
         with("of ", client.identity()),

@@ -46,14 +46,14 @@ public final class Announcer {
     return announcer;
   }
 
-  /** Stops, and tells the leader so if it lists this client. The result never fails. */
+  /** Stops, and tells the leader so if it may list this client. The result never fails. */
   public CompletableFuture<?> close() {
     synchronized (this) {
       closed = true;
       if (timer != null) {
         timer.cancel();
       }
-      if (!listed) {
+      if (!listed && !underWay) {
         return CompletableFuture.completedFuture(null);
       }
     }

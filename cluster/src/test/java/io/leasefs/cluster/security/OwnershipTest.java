@@ -80,12 +80,13 @@ class OwnershipTest {
   /**
    * Greet, Announce and ReportActivity change no entry of another identity's client, and each call
    * in a batch is checked by itself. GetChecksums does not fail for a file that the caller may not
-   * read, but leaves its checksum out.
+   * read, but leaves its checksum out. {@code ClientCommandsTest} checks what users learn of
+   * clients.
    */
   private static final String NAME_NO_OWNED_OBJECT =
       """
       ListMirrors OfferCalls CountSpace GetChecksums
-      Announce ReportActivity GetActivity
+      Announce ReportActivity GetActivity ListClients GetClient FileHolders
       Greet Stat List Usage Trash ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots CompareDirectories ListSnapshotSchedules ListSchedules

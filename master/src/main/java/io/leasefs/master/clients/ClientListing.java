@@ -9,6 +9,7 @@ import io.leasefs.common.api.Clients.Holding;
 import io.leasefs.common.api.Clients.Kind;
 import io.leasefs.common.api.Clients.State;
 import io.leasefs.common.api.Clients.Status;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
@@ -18,7 +19,9 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.clients.ClientRegistry.Entry;
 import io.leasefs.master.lease.CacheHolder;
 import io.leasefs.master.lease.CacheHolders;
+import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.ClientReads;
+import io.leasefs.master.state.LockTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.KnownNames;
@@ -52,12 +55,12 @@ public final class ClientListing {
 
   /** The parts of a client that the caller may see. */
   private record Client(
-      ClientKey key, Optional<Entry> entry, List<SessionId> writers, List<CacheHolder> caches) {
-
-    Stream<SessionId> sessions() {
-      return Stream.concat(writers.stream(), caches.stream().map(one -> one.session().session()));
-    }
-  }
+      ClientKey key,
+      String identity,
+      Optional<Entry> entry,
+      List<SessionId> writers,
+      List<CacheHolder> caches,
+      List<SessionId> lockers) {}
 
   public ClientListing(
       StateView view,
@@ -121,6 +124,7 @@ public final class ClientListing {
         .flatMap(holder -> holder.directories().stream())
         .limit(MAX_HOLDINGS)
         .forEach(path -> holdings.add(new Holding(Kind.DELEGATION, names.shown(path).text())));
+    heldLocks(client).limit(MAX_HOLDINGS).map(this::lock).forEach(holdings::add);
     return new Clients.Details(status(client), holdings);
   }
 
@@ -131,21 +135,18 @@ public final class ClientListing {
 
   private Status status(Client client) {
     Optional<Entry> entry = client.entry();
+    int locks = (int) heldLocks(client).count();
+    steps += locks;
     return new Status(
         client.key(),
         entry.map(one -> one.state(now)).orElse(State.SILENT),
         entry.map(one -> one.descriptionAt(now)).orElse(ClientDescription.UNKNOWN),
-        client.caches().stream().map(one -> one.session().name()).findFirst().orElse(""),
-        client
-            .sessions()
-            .flatMap(session -> view.identities().owner(session).stream())
-            .findFirst()
-            .or(() -> entry.map(one -> one.origin().identity()))
-            .orElse(""),
+        sessionName(client),
+        client.identity(),
         entry.map(one -> one.origin().address()).orElse(""),
         Math.max(0, now - entry.map(Entry::heardNanos).orElse(termStartNanos)) / 1_000_000,
         openFiles(client),
-        0,
+        locks,
         leases(client, true),
         leases(client, false));
   }
@@ -157,28 +158,71 @@ public final class ClientListing {
   }
 
   private Optional<Client> find(ClientKey key) {
-    List<SessionId> writers = logged.writeSessions(key);
-    steps += writers.size();
-    Client client =
+    List<SessionId> writers = visible(logged.writeSessions(key));
+    List<SessionId> lockers = visible(view.locks().sessionsOf(key));
+    List<SessionId> caching =
+        visible(logged.cacheSessions(key).stream().map(CacheSessionEntry::session).toList());
+    Optional<SessionId> any =
+        Stream.of(writers, lockers, caching).flatMap(List::stream).findFirst();
+    Optional<String> owner = any.flatMap(view.identities()::owner);
+    // One identity's description must not appear under the name of another.
+    Optional<Entry> entry =
+        registry
+            .find(key, now)
+            .filter(one -> maySee(one.origin().identity()))
+            .filter(one -> owner.map(one.origin().identity()::equals).orElse(true));
+    if (any.isEmpty() && entry.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
         new Client(
             key,
-            registry.find(key, now).filter(entry -> maySee(entry.origin().identity())),
-            writers.stream().filter(this::maySee).toList(),
-            logged.cacheSessions(key).stream()
-                .filter(session -> maySee(session.session()))
-                .map(session -> caches.find(session.session()))
-                .filter(Objects::nonNull)
-                .toList());
-    return client.entry().isPresent() || client.sessions().findAny().isPresent()
-        ? Optional.of(client)
-        : Optional.empty();
+            owner.or(() -> entry.map(one -> one.origin().identity())).orElse(""),
+            entry,
+            writers,
+            caching.stream().map(caches::find).filter(Objects::nonNull).toList(),
+            lockers));
+  }
+
+  private List<SessionId> visible(List<SessionId> sessions) {
+    steps += sessions.size();
+    return sessions.stream().filter(this::maySee).toList();
   }
 
   /** A write session alone does not count, because it outlives each short command. */
   private boolean isPresent(Client client) {
     return client.entry().filter(one -> one.lasting() && one.state(now) == State.ACTIVE).isPresent()
         || !client.caches().isEmpty()
+        || !client.lockers().isEmpty()
         || openFiles(client) > 0;
+  }
+
+  private String sessionName(Client client) {
+    return Stream.concat(
+            client.caches().stream().map(holder -> holder.session().name()),
+            client.lockers().stream()
+                .flatMap(session -> view.locks().session(session).stream())
+                .map(LockTable.Session::owner))
+        .findFirst()
+        .orElse("");
+  }
+
+  /** The names of the locks that it holds, without those that it waits for. */
+  private Stream<String> heldLocks(Client client) {
+    return client.lockers().stream()
+        .flatMap(
+            session ->
+                Stream.concat(
+                    view.locks().claimsOf(session).stream()
+                        .filter(claim -> claim.token() != 0)
+                        .map(LockTable.Claim::name),
+                    view.locks().ranges().namesOf(session).stream()));
+  }
+
+  private Holding lock(String name) {
+    return Delegating.lockedFile(name)
+        .map(file -> new Holding(Kind.FILE_LOCK, name(file)))
+        .orElse(new Holding(Kind.LOCK, name));
   }
 
   private int openFiles(Client client) {

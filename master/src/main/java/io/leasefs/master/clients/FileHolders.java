@@ -70,7 +70,7 @@ public final class FileHolders {
     for (String family : List.of("flock", "fcntl")) {
       String lock = Delegating.lockName(family, file);
       for (SessionId session : view.locks().ranges().countsBySession(lock).keySet()) {
-        add(Kind.FILE_LOCK, path.text(), session, Optional.empty());
+        add(Kind.FILE_LOCK, path.text(), session, view.locks().clientOf(session));
       }
     }
   }

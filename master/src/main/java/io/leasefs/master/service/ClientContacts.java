@@ -41,9 +41,9 @@ final class ClientContacts {
         : CompletableFuture.failedFuture(loop.notServing());
   }
 
-  void renewed(ClientId client, long intervalNanos) {
+  void renewed(ClientKey client, long intervalNanos) {
     if (isLeader()) {
-      loop.clients().renewed(ClientKey.of(client), origin(), intervalNanos, loop.nanos());
+      loop.clients().renewed(client, origin(), intervalNanos, loop.nanos());
     }
   }
 

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.DirectoryComparison;
@@ -414,7 +415,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Long> renew(ClientId client, SessionId session) {
     ownership.checkSession(session);
-    contacts.renewed(client, settings.clientTtlNanos() / 10);
+    contacts.renewed(ClientKey.of(client), settings.clientTtlNanos() / 10);
     return loop.urgently(
         (leader, answer) -> {
           // Also without TLS: the lease table holds the chunkservers' sessions too.
@@ -466,7 +467,7 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged) {
     ownership.checkSession(session.id());
-    contacts.renewed(session.client(), settings.terms().ttlNanos() / 2);
+    contacts.renewed(ClientKey.of(session.client()), settings.terms().ttlNanos() / 2);
     return loop.urgently(
         (leader, reply) -> leader.caches.renewSession(session, acknowledged, reply));
   }
@@ -845,6 +846,14 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<List<Long>> renewLockSession(SessionRenewal renewal) {
     ownership.checkSession(renewal.session());
+    renewal
+        .client()
+        .ifPresent(
+            client ->
+                state
+                    .read(view -> view.locks().session(renewal.session()))
+                    .filter(session -> !session.detached()) // Short commands renew those.
+                    .ifPresent(session -> contacts.renewed(client, session.ttlNanos() / 2)));
     return loop.urgently((leader, reply) -> leader.locks.renew(renewal, reply));
   }
 

@@ -21,7 +21,8 @@ public final class ClientReads {
 
   /** The lowest key, from this one on, of a client that has a session or recently had one. */
   public Optional<ClientKey> ceiling(ClientKey from) {
-    return Stream.of(view.history.ceiling(from), view.cacheSessions.ceiling(from))
+    return Stream.of(
+            view.history.ceiling(from), view.cacheSessions.ceiling(from), view.locks.ceiling(from))
         .filter(Objects::nonNull)
         .min(Comparator.naturalOrder());
   }

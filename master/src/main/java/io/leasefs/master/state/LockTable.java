@@ -3,7 +3,6 @@ package io.leasefs.master.state;
 import static com.google.common.base.Preconditions.checkState;
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
@@ -26,6 +25,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The logged state of locks. A lock is a queue of claims whose first is the holder, so the
@@ -66,7 +66,7 @@ public final class LockTable {
   private final NavigableMap<String, SequencedMap<ClaimId, Claim>> queues = new TreeMap<>();
   private final IdentityTable identities;
   private final NavigableMap<SessionId, ClientKey> clients = new TreeMap<>();
-  private final SetMultimap<ClientKey, SessionId> sessionsByClient = TreeMultimap.create();
+  private final TreeMultimap<ClientKey, SessionId> sessionsByClient = TreeMultimap.create();
   private RangeLockTable ranges = new RangeLockTable();
   private int claimCount;
   private long grantCount;
@@ -87,6 +87,11 @@ public final class LockTable {
   /** Empty below feature level 4, and if the master could not tell whose session it is. */
   public Optional<ClientKey> clientOf(SessionId id) {
     return Optional.ofNullable(clients.get(id));
+  }
+
+  /** The lowest key of a client with a session that is not below this one. */
+  @Nullable ClientKey ceiling(ClientKey from) {
+    return sessionsByClient.keySet().ceiling(from);
   }
 
   public List<SessionId> sessionsOf(ClientKey client) {

@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.leasefs.common.security.CallerAddress;
+import io.leasefs.proto.v1.LockServiceGrpc;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import java.net.InetSocketAddress;
 import java.util.Set;
@@ -18,6 +19,7 @@ final class AddressInterceptor implements ServerInterceptor {
       Set.of(
           MasterServiceGrpc.getGreetMethod().getFullMethodName(),
           MasterServiceGrpc.getAnnounceMethod().getFullMethodName(),
+          LockServiceGrpc.getRenewLockSessionMethod().getFullMethodName(),
           MasterServiceGrpc.getRenewMethod().getFullMethodName(),
           MasterServiceGrpc.getRenewCacheSessionMethod().getFullMethodName());
 

@@ -55,10 +55,10 @@ public final class MasterServer extends RpcService {
                 new ServerStream.Handler<HeartbeatRequest, HeartbeatResponse>(
                     "Heartbeat", this::heartbeat))
             .build();
+    AddressInterceptor addresses = new AddressInterceptor();
     return List.of(
-        ServerInterceptors.intercept(
-            MasterRpcs.TABLE.bind(master).build(), new AddressInterceptor()),
-        LockRpcs.TABLE.bind(master).build(),
+        ServerInterceptors.intercept(MasterRpcs.TABLE.bind(master).build(), addresses),
+        ServerInterceptors.intercept(LockRpcs.TABLE.bind(master).build(), addresses),
         MirrorRpcs.TABLE.bind(master).build(),
         SnapshotRpcs.TABLE.bind(master).build(),
         AdminRpcs.TABLE.bind(admin).build(),
