@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.store.chunk.ActionQueue;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
@@ -181,6 +182,10 @@ class ReflinkTest {
         new ReplicaAction.Commit(2, 2, LENGTH));
     fixture.runAll();
     assertThat(fixture.doneThrough()).isEqualTo(2);
+    // The overwrite reaches the data file after the disk's next flush.
+    ActionQueue queue = store.chunk(COPY).orElseThrow().queue();
+    queue.beginFlush(queue::endFlush);
+    fixture.runAll();
     assertThat(fixture.events).last().isInstanceOf(ReplicaEvent.DiskFailed.class);
     assertThat(store.outOfSpace()).hasSize(1);
 
