@@ -38,6 +38,7 @@ final class WaitLog implements Patience {
   // Guarded by this.
   private boolean started;
   private boolean lost;
+  private boolean evicted;
   private long lostNanos;
   private long answeredNanos;
 
@@ -95,6 +96,19 @@ final class WaitLog implements Patience {
   public synchronized void answered(ServerAddress master) {
     started = true;
     heardFrom(master);
+  }
+
+  @Override
+  public synchronized void evicted(LeaseFsException refusal) {
+    if (!evicted) {
+      evicted = true;
+      write(
+          "evicted",
+          ": "
+              + refusal.getMessage()
+              + ". Until then, changes and locks fail. Writes that were not synced may be lost, so"
+              + " check the files that were open");
+    }
   }
 
   private void heardFrom(ServerAddress master) {

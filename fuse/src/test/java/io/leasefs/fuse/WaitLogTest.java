@@ -43,6 +43,13 @@ class WaitLogTest {
   }
 
   @Test
+  void evictionIsLoggedOnce() {
+    log.evicted(new LeaseFsException(ErrorCode.FENCED, "mount again"));
+    log.evicted(new LeaseFsException(ErrorCode.FENCED, "mount again"));
+    assertThat(lines).singleElement().asString().startsWith("evicted mount=/mnt: mount again.");
+  }
+
+  @Test
   void onlyAStartingMountGivesUpEarly() {
     assertThat(log.after(MASTER, refused, 0, SECOND)).contains(refused);
     log.answered(MASTER);

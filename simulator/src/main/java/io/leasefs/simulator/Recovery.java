@@ -16,6 +16,7 @@ import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.CellLedger;
+import io.leasefs.simulator.workload.EvictionWorkload;
 import io.leasefs.simulator.workload.RawFile;
 import io.leasefs.simulator.workload.RestoreWorkload;
 import io.leasefs.simulator.workload.SimulatedClient;
@@ -76,6 +77,9 @@ final class Recovery implements RestoreWorkload.Driver {
       scenario.mirror.ifPresent(this::finishMirror);
     }
     if (!loop.isOver() && !unrecoverable) {
+      scenario.eviction.ifPresent(this::finishEviction);
+    }
+    if (!loop.isOver() && !unrecoverable) {
       rest();
     }
     if (loop.exempts(Exemption.I19_NO_HEALTHY_REPLICA, unrecoverable)) {
@@ -89,6 +93,15 @@ final class Recovery implements RestoreWorkload.Driver {
     if (unfinished.isPresent() && !isLost()) {
       loop.violated(MirrorScenario.PROGRESS, unfinished.get());
     }
+  }
+
+  private void finishEviction(EvictionWorkload eviction) {
+    if (!pass(swarm.clientTtlNanos() + 30 * SECOND, eviction::isDone)
+        && !loop.isOver()
+        && !isLost()) {
+      loop.violated("I19", "an eviction has not finished long after the healing");
+    }
+    eviction.stop();
   }
 
   private void finish(long healed) {

@@ -32,6 +32,7 @@ import io.leasefs.simulator.workload.DelegationWorkload;
 import io.leasefs.simulator.workload.DeletionWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
 import io.leasefs.simulator.workload.ErasureWorkload;
+import io.leasefs.simulator.workload.EvictionWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
 import io.leasefs.simulator.workload.FileDefaultsWorkload;
 import io.leasefs.simulator.workload.LinkWorkload;
@@ -105,6 +106,7 @@ final class Scenario {
   private static final long ACLS = 0x61636c7300000000L;
   private static final long FILE_DEFAULTS = 0x64656661756c7473L;
   private static final long VERSIONS = 0x76657273696f6e73L;
+  private static final long EVICTION = 0x6576696374000000L;
 
   private static final long MIRROR = 0x6d6972726f720000L;
 
@@ -152,6 +154,7 @@ final class Scenario {
   private final AllowanceRules allowances;
   final SliceTime sliceTime;
   final Optional<MirrorScenario> mirror;
+  final Optional<EvictionWorkload> eviction;
   private int writers;
   boolean finishing;
 
@@ -249,6 +252,10 @@ final class Scenario {
       world.checks().observe(delegations);
       world.checks().observe(allowances);
     }
+    this.eviction =
+        runs(Workload.EVICTION)
+            ? Optional.of(new EvictionWorkload(loop, world, streamOf(EVICTION)))
+            : Optional.empty();
     this.mirror =
         runs(Workload.MIRROR)
             ? Optional.of(

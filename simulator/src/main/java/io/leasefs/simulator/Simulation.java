@@ -7,6 +7,7 @@ import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.runtime.Violation;
+import io.leasefs.simulator.workload.EvictionWorkload;
 import io.leasefs.simulator.workload.RestoreWorkload;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
@@ -137,6 +138,7 @@ public final class Simulation {
     }
     checked.pass(SECOND, () -> false);
     chaos.begin();
+    scenario.eviction.ifPresent(EvictionWorkload::start);
     scenario.mirror.ifPresent(mirror -> mirror.beginFaults(maxFaults));
     if (restore != null) {
       restore.scheduleBackup();
@@ -160,6 +162,7 @@ public final class Simulation {
     }
     if (restore != null && !recovery.unrecoverable && !loop.isOver()) {
       scenario.mirror.ifPresent(MirrorScenario::stop);
+      scenario.eviction.ifPresent(EvictionWorkload::stop);
       restore.restore();
       checked.check();
     }

@@ -79,6 +79,7 @@ record PlantedBug(
           Workload.VERSIONS,
           Workload.ACLS,
           Workload.FILE_DEFAULTS,
+          Workload.EVICTION,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();

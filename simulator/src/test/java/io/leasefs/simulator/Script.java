@@ -17,6 +17,7 @@ import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.error.ErrorCode;
@@ -388,6 +389,12 @@ final class Script implements AutoCloseable {
     Random random = loop.random();
     ClientId identity = new ClientId(random.nextLong(), random.nextLong());
     return opened(new Writer(clientHost(host), path, token, identity));
+  }
+
+  /** A writer of {@link #FILE} whose eviction is checked. */
+  Writer evictableWriter(int host, ClientKey key) {
+    world.checks().evictions.watch(key);
+    return opened(new Writer(clientHost(host), FILE, 0, new ClientId(key.value(), 1)));
   }
 
   private Writer opened(Writer writer) {

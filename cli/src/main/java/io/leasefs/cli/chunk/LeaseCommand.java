@@ -242,7 +242,8 @@ final class LeaseCommand extends CommandGroup {
           boolean about =
               event.chunk().isPresent()
                   ? wanted.isEmpty() || wanted.contains(event.chunk().get())
-                  : (chunk == null || all) && event.kind().concernsClientLease();
+                  : (chunk == null || all)
+                      && (event.kind().concernsClientLease() || event.kind().concernsEviction());
           if (about) {
             out().event(EventRows.json(event), EventRows.line(event));
           }

@@ -5,8 +5,8 @@ import picocli.CommandLine.Command;
 
 /** {@code leasefs client}. */
 @Command(
-    description = "Show who uses the cluster.",
-    subcommands = {ClientListCommand.class, ClientGetCommand.class},
+    description = "Show who uses the cluster, and evict a client.",
+    subcommands = {ClientListCommand.class, ClientGetCommand.class, ClientEvictCommand.class},
     footer =
         """
         Examples:

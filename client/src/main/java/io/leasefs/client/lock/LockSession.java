@@ -4,8 +4,6 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
-import io.leasefs.common.api.LockApi.SessionRenewal;
-import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -126,8 +124,7 @@ final class LockSession {
             0,
             master ->
                 master.openLockSession(
-                    new SessionRequest(
-                        settings.owner(), settings.ttlNanos(), settings.detached(), clientKey()))),
+                    settings.owner(), settings.ttlNanos(), settings.detached(), clientKey())),
         answer -> {
           id = answer.reply();
           if (extend(answer.requested().nanos())) {
@@ -236,7 +233,7 @@ final class LockSession {
             throw new LeaseFsException(
                 ErrorCode.UNKNOWN_SESSION, "it was not renewed within its TTL");
           }
-          return master.renewLockSession(new SessionRenewal(known, clientKey()));
+          return master.renewLockSession(known, clientKey());
         });
   }
 

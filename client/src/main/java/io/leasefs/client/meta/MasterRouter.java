@@ -786,6 +786,9 @@ public final class MasterRouter {
         leave();
         return;
       }
+      if (failure.reason() == ErrorReason.CLIENT_EVICTED) {
+        patience.evicted(failure);
+      }
       failures++;
       inDoubt |= !inconclusive.isEmpty() && NO_REPLY.contains(failure.code());
       if (isClosed()) {

@@ -23,6 +23,9 @@ public interface Patience {
   Optional<LeaseFsException> after(
       ServerAddress asked, LeaseFsException failure, long waitedNanos, long leftNanos);
 
+  /** Called whenever a master refuses a request because it has evicted this client. */
+  default void evicted(LeaseFsException refusal) {}
+
   /** Called after every successful attempt. */
   default void answered(ServerAddress master) {}
 }

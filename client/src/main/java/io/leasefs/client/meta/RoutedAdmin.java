@@ -9,6 +9,7 @@ import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
@@ -87,6 +88,14 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<Clients.Page> listClients(Clients.Query query) {
     return ask("list of clients", 0, admin -> admin.listClients(query));
+  }
+
+  @Override
+  public CompletableFuture<Eviction> evictClient(Eviction.Request request) {
+    return ask(
+        "eviction of client " + request.client(),
+        request.waitNanos(),
+        admin -> admin.evictClient(request));
   }
 
   @Override

@@ -46,7 +46,7 @@ class HelpExamplesTest {
       Pattern.compile(
           "(mini|master|chunkserver|mount|s3|csi|demo|torture|bench|simulate)( .*)?|fault (kill|freeze) .*--yes"
               + "|snapshot lock .*|masters (add|rm) .*|disk (add|drain|undrain|rm|purge) .*"
-              + "|mirror .*dr:.*|client get .*");
+              + "|mirror .*dr:.*|client (get|evict) .*");
 
   private static final String PRELUDE =
       """

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
@@ -75,6 +77,33 @@ class IdentitiesTest {
     analyst.close();
     admin.close();
     cluster.close();
+  }
+
+  @Test
+  void evictionIsAuditedAndTakesTheLocksThatAReleasedClientDoesNotAttribute() throws Exception {
+    ClientId client = new ClientId(0xe71c7, 1);
+    ClientKey key = ClientKey.of(client);
+    try (Channels released =
+        new Channels("old", 1).secure(Tls.load(cluster.authority().issue(ETL)))) {
+      SessionId locks =
+          ask(
+              released,
+              m ->
+                  m.greet(client)
+                      .thenCompose(_ -> m.openLockSession("job", SECONDS.toNanos(2), false)));
+
+      Optional<Eviction.Stage> stage = Optional.empty();
+      while (!stage.equals(Optional.of(Eviction.Stage.DONE))) {
+        var request = new Eviction.Request(key, stage, SECONDS.toNanos(5));
+        stage = Optional.of(LeaseFs.join(admin.admin().evictClient(request)).stage());
+      }
+
+      assertRefused(
+          () -> ask(released, m -> m.renewLockSession(locks)),
+          ErrorCode.UNKNOWN_SESSION,
+          "evicted");
+    }
+    AuditLines.await(cluster, "admin", "EvictClient", "OK", key.toString());
   }
 
   @Test

@@ -99,7 +99,7 @@ class OwnershipTest {
       SetQuota Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       AcceptMixedFiles ClientLeases SetErasurePolicy ErasurePolicies Reconstruction FindReservation
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
-      CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
+      CreateBackup ReadBackup ListRevoked SetRevoked EvictClient Register Heartbeat Peer Copy ServerEvents Fault
       Scrub ChangeDisk DescribeHost ReadClock ListRegistered CheckLinks ProbeLinks
       Space GetStatistics GetCopyRate SetCopyRate FinalizeUpgrade SetMaintenance CheckStop
       MeasureDisks MatchDirectories FindSharers

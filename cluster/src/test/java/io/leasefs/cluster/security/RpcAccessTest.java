@@ -95,6 +95,7 @@ class RpcAccessTest {
       ua-m MasterService ReportActivity
       ua-m SpaceService CountSpace
       ua-m ClientsService ListClients GetClient FileHolders
+      -a-m ClientsService EvictClient
       ua-m MasterService Announce
       -a-m DiagnosticsService DescribeHost ReadClock ListRegistered CheckLinks MeasureDisks
       ---m DiagnosticsService ProbeLinks

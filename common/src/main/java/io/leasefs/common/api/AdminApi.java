@@ -396,6 +396,12 @@ public interface AdminApi {
     return CompletableFuture.failedFuture(new UnsupportedOperationException("listClients"));
   }
 
+  /** Begins to evict a client, unless that has begun, and reports the progress. */
+  @Internal
+  default CompletableFuture<Eviction> evictClient(Eviction.Request request) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("evictClient"));
+  }
+
   /** One client and what it holds. Fails with NOT_FOUND if it is unknown, or another user's. */
   @Internal
   default CompletableFuture<Clients.Details> getClient(ClientKey client) {

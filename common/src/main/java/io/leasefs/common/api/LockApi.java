@@ -56,25 +56,24 @@ public interface LockApi {
     return unsupported();
   }
 
-  /** A request for a session, which belongs to the client if that is known. */
+  /**
+   * Like {@link #openLockSession(String, long, boolean)}, for a session that belongs to this
+   * client.
+   */
   @Internal
-  record SessionRequest(
-      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {}
-
-  /** Like {@link #openLockSession(String, long, boolean)}. */
-  @Internal
-  default CompletableFuture<SessionId> openLockSession(SessionRequest request) {
-    return openLockSession(request.owner(), request.ttlNanos(), request.detached());
+  default CompletableFuture<SessionId> openLockSession(
+      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
+    return openLockSession(owner, ttlNanos, detached);
   }
 
-  /** A renewal. It names the client in case the master does not know whose session this is. */
+  /**
+   * Like {@link #renewLockSession(SessionId)}, and names the client in case the master does not
+   * know it.
+   */
   @Internal
-  record SessionRenewal(SessionId session, Optional<ClientKey> client) {}
-
-  /** Like {@link #renewLockSession(SessionId)}. */
-  @Internal
-  default CompletableFuture<List<Long>> renewLockSession(SessionRenewal renewal) {
-    return renewLockSession(renewal.session());
+  default CompletableFuture<List<Long>> renewLockSession(
+      SessionId session, Optional<ClientKey> client) {
+    return renewLockSession(session);
   }
 
   /** Extends a session by its TTL and returns the numbers of its revoked claims. */

@@ -28,6 +28,9 @@ public enum ErrorReason {
    */
   OTHER_FILE_DEFAULTS,
 
+  /** An administrator has evicted this client. It is carried only by name. */
+  CLIENT_EVICTED,
+
   /** Too few masters are up to elect a leader. */
   NO_QUORUM(ErrorCode.NOT_LEADER, "no quorum", String::startsWith),
 

@@ -71,6 +71,11 @@ public final class EventText {
       case CACHE_SESSION_OPENED -> holder + " started caching metadata";
       case CACHE_SESSION_CLOSED -> holder + " stopped caching metadata";
       case CACHE_SESSION_EXPIRED -> "the cache leases of " + holder + " expired";
+      case CLIENT_EVICTING ->
+          event.fields().getOrDefault("by", "an administrator")
+              + " began to evict client "
+              + event.fields().get("client");
+      case CLIENT_EVICTED -> "client " + event.fields().get("client") + " is evicted";
       default -> event.kind() + " " + event.fields();
     };
   }

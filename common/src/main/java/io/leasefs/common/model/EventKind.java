@@ -50,7 +50,15 @@ public enum EventKind {
   CACHE_SESSION_CLOSED,
   CACHE_SESSION_EXPIRED,
   // Recorded by the master or a chunkserver. Likewise, with a request of its own.
-  REMOVAL_REFUSED;
+  REMOVAL_REFUSED,
+  // Recorded by the master. Likewise, with a request of their own.
+  CLIENT_EVICTING,
+  CLIENT_EVICTED;
+
+  /** Whether it is about the eviction of a client. */
+  public boolean concernsEviction() {
+    return this == CLIENT_EVICTING || this == CLIENT_EVICTED;
+  }
 
   /** Whether it is about a delegation, a lock or a cache session. */
   public boolean concernsClientLease() {

@@ -45,7 +45,8 @@ public enum Feature {
   FILE_DEFAULTS(4, "the defaults of a directory for its new files"),
   WHITEOUTS(4, "renames that leave a whiteout"),
   MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files"),
-  CLIENTS_OF_LOCKS(4, "recording which client has a lock session");
+  CLIENTS_OF_LOCKS(4, "recording which client has a lock session"),
+  CLIENT_EVICTION(4, "evicting clients");
 
   private final int level;
   private final String description;

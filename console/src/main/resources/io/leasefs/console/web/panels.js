@@ -39,6 +39,8 @@ const EVENT_TONES = {
   DELEGATION_EXPIRED: "bad",
   LOCK_GRANTED: "good",
   LOCK_EXPIRED: "bad",
+  CLIENT_EVICTING: "warn",
+  CLIENT_EVICTED: "warn",
   CACHE_SESSION_EXPIRED: "warn",
 };
 

@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.edge.Clock;
@@ -26,6 +27,7 @@ import io.leasefs.master.lease.HolderSearch;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.mirror.lease.SiteLeases;
 import io.leasefs.master.state.CacheSessionEntry;
+import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.CacheLimits;
@@ -262,6 +264,9 @@ public final class CacheLeases {
               + Caching.MAX_NAME_CHARS
               + " characters");
     }
+    if (isEvicted(operation.client())) {
+      throw EvictedClients.refusal(ErrorCode.FENCED, ClientKey.of(operation.client()));
+    }
     requireRoom(operation.creator());
     opening++;
     log.propose(
@@ -310,6 +315,11 @@ public final class CacheLeases {
   /** Takes acknowledgements at once, and replies only after leadership has been confirmed. */
   public void renewSession(
       Caching.Session session, long acknowledged, CompletableFuture<Caching.Renewal> reply) {
+    if (isEvicted(session.client())) {
+      // Its holder then sends its delayed changes and closes it. Otherwise it expires.
+      leaderCheck.answer(reply, () -> reply.complete(Caching.Renewal.ENDED));
+      return;
+    }
     CacheHolder holder = findActive(session);
     if (holder == null) {
       leaderCheck.answer(
@@ -337,6 +347,16 @@ public final class CacheLeases {
             gate.reportSlowReturn(holder);
           }
         });
+  }
+
+  private boolean isEvicted(ClientId client) {
+    return metadata.read(view -> view.evicted().contains(ClientKey.of(client)));
+  }
+
+  /** The time until a session expires unless it is renewed. */
+  public long remainingNanos(SessionId session) {
+    CacheHolder holder = table.holders().find(session);
+    return holder == null ? 0 : holder.remainingNanos(clock.nanos());
   }
 
   private void renewInherited(Caching.Session session) {

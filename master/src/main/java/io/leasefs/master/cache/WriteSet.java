@@ -141,6 +141,8 @@ final class WriteSet {
           Operation.OpenLockSession _,
           Operation.UpdateLocks _,
           Operation.SetRevoked _,
+          Operation.BeginEviction _,
+          Operation.FinishEviction _,
           Operation.MirrorOperation _,
           Operation.RefuseRequest _,
           Operation.Barrier _ -> {}

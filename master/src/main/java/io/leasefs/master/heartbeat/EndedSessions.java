@@ -55,6 +55,12 @@ public final class EndedSessions {
     return notice;
   }
 
+  /** The whole list, which a server takes whatever it knew before. It never has to wait. */
+  Notice complete() {
+    return new Notice(
+        0, List.of(), Optional.of(state.read(view -> new SessionReads(view).changesSince(0))));
+  }
+
   private Notice read(StateView view, long knownWatermark, boolean acceptsChanges) {
     SessionReads sessions = new SessionReads(view);
     if (!sessions.anyEndedAfter(knownWatermark)) {

@@ -425,7 +425,11 @@ public final class HeartbeatService {
     boolean needFull =
         answer.needFull() || (!server.reportedInFull() && !ReportProcessor.isPaged(request));
     long now = clock.nanos();
-    EndedSessions.Notice ended = notice(stream, request, now);
+    List<LeaseGrant> grants = grants(answer);
+    EndedSessions.Notice ended =
+        !grants.isEmpty() && !knowsEvictions(request)
+            ? endedSessions.complete()
+            : notice(stream, request, now);
     List<Command> commands = outbox.take(request.server(), now);
     if (hasOutstanding(request)) {
       outstanding.add(request.server());
@@ -440,7 +444,7 @@ public final class HeartbeatService {
             needFull ? Status.NEED_FULL_REPORT : Status.OK,
             Optional.empty(),
             answer.ttlNanos(),
-            grants(answer),
+            grants,
             answer.revocations(),
             commands,
             ended.watermark(),
@@ -454,6 +458,19 @@ public final class HeartbeatService {
             probes.targets(server.id(), now),
             ended.changes(),
             fence.permitNanos()));
+  }
+
+  /**
+   * Whether the server has told this leader that it knows the ended sessions of evicted clients.
+   */
+  public boolean knowsEvictions(ServerId server) {
+    Stream stream = streams.get(server);
+    return stream != null && stream.newest != null && knowsEvictions(stream.newest);
+  }
+
+  private boolean knowsEvictions(Request request) {
+    return request.knownDeadWatermark()
+        >= metadata.read(view -> view.evicted().requiredWatermark());
   }
 
   /** A server passes each notice to all its primaries, so it gets at most two per interval. */

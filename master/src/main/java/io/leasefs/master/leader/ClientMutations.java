@@ -2,6 +2,7 @@ package io.leasefs.master.leader;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -20,6 +21,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.mirror.lease.LateReplies;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.restore.RestoredChunks;
+import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -140,7 +142,7 @@ final class ClientMutations {
         metadata.read(
             view -> {
               checkCaller(view, attempt.id, attempt.caller);
-              return view.result(attempt.id);
+              return view.result(attempt.id).or(() -> refusalOfEvicted(view, attempt.id));
             });
     if (known.isEmpty()) {
       return false;
@@ -153,6 +155,20 @@ final class ClientMutations {
             replies.complete(
                 client, attempt.result, known.get(), () -> attempt.operation.apply(call(attempt))));
     return true;
+  }
+
+  /**
+   * The log would refuse the request too, but only after it had recalled other clients' leases. A
+   * request that may have been applied and forgotten is left to the log.
+   */
+  private static Optional<OperationResult> refusalOfEvicted(StateView view, RequestId id) {
+    ClientKey client = ClientKey.of(id.client());
+    return view.evicted().refusesChanges(client)
+            && (view.client(id.client()).isPresent()
+                || id.newestForgetting() >= view.newestForgetting())
+        ? Optional.of(
+            new OperationResult.Rejected(EvictedClients.refusal(ErrorCode.FENCED, client)))
+        : Optional.empty();
   }
 
   /** Builds the operation, or refuses the request and returns null. */

@@ -158,6 +158,7 @@ public final class LeaderState {
   final ServerRegistrar registrar;
   final RollbackGuard rollbackGuard;
   public final LockManager locks;
+  public final ClientEvictor evictor;
   public final SiteLeases sites;
   final MirrorMonitor mirrorMonitor;
   public final MirrorStatuses mirrors;
@@ -363,6 +364,9 @@ public final class LeaderState {
     mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
     mirrors = new MirrorStatuses(clock, term, sites);
     endedClients = new ClientCollector(context, log, heap);
+    evictor =
+        new ClientEvictor(
+            context, log, features, sessions, caches, locks, heartbeats, closer, parts.requests());
     decommissioner = new Decommissioner(metadata, servers, parts.requests());
 
     // Repair.
@@ -572,6 +576,7 @@ public final class LeaderState {
     caches.close();
     reconfigurator.close();
     locks.close();
+    evictor.close();
     copies.close();
     schedules.close();
   }
@@ -633,6 +638,7 @@ public final class LeaderState {
     schedules.tick();
     trash.tick();
     decommissioner.handOverLeases();
+    evictor.tick();
     endedClients.tick(clock.nanos());
     replication.tick(clock.nanos());
     rebalance.tick();

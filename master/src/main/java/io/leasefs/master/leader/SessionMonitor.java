@@ -2,6 +2,7 @@ package io.leasefs.master.leader;
 
 import com.google.common.collect.BiMap;
 import com.google.common.collect.HashBiMap;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.model.ChunkHandle;
@@ -109,8 +110,22 @@ final class SessionMonitor {
     session.ifPresent(
         id -> {
           leaseTable.open(id, settings.clientTtlNanos(), clock.nanos());
-          leaseTable.heard(id, clock.nanos());
+          if (!metadata.read(view -> view.evicted().contains(ClientKey.of(client)))) {
+            leaseTable.heard(id, clock.nanos());
+          }
         });
+  }
+
+  /** The time until a client's logged session expires. Starts timing it, if that is needed. */
+  long remainingNanos(SessionId session) {
+    leaseTable.open(session, settings.clientTtlNanos(), clock.nanos());
+    return Math.max(0, leaseTable.endOf(session) - clock.nanos());
+  }
+
+  /** Ends a client's session before its time. It must not exclude other clients from anything. */
+  void endEarly(SessionId session) {
+    leaseTable.open(session, settings.clientTtlNanos(), clock.nanos());
+    leaseTable.expireBy(session, clock.nanos());
   }
 
   /** Ends the sessions whose time has run out; returns the next deadline. */

@@ -146,7 +146,7 @@ public final class CacheHolder implements Blocker {
     return session.delegates() ? delegations.size() : granted + unacknowledged.size();
   }
 
-  long remainingNanos(long now) {
+  public long remainingNanos(long now) {
     return ending ? 0 : Math.max(0, endNanos - now);
   }
 }

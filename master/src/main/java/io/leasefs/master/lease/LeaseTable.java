@@ -194,6 +194,15 @@ public final class LeaseTable {
     return true;
   }
 
+  /** Makes a session expire by this time. Only for one that holds no lease and is not renewed. */
+  public void expireBy(SessionId id, long nanos) {
+    Session session = known(id);
+    if (!session.ending && nanos < session.endNanos) {
+      session.endNanos = nanos;
+      ends.set(id, nanos);
+    }
+  }
+
   /** When the newest accepted heartbeat was received, or else when this leader became ready. */
   public long lastContact(SessionId id) {
     return known(id).lastHeartbeatNanos;

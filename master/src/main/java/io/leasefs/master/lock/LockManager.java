@@ -6,8 +6,6 @@ import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.LockStatus;
 import io.leasefs.common.api.LockApi.RangeRequest;
-import io.leasefs.common.api.LockApi.SessionRenewal;
-import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -19,6 +17,7 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.LockUpdate;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.LockTable;
 import io.leasefs.master.state.StateView;
@@ -137,23 +136,31 @@ public final class LockManager {
   }
 
   public void openSession(
-      SessionRequest request, Optional<Identity> caller, CompletableFuture<SessionId> reply) {
-    long ttlNanos = request.ttlNanos();
-    LockLimits.checkOwner(request.owner());
+      String owner,
+      long ttlNanos,
+      boolean detached,
+      Optional<ClientKey> client,
+      Optional<Identity> caller,
+      CompletableFuture<SessionId> reply) {
+    LockLimits.checkOwner(owner);
     LockLimits.checkTtl(Duration.ofNanos(ttlNanos));
     metadata.read(
         view -> {
           view.identities().checkRoom(IdentityTable.SessionKind.LOCK, caller);
           return true;
         });
+    checkNotEvicted(client, ErrorCode.FENCED);
     requireRoom(read(LockTable::sessionCount), MAX_SESSIONS, "lock sessions");
     log.propose(
-        new Operation.OpenLockSession(
-            request.owner(), ttlNanos, request.detached(), caller, loggable(request.client())),
+        new Operation.OpenLockSession(owner, ttlNanos, detached, caller, loggable(client)),
         reply,
         (committed, failure) -> {
           if (committed == null) {
             reply.completeExceptionally(failure);
+            return;
+          }
+          if (committed.result() instanceof OperationResult.Rejected rejected) {
+            reply.completeExceptionally(rejected.toException());
             return;
           }
           SessionId id = ((OperationResult.Registered) committed.result().valueOrThrow()).session();
@@ -162,23 +169,35 @@ public final class LockManager {
         });
   }
 
+  private void checkNotEvicted(Optional<ClientKey> client, ErrorCode code) {
+    if (client.isPresent() && metadata.read(view -> view.evicted().contains(client.get()))) {
+      throw EvictedClients.refusal(code, client.get());
+    }
+  }
+
+  /** The time until a session expires unless it is renewed. */
+  public long remainingNanos(SessionId session) {
+    return expiry.remainingNanos(session, clock.nanos());
+  }
+
   private Optional<ClientKey> loggable(Optional<ClientKey> client) {
     return client.filter(_ -> metadata.read(StateView::featureLevel).has(Feature.CLIENTS_OF_LOCKS));
   }
 
   /** Logs the client of a session that began before the upgrade, or on an unknown connection. */
-  private void recordClient(SessionRenewal renewal) {
-    SessionId id = renewal.session();
+  private void recordClient(SessionId id, Optional<ClientKey> named) {
     if (read(locks -> locks.session(id).isPresent() && locks.clientOf(id).isEmpty())) {
-      loggable(renewal.client())
+      loggable(named)
           .ifPresent(
               client -> log(new LockUpdate.SetClient(id, client), new CompletableFuture<>()));
     }
   }
 
-  public void renew(SessionRenewal renewal, CompletableFuture<List<Long>> reply) {
-    SessionId session = renewal.session();
-    recordClient(renewal);
+  public void renew(
+      SessionId session, Optional<ClientKey> client, CompletableFuture<List<Long>> reply) {
+    recordClient(session, client);
+    checkNotEvicted(
+        read(locks -> locks.clientOf(session)).or(() -> client), ErrorCode.UNKNOWN_SESSION);
     long now = clock.nanos();
     boolean renewed = expiry.renew(session, now);
     Runnable answer =

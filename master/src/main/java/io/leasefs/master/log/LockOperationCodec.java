@@ -1,8 +1,6 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.LockApi.SessionRenewal;
-import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.codec.LockCodec;
 import io.leasefs.common.rpc.codec.RangeLockCodec;
@@ -17,9 +15,8 @@ final class LockOperationCodec {
   private LockOperationCodec() {}
 
   static OpenLockSessionRequest toProto(Operation.OpenLockSession operation) {
-    return LockCodec.toProto(
-        new SessionRequest(
-            operation.owner(), operation.ttlNanos(), operation.detached(), operation.client()));
+    return LockCodec.open(
+        operation.owner(), operation.ttlNanos(), operation.detached(), operation.client());
   }
 
   static ChangeLocksProto toProto(Operation.UpdateLocks operation) {
@@ -40,8 +37,7 @@ final class LockOperationCodec {
       case LockUpdate.SetRange c -> to.setSetRange(RangeLockCodec.toProto(c.request()));
       case LockUpdate.EndSession c -> to.setEndSession(c.session().value());
       case LockUpdate.SetClient c ->
-          to.setSetClient(
-              LockCodec.toProto(new SessionRenewal(c.session(), Optional.of(c.client()))));
+          to.setSetClient(LockCodec.renewal(c.session(), Optional.of(c.client())));
       case LockUpdate.Elapsed c ->
           to.setElapsed(
               LockChangeProto.Elapsed.newBuilder()
@@ -56,7 +52,7 @@ final class LockOperationCodec {
         from.getTtlNanos(),
         from.getDetached(),
         creator,
-        LockCodec.toModel(from).client());
+        LockCodec.client(from.getClient()));
   }
 
   static Operation toModel(ChangeLocksProto from) {

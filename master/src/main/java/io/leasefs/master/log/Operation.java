@@ -854,6 +854,14 @@ public sealed interface Operation {
   /** Revokes a name, or undoes that. */
   record SetRevoked(String name, boolean revoked, long wallMillis) implements Operation {}
 
+  // ---------------------------------------------------------------- evicting clients
+
+  /** Denies a client new sessions, and its changes once it has no delegation session. */
+  record BeginEviction(ClientKey client) implements Operation {}
+
+  /** Records that an evicted client's writes are fenced. Rejected while it has a session. */
+  record FinishEviction(ClientKey client) implements Operation {}
+
   // ---------------------------------------------------------------- ordering
 
   /**

@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
@@ -64,6 +65,8 @@ final class OperationTagCodec {
               .build();
       case Operation.UpdateLocks o -> to.setChangeLocks(LockOperationCodec.toProto(o)).build();
       case Operation.SetRevoked o -> to.setSetRevoked(ClusterOperationCodec.toProto(o)).build();
+      case Operation.BeginEviction o -> to.setBeginEviction(o.client().value()).build();
+      case Operation.FinishEviction o -> to.setFinishEviction(o.client().value()).build();
       case Operation.SnapshotOperation o -> SnapshotOperationCodec.toProto(o);
       case Operation.StripeOperation o -> StripeOperationCodec.toProto(o);
       case Operation.MirrorOperation o -> MirrorOperationCodec.toProto(o);
@@ -185,6 +188,8 @@ final class OperationTagCodec {
               from.getOpenLockSession(), IdentityCodec.toModel(from.getSessionCreator()));
       case CHANGE_LOCKS -> LockOperationCodec.toModel(from.getChangeLocks());
       case SET_REVOKED -> ClusterOperationCodec.toModel(from.getSetRevoked());
+      case BEGIN_EVICTION -> new Operation.BeginEviction(new ClientKey(from.getBeginEviction()));
+      case FINISH_EVICTION -> new Operation.FinishEviction(new ClientKey(from.getFinishEviction()));
       case CHANGE_MIRROR -> MirrorOperationCodec.toModel(from.getChangeMirror());
       case EXPIRE_SITE_LEASE -> MirrorOperationCodec.toModel(from.getExpireSiteLease());
       case DRAIN_MIRROR -> new Operation.DrainMirror(new FilePath(from.getDrainMirror()));

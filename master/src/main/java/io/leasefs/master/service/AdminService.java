@@ -10,6 +10,7 @@ import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.edge.Scheduler;
@@ -143,6 +144,12 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<Clients.Page> listClients(Clients.Query query) {
     return aboutClients(listing -> listing.page(query));
+  }
+
+  @Override
+  public CompletableFuture<Eviction> evictClient(Eviction.Request request) {
+    Optional<Identity> caller = Caller.current();
+    return loop.later((leader, reply) -> leader.evictor.evict(request, caller, reply));
   }
 
   @Override

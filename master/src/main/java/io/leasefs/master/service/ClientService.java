@@ -45,6 +45,7 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.Concatenation;
+import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
@@ -425,6 +426,12 @@ public final class ClientService implements MasterApi {
               .isPresent()) {
             throw new LeaseFsException(
                 ErrorCode.UNKNOWN_SESSION, "client " + client + " has no session " + session);
+          }
+          ClientKey key = ClientKey.of(client);
+          if (state.read(view -> view.evicted().contains(key))) {
+            // UNKNOWN_SESSION makes a writer leave its session, so it must wait for the end.
+            boolean alive = state.read(view -> view.session(session)).isPresent();
+            throw EvictedClients.refusal(alive ? ErrorCode.FENCED : ErrorCode.UNKNOWN_SESSION, key);
           }
           boolean heard = leader.leaseTable.heard(session, leader.clock.nanos());
           if (!heard && loop.alone()) {
@@ -829,32 +836,34 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached) {
-    return openLockSession(new SessionRequest(owner, ttlNanos, detached, Optional.empty()));
+    return openLockSession(owner, ttlNanos, detached, Optional.empty());
   }
 
   @Override
-  public CompletableFuture<SessionId> openLockSession(SessionRequest request) {
+  public CompletableFuture<SessionId> openLockSession(
+      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
     Optional<Identity> caller = Caller.current();
-    return loop.later((leader, reply) -> leader.locks.openSession(request, caller, reply));
+    return loop.later(
+        (leader, reply) ->
+            leader.locks.openSession(owner, ttlNanos, detached, client, caller, reply));
   }
 
   @Override
   public CompletableFuture<List<Long>> renewLockSession(SessionId session) {
-    return renewLockSession(new SessionRenewal(session, Optional.empty()));
+    return renewLockSession(session, Optional.empty());
   }
 
   @Override
-  public CompletableFuture<List<Long>> renewLockSession(SessionRenewal renewal) {
-    ownership.checkSession(renewal.session());
-    renewal
-        .client()
-        .ifPresent(
-            client ->
-                state
-                    .read(view -> view.locks().session(renewal.session()))
-                    .filter(session -> !session.detached()) // Short commands renew those.
-                    .ifPresent(session -> contacts.renewed(client, session.ttlNanos() / 2)));
-    return loop.urgently((leader, reply) -> leader.locks.renew(renewal, reply));
+  public CompletableFuture<List<Long>> renewLockSession(
+      SessionId session, Optional<ClientKey> client) {
+    ownership.checkSession(session);
+    client.ifPresent(
+        key ->
+            state
+                .read(view -> view.locks().session(session))
+                .filter(entry -> !entry.detached()) // Short commands renew those.
+                .ifPresent(entry -> contacts.renewed(key, entry.ttlNanos() / 2)));
+    return loop.urgently((leader, reply) -> leader.locks.renew(session, client, reply));
   }
 
   @Override

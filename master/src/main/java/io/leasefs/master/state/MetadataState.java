@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -103,7 +104,7 @@ public final class MetadataState extends StateView {
     sessions.spares().onChange(chunks.effects()::changed);
     sessions.reservations().onCopyEnded(chunks.effects()::changed);
     sessionApplier =
-        new SessionApplier(sessions, history, identities, namespace, chunks, chunkApplier);
+        new SessionApplier(sessions, history, identities, evicted, namespace, chunks, chunkApplier);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
     fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier, mirrorGuard);
     restoreApplier = new RestoreApplier(namespace, chunks, sessions);
@@ -236,13 +237,21 @@ public final class MetadataState extends StateView {
                   restoreApplier.track(
                       o, () -> changes.apply(o, access(o.call().caller()), session, at, term)));
       case ChunkOperation o -> applied(chunkApplier.apply(o, at, term));
-      case Operation.OpenCacheSession o -> applied(cacheSessionApplier.open(o, at, term));
+      case Operation.OpenCacheSession o -> {
+        evicted.checkNotEvicted(ClientKey.of(o.client()));
+        yield applied(cacheSessionApplier.open(o, at, term));
+      }
       case Operation.EndCacheSessions o -> applied(cacheSessionApplier.end(o));
       case Operation.EndExpiredOpenings o -> applied(cacheSessionApplier.end(o));
       case Operation.SetAllowance o -> applied(cacheSessionApplier.setAllowance(o));
-      case Operation.OpenLockSession o -> applied(locks.open(o, at));
+      case Operation.OpenLockSession o -> {
+        o.client().ifPresent(evicted::checkNotEvicted);
+        yield applied(locks.open(o, at));
+      }
       case Operation.UpdateLocks o -> applied(locks.apply(o, at, term));
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
+      case Operation.BeginEviction o -> applied(evicted.begin(o.client(), at));
+      case Operation.FinishEviction o -> applied(evicted.finish(o.client()));
       case SnapshotOperation o -> route(at, term, o);
       case Operation.MirrorOperation o -> route(at, term, o);
       case Operation.StripeOperation o -> applied(stripeApplier.apply(o, term));
@@ -442,6 +451,7 @@ public final class MetadataState extends StateView {
     SessionApplier.checkTerm(operation.term(), entryTerm);
     forgotten = Math.max(forgotten, operation.endedThrough());
     history.forget(forgotten);
+    evicted.forget(forgotten);
     identities.removeClients(client -> history.client(client) == null);
     return Done.DONE;
   }
@@ -479,6 +489,9 @@ public final class MetadataState extends StateView {
     }
     if (namespace.has(Feature.CLIENTS_OF_LOCKS)) {
       snapshot.add(locks::writeClients);
+    }
+    if (namespace.has(Feature.CLIENT_EVICTION)) {
+      snapshot.add(evicted::write);
     }
     return snapshot;
   }
@@ -544,6 +557,7 @@ public final class MetadataState extends StateView {
     }
     if (source.format() >= 13) {
       state.locks.readClients(source);
+      state.evicted.read(source);
     }
     var _ = chunks.effects().take(List.of(), Set.of()); // Old formats are read with put.
     return state;

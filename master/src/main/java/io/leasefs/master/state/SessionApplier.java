@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -41,6 +42,7 @@ final class SessionApplier {
   private final SessionTable sessions;
   private final RequestHistory history;
   private final IdentityTable identities;
+  private final EvictedClients evicted;
   private final Namespace namespace;
   private final ChunkTable chunks;
   private final ChunkApplier chunkApplier;
@@ -49,12 +51,14 @@ final class SessionApplier {
       SessionTable sessions,
       RequestHistory history,
       IdentityTable identities,
+      EvictedClients evicted,
       Namespace namespace,
       ChunkTable chunks,
       ChunkApplier chunkApplier) {
     this.sessions = sessions;
     this.history = history;
     this.identities = identities;
+    this.evicted = evicted;
     this.namespace = namespace;
     this.chunks = chunks;
     this.chunkApplier = chunkApplier;
@@ -274,6 +278,7 @@ final class SessionApplier {
       }
     }
     if (entry.client().isPresent()) {
+      evicted.sessionEnding(ClientKey.of(entry.client().get()), session, ordinal);
       namespace.removals().endSession(session);
       history.end(entry.client().get(), ordinal, wallMillis);
     }
@@ -305,6 +310,9 @@ final class SessionApplier {
       return new Rejected(
           ErrorCode.UNKNOWN_SESSION,
           "client " + id + " connected too long ago and may have been forgotten");
+    }
+    if (evicted.refusesChanges(ClientKey.of(id))) {
+      return new Rejected(EvictedClients.refusal(ErrorCode.FENCED, ClientKey.of(id)));
     }
     SessionId session;
     if (client != null && client.session().isPresent()) {

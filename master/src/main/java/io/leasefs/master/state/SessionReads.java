@@ -13,9 +13,13 @@ public final class SessionReads {
     this.view = view;
   }
 
-  /** Whether this master has applied the end of a session, or a restore, after this ordinal. */
+  /**
+   * Whether this master has applied the end of a session, or a restore, after this ordinal. An
+   * eviction counts too, because the ends that precede a checkpoint are not remembered.
+   */
   public boolean anyEndedAfter(long ordinal) {
     return view.sessions.recentEnds().lastOrdinal() > ordinal
+        || view.evicted.requiredWatermark() > ordinal
         || view.generation() > Ordinal.generation(ordinal);
   }
 

@@ -80,6 +80,7 @@ public abstract sealed class StateView permits MetadataState {
   final IdentityTable identities = new IdentityTable();
   final LockTable locks = new LockTable(identities);
   final CacheSessionTable cacheSessions = new CacheSessionTable();
+  final EvictedClients evicted;
   String clusterId = "";
   int generation;
   long forgotten;
@@ -92,6 +93,7 @@ public abstract sealed class StateView permits MetadataState {
     this.sessions = sessions;
     this.history = history;
     namespace.writers().setFirstLockToken(locks::firstToken);
+    evicted = new EvictedClients(history, cacheSessions, locks, namespace, chunks);
     files = new FileReads(namespace, chunks);
     chunkApplier = new ChunkApplier(namespace, chunks, sessions);
     mirrors = new MirrorTable(namespace, chunks);
@@ -164,6 +166,11 @@ public abstract sealed class StateView permits MetadataState {
   /** The locks. The table itself must not be kept beyond the read. */
   public LockTable locks() {
     return locks;
+  }
+
+  /** The table itself must not be kept beyond the read. */
+  public EvictedClients evicted() {
+    return evicted;
   }
 
   /** Owners of sessions, and revoked names. */

@@ -14,7 +14,6 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
-import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ClientId;
@@ -66,8 +65,7 @@ class ClientListTest {
 
   private SessionId lockSession(ClientKey client) {
     return world.get(
-        world.client.openLockSession(
-            new SessionRequest("7@web1", 60 * SECOND, false, Optional.of(client))));
+        world.client.openLockSession("7@web1", 60 * SECOND, false, Optional.of(client)));
   }
 
   @Test

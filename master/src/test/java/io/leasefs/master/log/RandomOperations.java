@@ -217,7 +217,12 @@ public final class RandomOperations {
                   case 1 -> refusal();
                   default -> new Operation.EndExpiredOpenings(someFiles());
                 };
-            case 5 -> new Operation.SetRevoked("job" + wall % 3, wall % 2 == 0, wall);
+            case 5 ->
+                switch ((int) (wall % 5)) {
+                  case 0 -> new Operation.BeginEviction(new ClientKey(1 + wall % 3));
+                  case 1 -> new Operation.FinishEviction(new ClientKey(1 + wall % 3));
+                  default -> new Operation.SetRevoked("job" + wall % 3, wall % 2 == 0, wall);
+                };
             case 7 ->
                 new Operation.EndCacheSessions(
                     state.cacheSessions().stream().skip(1).map(CacheSessionEntry::session).toList(),

@@ -30,6 +30,7 @@ class OlderEventReaderTest {
   void pagesOfUnknownKindsAreSkipped() {
     for (EventKind kind :
         List.of(
+            EventKind.CLIENT_EVICTED,
             EventKind.REMOVAL_REFUSED,
             EventKind.LOCK_GRANTED,
             EventKind.DELEGATION_GRANTED,
@@ -55,6 +56,8 @@ class OlderEventReaderTest {
           .containsExactly(EventKind.LOCK_GRANTED);
       assertThat(kinds(master, request.setRemovalEvents(true)))
           .containsExactly(EventKind.REMOVAL_REFUSED);
+      assertThat(kinds(master, request.setEvictionEvents(true)))
+          .containsExactly(EventKind.CLIENT_EVICTED);
     }
   }
 

@@ -51,14 +51,7 @@ public final class ReplyRules implements Checks.LogObserver {
 
   @Override
   public void applied(Operation operation, OperationResult result, StateView view) {
-    Operation.ClientCall call =
-        switch (operation) {
-          case Operation.NamespaceOperation change -> change.call();
-          case Operation.WriteFiles write -> write.call();
-          case Operation.ReserveChunks reserve -> reserve.call();
-          case Operation.EmptyTrash empty -> empty.call().orElse(null);
-          default -> null;
-        };
+    Operation.ClientCall call = callOf(operation);
     if (call != null && result instanceof OperationResult.Applied(OperationResult.Value value)) {
       Request request = new Request(call.id());
       applied.put(request, new Applied(operation, value));
@@ -66,6 +59,16 @@ public final class ReplyRules implements Checks.LogObserver {
         loop.violated("I9", operation + " is applied after the reply " + refused.get(request));
       }
     }
+  }
+
+  static Operation.@Nullable ClientCall callOf(Operation operation) {
+    return switch (operation) {
+      case Operation.NamespaceOperation change -> change.call();
+      case Operation.WriteFiles write -> write.call();
+      case Operation.ReserveChunks reserve -> reserve.call();
+      case Operation.EmptyTrash empty -> empty.call().orElse(null);
+      default -> null;
+    };
   }
 
   public void observe(Host client, SuccessObserver observer) {

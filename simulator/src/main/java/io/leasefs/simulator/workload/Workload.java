@@ -65,7 +65,9 @@ public enum Workload {
   /** ACLs, modes and umasks, with and without delegations. */
   ACLS(4),
   /** The file defaults of directories, with and without delegations. */
-  FILE_DEFAULTS(4);
+  FILE_DEFAULTS(4),
+  /** An operator evicts clients that are frozen or cut off, while the leader changes. */
+  EVICTION(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

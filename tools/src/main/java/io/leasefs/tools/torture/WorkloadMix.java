@@ -101,6 +101,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(QuotaWorkload.NAME, new QuotaWorkload(clients));
     workloads.put(LockWorkload.NAME, new LockWorkload(clients));
     workloads.put(RangeLockWorkload.NAME, new RangeLockWorkload(clients));
+    workloads.put(EvictionWorkload.NAME, new EvictionWorkload(clients, upgrade));
     workloads.put(CacheWorkload.NAME, new CacheWorkload(clients));
     workloads.put(ReplicationWorkload.NAME, new ReplicationWorkload(cluster.chunkServers().size()));
     workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients, upgrade));

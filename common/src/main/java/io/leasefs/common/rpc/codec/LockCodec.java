@@ -4,8 +4,6 @@ import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.LockStatus;
-import io.leasefs.common.api.LockApi.SessionRenewal;
-import io.leasefs.common.api.LockApi.SessionRequest;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.ClaimIdProto;
 import io.leasefs.proto.v1.GetLockResponse;
@@ -22,32 +20,24 @@ import java.util.Optional;
 public final class LockCodec {
   private LockCodec() {}
 
-  public static OpenLockSessionRequest toProto(SessionRequest request) {
+  public static OpenLockSessionRequest open(
+      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
     return OpenLockSessionRequest.newBuilder()
-        .setOwner(request.owner())
-        .setTtlNanos(request.ttlNanos())
-        .setDetached(request.detached())
-        .setClient(request.client().map(ClientKey::value).orElse(0L))
+        .setOwner(owner)
+        .setTtlNanos(ttlNanos)
+        .setDetached(detached)
+        .setClient(client.map(ClientKey::value).orElse(0L))
         .build();
   }
 
-  public static SessionRequest toModel(OpenLockSessionRequest from) {
-    return new SessionRequest(
-        from.getOwner(), from.getTtlNanos(), from.getDetached(), client(from.getClient()));
-  }
-
-  public static LockSessionProto toProto(SessionRenewal renewal) {
+  public static LockSessionProto renewal(SessionId session, Optional<ClientKey> client) {
     return LockSessionProto.newBuilder()
-        .setSession(renewal.session().value())
-        .setClient(renewal.client().map(ClientKey::value).orElse(0L))
+        .setSession(session.value())
+        .setClient(client.map(ClientKey::value).orElse(0L))
         .build();
   }
 
-  public static SessionRenewal toRenewal(LockSessionProto from) {
-    return new SessionRenewal(toModel(from), client(from.getClient()));
-  }
-
-  private static Optional<ClientKey> client(long value) {
+  public static Optional<ClientKey> client(long value) {
     return value == 0 ? Optional.empty() : Optional.of(new ClientKey(value));
   }
 

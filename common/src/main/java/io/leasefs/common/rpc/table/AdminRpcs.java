@@ -10,6 +10,7 @@ import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
@@ -28,6 +29,7 @@ import io.leasefs.common.rpc.codec.CachingCodec;
 import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.CopiesCodec;
 import io.leasefs.common.rpc.codec.ErasureCodec;
+import io.leasefs.common.rpc.codec.EvictionCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.RebalanceCodec;
@@ -151,6 +153,11 @@ public interface AdminRpcs extends AdminApi {
   @Override
   default CompletableFuture<Clients.Page> listClients(Clients.Query query) {
     return ClientsRpcs.LIST.call(calls(), ClientsCodec.toProto(query));
+  }
+
+  @Override
+  default CompletableFuture<Eviction> evictClient(Eviction.Request request) {
+    return ClientsRpcs.EVICT.call(calls(), EvictionCodec.toProto(request), request.waitNanos());
   }
 
   @Override
@@ -327,6 +334,7 @@ public interface AdminRpcs extends AdminApi {
             .setSnapshotEvents(true)
             .setClientLeaseEvents(true)
             .setRemovalEvents(true)
+            .setEvictionEvents(true)
             .build(),
         waitNanos);
   }
@@ -361,6 +369,9 @@ public interface AdminRpcs extends AdminApi {
   static boolean knows(EventsRequest request, EventKind kind) {
     if (kind == EventKind.REMOVAL_REFUSED) {
       return request.getRemovalEvents();
+    }
+    if (kind.concernsEviction()) {
+      return request.getEvictionEvents();
     }
     if (kind.concernsClientLease()) {
       return request.getClientLeaseEvents();

@@ -3,9 +3,12 @@ package io.leasefs.common.rpc.table;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
+import io.leasefs.common.api.Eviction;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.codec.ClientsCodec;
+import io.leasefs.common.rpc.codec.EvictionCodec;
 import io.leasefs.proto.v1.ClientsServiceGrpc;
+import io.leasefs.proto.v1.EvictClientRequest;
 import io.leasefs.proto.v1.FileHoldersRequest;
 import io.leasefs.proto.v1.GetClientRequest;
 import io.leasefs.proto.v1.ListClientsRequest;
@@ -38,6 +41,14 @@ public final class ClientsRpcs {
           (admin, request) -> admin.fileHolders(new FilePath(request.getPath())),
           ClientsCodec::toProto,
           ClientsCodec::toModel);
+
+  static final MethodTable.Rpc<EvictClientRequest, Eviction> EVICT =
+      TABLE.add(
+          ClientsServiceGrpc.getEvictClientMethod(),
+          Access.ADMINS.withAudit(),
+          (admin, request) -> admin.evictClient(EvictionCodec.toModel(request)),
+          EvictionCodec::toProto,
+          EvictionCodec::toModel);
 
   private ClientsRpcs() {}
 }

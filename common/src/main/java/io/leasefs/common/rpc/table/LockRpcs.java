@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc.table;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
@@ -36,37 +37,46 @@ public interface LockRpcs extends LockApi {
       TABLE.add(
           LockServiceGrpc.getOpenLockSessionMethod(),
           Access.CLIENTS,
-          (locks, request) -> locks.openLockSession(LockCodec.toModel(request)),
+          (locks, request) ->
+              locks.openLockSession(
+                  request.getOwner(),
+                  request.getTtlNanos(),
+                  request.getDetached(),
+                  LockCodec.client(request.getClient())),
           LockCodec::toProto,
           LockCodec::toModel);
 
   @Override
   default CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached) {
-    return openLockSession(new SessionRequest(owner, ttlNanos, detached, Optional.empty()));
+    return openLockSession(owner, ttlNanos, detached, Optional.empty());
   }
 
   @Override
-  default CompletableFuture<SessionId> openLockSession(SessionRequest request) {
-    return OPEN_SESSION.call(calls(), LockCodec.toProto(request));
+  default CompletableFuture<SessionId> openLockSession(
+      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
+    return OPEN_SESSION.call(calls(), LockCodec.open(owner, ttlNanos, detached, client));
   }
 
   Rpc<LockSessionProto, List<Long>> RENEW_SESSION =
       TABLE.add(
           LockServiceGrpc.getRenewLockSessionMethod(),
           Access.CLIENTS,
-          (locks, request) -> locks.renewLockSession(LockCodec.toRenewal(request)),
+          (locks, request) ->
+              locks.renewLockSession(
+                  LockCodec.toModel(request), LockCodec.client(request.getClient())),
           revoked -> RenewLockSessionResponse.newBuilder().addAllRevoked(revoked).build(),
           RenewLockSessionResponse::getRevokedList);
 
   @Override
   default CompletableFuture<List<Long>> renewLockSession(SessionId session) {
-    return renewLockSession(new SessionRenewal(session, Optional.empty()));
+    return renewLockSession(session, Optional.empty());
   }
 
   @Override
-  default CompletableFuture<List<Long>> renewLockSession(SessionRenewal renewal) {
-    return RENEW_SESSION.call(calls(), LockCodec.toProto(renewal));
+  default CompletableFuture<List<Long>> renewLockSession(
+      SessionId session, Optional<ClientKey> client) {
+    return RENEW_SESSION.call(calls(), LockCodec.renewal(session, client));
   }
 
   Rpc<LockSessionProto, Void> CLOSE_SESSION =

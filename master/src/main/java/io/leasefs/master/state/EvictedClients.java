@@ -1,0 +1,207 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.session.RequestHistory;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The logged state of evictions (protocol, section 20). The public methods only read.
+ *
+ * <p>A client may be evicted after its sessions have expired, while a chunk still has its writes in
+ * flight. The files that every ended session has left open are therefore kept too, for as long as
+ * the results of its requests.
+ */
+public final class EvictedClients {
+  /** Beyond this many finished evictions, the oldest is forgotten. */
+  static final int MAX_FINISHED = 10_000;
+
+  static final int MAX_UNFINISHED = 1_000;
+
+  /** Beyond this many, only the files of evicted clients are added. */
+  private static final int MAX_LEFT_OPEN = 100_000;
+
+  private record LeftOpen(ClientKey client, long file) {}
+
+  private final RequestHistory history;
+  private final CacheSessionTable cacheSessions;
+  private final LockTable locks;
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+  private final Set<ClientKey> unfinished = new LinkedHashSet<>();
+  private final SequencedSet<ClientKey> finished = new LinkedHashSet<>();
+
+  /** Each with the ordinal at which it was last added. */
+  private final NavigableMap<LeftOpen, Long> leftOpen =
+      new TreeMap<>(Comparator.comparing(LeftOpen::client).thenComparingLong(LeftOpen::file));
+
+  private long requiredWatermark;
+
+  EvictedClients(
+      RequestHistory history,
+      CacheSessionTable cacheSessions,
+      LockTable locks,
+      Namespace namespace,
+      ChunkTable chunks) {
+    this.history = history;
+    this.cacheSessions = cacheSessions;
+    this.locks = locks;
+    this.namespace = namespace;
+    this.chunks = chunks;
+  }
+
+  /** Whether the client's eviction has begun, or finished. */
+  public boolean contains(ClientKey client) {
+    return unfinished.contains(client) || finished.contains(client);
+  }
+
+  public boolean isFinished(ClientKey client) {
+    return finished.contains(client);
+  }
+
+  public List<ClientKey> unfinished() {
+    return List.copyOf(unfinished);
+  }
+
+  /** A delegation is the right to make changes, so they are accepted until it has ended. */
+  public boolean refusesChanges(ClientKey client) {
+    return contains(client)
+        && cacheSessions.of(client).stream().noneMatch(CacheSessionEntry::delegates);
+  }
+
+  /** A chunkserver with at least this watermark knows of every ended session of these clients. */
+  public long requiredWatermark() {
+    return requiredWatermark;
+  }
+
+  /** The chunks that are open, or have a lease, in the files that the client has left open. */
+  public List<ChunkEntry> chunksLeftOpen(ClientKey client) {
+    return filesOf(client).keySet().stream()
+        .flatMap(left -> chunks.inUse(new FileId(left.file)).stream())
+        .map(chunks::get)
+        .toList();
+  }
+
+  /** The answer to a request that an evicted client may not make. */
+  public static LeaseFsException refusal(ErrorCode code, ClientKey client) {
+    return new LeaseFsException(
+        code,
+        ErrorReason.CLIENT_EVICTED,
+        "an administrator has evicted this client ("
+            + client
+            + "); restart the program or mount again");
+  }
+
+  void checkNotEvicted(ClientKey client) {
+    if (contains(client)) {
+      throw refusal(ErrorCode.FENCED, client);
+    }
+  }
+
+  Value begin(ClientKey client, long ordinal) {
+    namespace.featureLevel().require(Feature.CLIENT_EVICTION);
+    if (contains(client)) {
+      return new OperationResult.Counted(0);
+    }
+    if (unfinished.size() >= MAX_UNFINISHED) {
+      throw new LeaseFsException(
+          ErrorCode.BUSY, MAX_UNFINISHED + " evictions are in progress; wait until some are done");
+    }
+    unfinished.add(client);
+    requiredWatermark = ordinal;
+    // The client may yet close these files without waiting for its writes.
+    history.sessionsOf(client.value()).forEach(session -> leave(client, session, ordinal));
+    return new OperationResult.Counted(1);
+  }
+
+  Value finish(ClientKey client) {
+    if (!history.sessionsOf(client.value()).isEmpty()
+        || !cacheSessions.of(client).isEmpty()
+        || !locks.sessionsOf(client).isEmpty()) {
+      throw new LeaseFsException(ErrorCode.BUSY, "client " + client + " still has a session");
+    }
+    if (!unfinished.remove(client)) {
+      return new OperationResult.Counted(0);
+    }
+    filesOf(client).clear();
+    finished.add(client);
+    if (finished.size() > MAX_FINISHED) {
+      finished.removeFirst();
+    }
+    return new OperationResult.Counted(1);
+  }
+
+  /** Called before the session's files are closed. */
+  void sessionEnding(ClientKey client, SessionId session, long ordinal) {
+    if (namespace.has(Feature.CLIENT_EVICTION)) {
+      leave(client, session, ordinal);
+    }
+    if (contains(client)) {
+      requiredWatermark = ordinal;
+    }
+  }
+
+  private void leave(ClientKey client, SessionId session, long ordinal) {
+    for (FileId file : namespace.writers().openFiles(session)) {
+      if (!chunks.inUse(file).isEmpty() && (leftOpen.size() < MAX_LEFT_OPEN || contains(client))) {
+        leftOpen.put(new LeftOpen(client, file.value()), ordinal);
+      }
+    }
+  }
+
+  void forget(long endedThrough) {
+    leftOpen
+        .entrySet()
+        .removeIf(left -> left.getValue() <= endedThrough && !contains(left.getKey().client));
+  }
+
+  private Map<LeftOpen, Long> filesOf(ClientKey client) {
+    return leftOpen.subMap(
+        new LeftOpen(client, Long.MIN_VALUE), true, new LeftOpen(client, Long.MAX_VALUE), true);
+  }
+
+  void write(StateSink sink) {
+    sink.number(requiredWatermark);
+    for (Set<ClientKey> clients : List.of(unfinished, finished)) {
+      sink.number(clients.size());
+      clients.forEach(client -> sink.number(client.value()));
+    }
+    sink.number(leftOpen.size());
+    leftOpen.forEach(
+        (left, ordinal) -> {
+          sink.number(left.client.value());
+          sink.number(left.file);
+          sink.number(ordinal);
+        });
+  }
+
+  void read(StateSource source) {
+    requiredWatermark = source.number();
+    for (Set<ClientKey> clients : List.of(unfinished, finished)) {
+      clients.addAll(ChunkEntryCodec.readList(source, from -> new ClientKey(from.number())));
+    }
+    for (long left = source.number(); left > 0; left--) {
+      leftOpen.put(new LeftOpen(new ClientKey(source.number()), source.number()), source.number());
+    }
+  }
+}

@@ -1,0 +1,198 @@
+package io.leasefs.master.leader;
+
+import static io.leasefs.master.leader.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Eviction;
+import io.leasefs.common.api.Eviction.Stage;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SessionChanges;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.replicated.Checkpoint;
+import io.leasefs.master.state.MetadataState;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Evictions against the whole control loop, in stepped time. */
+class ClientEvictorTest {
+  private static final ClientKey KEY = new ClientKey(7);
+
+  private World world = World.at(FeatureLevel.NEWEST);
+
+  private Stage evict() {
+    return world
+        .get(world.operator.evictClient(new Eviction.Request(KEY, Optional.empty(), 0)))
+        .stage();
+  }
+
+  private SessionId openLocks(Optional<ClientKey> client) {
+    return world.get(world.client.openLockSession("job", 30 * SECOND, false, client));
+  }
+
+  private CompletableFuture<?> mkdir(RequestId id, String path) {
+    return world.client.mkdir(id, FilePath.parse(path), false, 0755);
+  }
+
+  private MetadataState restarted() throws IOException {
+    ByteArrayOutputStream checkpoint = new ByteArrayOutputStream();
+    Checkpoint.write(world.state, checkpoint);
+    return Checkpoint.read(new ByteArrayInputStream(checkpoint.toByteArray()));
+  }
+
+  @Test
+  void lockIsNotRenewedAndLastsItsTtlUnderTwoLeaders() throws IOException {
+    SessionId locks = openLocks(Optional.of(KEY));
+    SessionId others = openLocks(Optional.of(new ClientKey(8)));
+    assertThat(evict()).isEqualTo(Stage.LEASES);
+    world.pass(20 * SECOND);
+    world.log.lead();
+    assertThat(world.refusal(world.client.renewLockSession(locks)))
+        .isEqualTo(ErrorCode.UNKNOWN_SESSION);
+    world.get(world.client.renewLockSession(others));
+    assertThat(restarted().evicted().unfinished()).containsExactly(KEY);
+    assertThat(restarted().locks().sessionsOf(KEY)).containsExactly(locks);
+
+    world.pass(10 * SECOND);
+    assertThat(evict()).isEqualTo(Stage.LEASES);
+    world.pass(8 * SECOND);
+    assertThat(restarted().evicted().isFinished(KEY)).isTrue();
+    assertThat(evict()).isEqualTo(Stage.DONE);
+    assertThat(world.events.stream().map(ClusterEvent::kind).filter(EventKind::concernsEviction))
+        .containsExactly(EventKind.CLIENT_EVICTING, EventKind.CLIENT_EVICTED);
+  }
+
+  @Test
+  void renewalTellsWhoseLockSessionItIs() {
+    SessionId locks = openLocks(Optional.empty());
+    world.get(world.client.renewLockSession(locks, Optional.of(KEY)));
+    assertThat(world.state.locks().sessionsOf(KEY)).containsExactly(locks);
+  }
+
+  @Test
+  void changesAreAcceptedUntilTheDelegationSessionExpires() {
+    var session = world.get(world.client.openDelegationSession(world.clientId, "mount")).leases();
+    assertThat(evict()).isEqualTo(Stage.DELEGATIONS);
+    world.pass(9 * SECOND);
+    assertThat(world.get(world.client.renewCacheSession(session, 0)))
+        .isEqualTo(Caching.Renewal.ENDED);
+    RequestId inTime = world.request();
+    world.get(mkdir(inTime, "/in-time"));
+
+    world.pass(2 * SECOND);
+    assertThat(evict()).isEqualTo(Stage.DONE);
+    world.get(mkdir(inTime, "/in-time"));
+    assertThat(world.refusal(mkdir(world.request(), "/late"))).isEqualTo(ErrorCode.FENCED);
+    assertThat(world.refusal(world.client.openDelegationSession(world.clientId, "mount")))
+        .isEqualTo(ErrorCode.FENCED);
+  }
+
+  @Test
+  void requestThatReachesTheLogAfterTheEvictionIsRefused() {
+    evict();
+    var call =
+        new Operation.ClientCall(
+            new RequestId(new ClientId(7, 99), 1, 1, 0), SECOND, 0, Optional.empty(), false, false);
+    world.log.follow(
+        new Operation.ChangePath(
+            call, FilePath.parse("/late"), new PathChange.Mkdir(false, 0755), 0));
+    world.log.follow(
+        new Operation.OpenLockSession("job", SECOND, false, Optional.empty(), Optional.of(KEY)));
+
+    assertThat(world.state.exists(FilePath.parse("/late"))).isFalse();
+    assertThat(world.state.sessions()).isEmpty();
+    assertThat(world.state.locks().sessions()).isEmpty();
+  }
+
+  @Test
+  void exclusiveOpeningLastsUntilItsSessionExpires() {
+    FilePath path = FilePath.parse("/f");
+    var create = new MasterApi.CreateFile(path, false, 1, 0, Durability.REPLICATED, 0644, false);
+    var made = world.get(world.client.create(world.request(), create));
+    world.get(
+        world.client.close(
+            world.request(),
+            made.status().id(),
+            made.openNumber(),
+            Optional.empty(),
+            Optional.empty(),
+            false));
+    var open = world.get(world.client.openExclusive(world.request(), path));
+    evict();
+    world.pass(world.settings.clientTtlNanos() - SECOND);
+    assertThat(evict()).isEqualTo(Stage.WRITERS);
+    assertThat(world.refusal(world.client.renew(world.clientId, open.session())))
+        .isEqualTo(ErrorCode.FENCED);
+    assertThat(world.refusal(mkdir(world.request(), "/d"))).isEqualTo(ErrorCode.FENCED);
+
+    world.pass(4 * SECOND);
+    assertThat(evict()).isEqualTo(Stage.DONE);
+  }
+
+  @Test
+  void grantToAServerThatMayNotKnowOfTheEvictionCarriesAllLiveSessions() {
+    world = World.at(FeatureLevel.NEWEST, "a");
+    world.get(
+        world.operator.evictClient(new Eviction.Request(new ClientKey(8), Optional.empty(), 0)));
+    world.create("/f", 1);
+    world.pass(SECOND);
+
+    assertThat(world.server("a").responses)
+        .filteredOn(response -> !response.grants().isEmpty())
+        .isNotEmpty()
+        .allSatisfy(
+            response ->
+                assertThat(response.sessionChanges().map(SessionChanges::since)).contains(0L));
+  }
+
+  @Test
+  void evictionOutlastsARestore() {
+    openLocks(Optional.of(KEY));
+    evict();
+    world.log.follow(new Operation.MarkRestored());
+    world.log.lead();
+    world.pass(world.terms.grantorValidityNanos());
+    world.get(world.operator.raiseGeneration());
+    world.pass(2 * SECOND);
+
+    assertThat(evict()).isEqualTo(Stage.DONE);
+    assertThat(world.refusal(mkdir(world.request(), "/d"))).isEqualTo(ErrorCode.FENCED);
+  }
+
+  @Test
+  void onlyTheNewestEvictionsAreRemembered() {
+    world.checksInvariant = false;
+    for (long client = 0; client <= 10_000; client++) {
+      world.log.follow(new Operation.BeginEviction(new ClientKey(client)));
+      world.log.follow(new Operation.FinishEviction(new ClientKey(client)));
+    }
+    assertThat(world.state.evicted().contains(new ClientKey(0))).isFalse();
+    assertThat(world.state.evicted().contains(new ClientKey(1))).isTrue();
+  }
+
+  @Test
+  void olderFeatureLevelHasNoEvictionAndNoClientsOfLocks() {
+    world = World.at(new FeatureLevel(3));
+    SessionId locks = openLocks(Optional.of(KEY));
+    assertThat(world.state.locks().clientOf(locks)).isEmpty();
+    assertThat(
+            world.refusal(
+                world.operator.evictClient(new Eviction.Request(KEY, Optional.empty(), 0))))
+        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
+  }
+}
