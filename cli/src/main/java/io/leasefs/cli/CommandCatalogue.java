@@ -99,6 +99,7 @@ public final class CommandCatalogue {
             "doctor.Doctor",
             "admin.Console",
             "admin.Events",
+            "clients.Top",
             "clients.Client",
             "admin.Node",
             "admin.Disk",

@@ -2,7 +2,6 @@ package io.leasefs.client;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
@@ -140,13 +139,13 @@ public final class BulkWriter implements AutoCloseable {
     }
     SmallFiles.Create file =
         options.request(path).withDefaults(cluster.replication(), cluster.chunkBytes());
-    ActivityMeter meter = files.activity();
-    long startNanos = meter.beginCall();
     int length = content.remaining();
-    return smallFiles
-        .put(file, content, replace, modifiedMillis, publish)
-        .whenComplete(
-            (status, failure) -> meter.endCall(startNanos, path, 0, failure == null ? length : 0));
+    return files
+        .activity()
+        .write(
+            path,
+            () -> smallFiles.put(file, content, replace, modifiedMillis, publish),
+            status -> length);
   }
 
   private void deliver(Pending put, Runnable complete) {

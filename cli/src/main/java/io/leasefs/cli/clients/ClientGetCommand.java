@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
 /** {@code leasefs client get}. */
 @Command(
     name = "get",
-    description = "Show one client with its open files, locks and delegations.",
+    description = "Show what one client holds, what it does, and what its calls wait for.",
     footer =
         """
         Examples:
@@ -38,6 +38,12 @@ final class ClientGetCommand extends BaseCommand {
     if (!details.holdings().isEmpty()) {
       sections.add(holdings(details));
     }
+    Optional<ActivitySection> activity = ActivitySection.of(this, details.status());
+    activity.ifPresent(found -> json.put("activity", found.json()));
+    sections.add(
+        activity
+            .map(found -> section("Its activity:", found.text()))
+            .orElse("The master knows of no activity in the last minute."));
     out().answer(json, String.join("\n\n", sections));
     return ExitCode.DONE;
   }
@@ -88,6 +94,6 @@ final class ClientGetCommand extends BaseCommand {
   }
 
   private static String section(String title, String body) {
-    return title + "\n" + body.indent(2).stripTrailing();
+    return title + "\n" + body.replaceAll("(?m)^(?=.)", "  ");
   }
 }

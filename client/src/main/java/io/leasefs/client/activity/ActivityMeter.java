@@ -11,10 +11,12 @@ import io.leasefs.common.peer.WaitTimer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Counts one client's operations, bytes and waits, and turns them into reports.
@@ -35,6 +37,9 @@ public final class ActivityMeter {
   /** A command that has done less than this is not worth a request when it ends. */
   private static final int MIN_CLOSING_WEIGHT = 256;
 
+  /** Shorter waits without any operation are an idle client's upkeep, such as a health probe. */
+  private static final long MIN_WAIT_NANOS = 200_000_000L;
+
   private static final int MAX_NAMES = 4_096;
 
   private final Clock clock;
@@ -53,6 +58,7 @@ public final class ActivityMeter {
   private long spanStartNanos;
   private long renewalNanos;
   private long reports;
+  private boolean shownAsBusy;
   private Load total = Load.NONE;
 
   public ActivityMeter(Clock clock) {
@@ -117,6 +123,24 @@ public final class ActivityMeter {
         count(path, isDirectory, 0, 0, clock.nanos() - startNanos);
       }
     }
+  }
+
+  /** Starts a read that does not block, and counts it if it succeeds. */
+  public <T> CompletableFuture<T> read(
+      String file, Supplier<CompletableFuture<T>> start, ToLongFunction<T> bytes) {
+    long startNanos = beginCall();
+    CompletableFuture<T> result = start.get();
+    var unused = result.thenAccept(done -> endCall(startNanos, file, bytes.applyAsLong(done), 0));
+    return result;
+  }
+
+  /** Like {@link #read}, for a write. */
+  public <T> CompletableFuture<T> write(
+      String file, Supplier<CompletableFuture<T>> start, ToLongFunction<T> bytes) {
+    long startNanos = beginCall();
+    CompletableFuture<T> result = start.get();
+    var unused = result.thenAccept(done -> endCall(startNanos, file, 0, bytes.applyAsLong(done)));
+    return result;
   }
 
   long now() {
@@ -200,15 +224,20 @@ public final class ActivityMeter {
       return Optional.empty();
     }
     ActivityReport last = take(true);
-    return last.number() > 1 || last.total().weight() >= MIN_CLOSING_WEIGHT
+    return shownAsBusy || last.load().weight() >= MIN_CLOSING_WEIGHT
         ? Optional.of(last)
         : Optional.empty();
   }
 
   private Optional<ActivityReport> takeIfDue() {
-    return active && clock.nanos() - spanStartNanos >= MIN_SPAN_NANOS
-        ? Optional.of(take(false))
-        : Optional.empty();
+    if (!active || clock.nanos() - spanStartNanos < MIN_SPAN_NANOS) {
+      return Optional.empty();
+    }
+    ActivityReport report = take(false);
+    boolean wasBusy = shownAsBusy;
+    shownAsBusy = !report.isEmpty();
+    active = shownAsBusy;
+    return shownAsBusy || wasBusy ? Optional.of(report) : Optional.empty();
   }
 
   private ActivityReport take(boolean closing) {
@@ -220,21 +249,19 @@ public final class ActivityMeter {
     Map<FilePath, Load> loads = counted.take();
     total = loads.values().stream().reduce(total, Load::plus);
     long now = clock.nanos();
-    var report =
-        new ActivityReport(
-            ++reports,
-            now - spanStartNanos,
-            closing,
-            total,
-            loads,
-            takeAll(accessKeys, LoadCounter::take, Load::isEmpty),
-            new ClientWaits(
-                master.take(),
-                locks.take(),
-                takeAll(chunkServers, WaitTimer::take, Wait::isEmpty)));
+    long spanNanos = now - spanStartNanos;
     spanStartNanos = now;
-    active = !closing && !report.isEmpty();
-    return report;
+    var waits =
+        new ClientWaits(
+            master.take(), locks.take(), takeAll(chunkServers, WaitTimer::take, Wait::isEmpty));
+    return new ActivityReport(
+        ++reports,
+        spanNanos,
+        closing,
+        total,
+        loads,
+        takeAll(accessKeys, LoadCounter::take, Load::isEmpty),
+        loads.isEmpty() && waits.nanos() < MIN_WAIT_NANOS ? ClientWaits.NONE : waits);
   }
 
   /** Also removes the counters that have not been used since the previous report. */

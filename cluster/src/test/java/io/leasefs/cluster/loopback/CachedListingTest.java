@@ -40,7 +40,15 @@ import org.junit.jupiter.api.Test;
 class CachedListingTest {
   private static final int FILES = 20;
   private static final Set<String> BACKGROUND =
-      Set.of("greet", "openCacheSession", "isOffered", "master", "chunkServer", "directReads");
+      Set.of(
+          "greet",
+          "announce",
+          "reportActivity",
+          "openCacheSession",
+          "isOffered",
+          "master",
+          "chunkServer",
+          "directReads");
 
   private static InProcessCluster cluster;
 

@@ -2,6 +2,7 @@ package io.leasefs.common.api;
 
 import io.leasefs.common.model.FilePath;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -24,6 +25,11 @@ public final class Activity {
     BYTES,
     LATENCY;
 
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
     public double of(Load load) {
       return switch (this) {
         case LOAD -> load.weight();
@@ -38,7 +44,7 @@ public final class Activity {
    * Asks for a sample. A caller who is no administrator gets only that caller's clients.
    *
    * @param limit the most rows in each table, of which the master allows {@link #MAX_ROWS}
-   * @param user counts only this user's clients
+   * @param user counts only this user's clients, or without TLS those that claim this account
    * @param client counts only this client, and lists it even if it has become idle
    */
   public record Query(Order order, int limit, Optional<String> user, Optional<ClientKey> client) {
@@ -98,8 +104,12 @@ public final class Activity {
    */
   public record Reported(Load load, Load total, Optional<FilePath> directory) {}
 
-  /** The active clients of one user. */
-  public record UserRow(String user, int clients, Load load) {}
+  /**
+   * The active clients of one user.
+   *
+   * @param account without TLS, the account of the operating system that they claim to run as
+   */
+  public record UserRow(String user, String account, int clients, Load load) {}
 
   /** The work in one directory. */
   public record DirectoryRow(FilePath directory, Load load) {}

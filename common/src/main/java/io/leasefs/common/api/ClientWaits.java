@@ -25,6 +25,11 @@ public record ClientWaits(Wait master, Wait locks, Map<ServerAddress, Wait> chun
     return new ClientWaits(master.plus(other.master), locks.plus(other.locks), servers);
   }
 
+  /** The time of all these waits. */
+  public long nanos() {
+    return chunkServers.values().stream().reduce(master.plus(locks), Wait::plus).nanos();
+  }
+
   public boolean isEmpty() {
     return master.isEmpty() && locks.isEmpty() && chunkServers.isEmpty();
   }

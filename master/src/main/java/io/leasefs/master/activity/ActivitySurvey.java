@@ -39,15 +39,20 @@ public final class ActivitySurvey {
   /** A table that outgrows this is cut to a quarter of it. */
   private static final int MAX_ROWS = 2_048;
 
+  /** Beyond this many checks of permissions, a directory counts as one that may not be listed. */
+  private static final int MAX_CHECKS = 1_500;
+
   private record UserKey(String accessKey, String user) {}
 
   private final Activity.Order order;
   private final int limit;
   private final boolean single;
+  private final Function<ClientKey, String> accounts;
+  private final Optional<String> wantedAccount;
   private final Iterator<ClientActivity> remaining;
   private final Comparator<ClientRow> busier;
   private final Queue<ClientRow> clients;
-  private final Map<String, UserRow> users = new HashMap<>();
+  private Map<String, UserRow> users = new HashMap<>();
   private Map<FilePath, Load> directories = new HashMap<>();
   private Map<UserKey, Load> accessKeys = new HashMap<>();
   private Optional<Activity.TimeSpent> timeSpent = Optional.empty();
@@ -55,7 +60,16 @@ public final class ActivitySurvey {
   private int active;
   private int unreported;
 
-  public ActivitySurvey(ActivityTable table, Activity.Query query, Optional<Identity> caller) {
+  /**
+   * @param accounts tells as whom a client claims to run, which stands in for its user without TLS
+   */
+  public ActivitySurvey(
+      ActivityTable table,
+      Activity.Query query,
+      Optional<Identity> caller,
+      Function<ClientKey, String> accounts) {
+    this.accounts = caller.isEmpty() ? accounts : _ -> "";
+    this.wantedAccount = caller.isEmpty() ? query.user() : Optional.empty();
     this.order = query.order();
     this.limit = Math.clamp(query.limit(), 1, Activity.Query.MAX_ROWS);
     this.single = query.client().isPresent();
@@ -63,7 +77,7 @@ public final class ActivitySurvey {
     this.remaining =
         own.isPresent() && query.user().isPresent() && !own.equals(query.user())
             ? Collections.emptyIterator()
-            : table.clients(own.or(query::user), query.client());
+            : table.clients(own.or(() -> caller.flatMap(_ -> query.user())), query.client());
     // A client cannot hide its requests by reporting less.
     this.busier =
         Comparator.<ClientRow>comparingDouble(
@@ -80,6 +94,9 @@ public final class ActivitySurvey {
     }
     if (directories.size() > MAX_ROWS) {
       directories = new HashMap<>(DirectoryLoads.fold(directories, MAX_ROWS / 4, this::size));
+    }
+    if (users.size() > MAX_ROWS) {
+      users = new HashMap<>(Ranking.largest(users, MAX_ROWS / 4, row -> order.of(row.load())));
     }
     if (accessKeys.size() > MAX_ROWS) {
       accessKeys = new HashMap<>(Ranking.largest(accessKeys, MAX_ROWS / 4, order::of));
@@ -98,6 +115,10 @@ public final class ActivitySurvey {
     if (!isActive && !single) {
       return 1;
     }
+    String account = accounts.apply(client.client);
+    if (!wantedAccount.orElse(account).equals(account)) {
+      return 1;
+    }
     ClientRow row =
         new ClientRow(
             client.client, client.user, Optional.empty(), requests, reported(client, now));
@@ -113,9 +134,10 @@ public final class ActivitySurvey {
       unreported += row.reported().isEmpty() ? 1 : 0;
       total = total.plus(row.load());
       users.merge(
-          client.user,
-          new UserRow(client.user, 1, row.load()),
-          (sum, one) -> new UserRow(sum.user(), sum.clients() + 1, sum.load().plus(one.load())));
+          client.user + account,
+          new UserRow(client.user, account, 1, row.load()),
+          (sum, one) ->
+              new UserRow(sum.user(), account, sum.clients() + 1, sum.load().plus(one.load())));
     }
     return shown == null ? 1 : 1 + addDetails(client.user, shown.report(), shown.spanNanos());
   }
@@ -167,8 +189,13 @@ public final class ActivitySurvey {
   public Activity.Sample finish(
       Predicate<FilePath> mayList, Function<ClientKey, Optional<Clients.Status>> statuses) {
     Map<FilePath, Boolean> checked = new HashMap<>();
-    Function<FilePath, Optional<FilePath>> shown =
-        path -> nearest(path, at -> checked.computeIfAbsent(at, mayList::test));
+    checked.put(FilePath.ROOT, mayList.test(FilePath.ROOT));
+    Predicate<FilePath> listable =
+        at ->
+            checked.size() < MAX_CHECKS
+                ? checked.computeIfAbsent(at, mayList::test)
+                : checked.getOrDefault(at, false);
+    Function<FilePath, Optional<FilePath>> shown = path -> nearest(path, listable);
     Map<FilePath, Load> visible = new HashMap<>();
     DirectoryLoads.fold(directories, MAX_ROWS / 4, this::size)
         .forEach(

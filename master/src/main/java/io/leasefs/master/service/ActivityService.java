@@ -1,6 +1,7 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.Activity;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -32,7 +33,9 @@ final class ActivityService {
     Optional<Identity> caller = Caller.current();
     return loop.later(
         (leader, reply) -> {
-          ActivitySurvey survey = new ActivitySurvey(leader.activity, query, caller);
+          ActivitySurvey survey =
+              new ActivitySurvey(
+                  leader.activity, query, caller, client -> accountOf(leader, client));
           survey.step(leader.clock.nanos());
           if (!survey.isDone()) {
             if (!longSurveys.tryAcquire()) {
@@ -43,6 +46,14 @@ final class ActivityService {
           }
           proceed(leader, survey, caller, reply);
         });
+  }
+
+  private static String accountOf(LeaderState leader, ClientKey client) {
+    return leader
+        .clients
+        .find(client, leader.clock.nanos())
+        .map(entry -> entry.description().user())
+        .orElse("");
   }
 
   private static void proceed(

@@ -31,6 +31,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Reaches a cluster's files through the non-blocking parts of a client. */
 public final class ClientFiles implements ClusterFiles {
@@ -148,9 +149,19 @@ public final class ClientFiles implements ClusterFiles {
   public CompletableFuture<FileStatus> put(
       SmallFiles.Create file, ByteBuffer content, Xattrs xattrs) {
     PublishOptions options = PublishOptions.NONE.withSkipTrash(true).withXattrs(xattrs);
-    return client
-        .smallFiles()
-        .put(file, content, /* replace= */ true, Optional.empty(), options, /* synced= */ true);
+    int length = content.remaining();
+    Supplier<CompletableFuture<FileStatus>> put =
+        () ->
+            client
+                .smallFiles()
+                .put(
+                    file,
+                    content,
+                    /* replace= */ true,
+                    Optional.empty(),
+                    options,
+                    /* synced= */ true);
+    return edges().activity().write(file.path().text(), put, _ -> length);
   }
 
   @Override

@@ -5,6 +5,7 @@ import static io.leasefs.mirror.tree.Steps.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Lists;
+import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.PathChange;
@@ -156,11 +157,21 @@ final class ClusterCalls {
     return files.readerWithoutRetries(file.firstPage());
   }
 
+  ActivityMeter activity() {
+    return files.edges().activity();
+  }
+
   /** Reads a range that lies within the file. */
   CompletableFuture<ByteBuffer> read(AsyncReader file, DataRange range) {
     ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(range.end() - range.start()));
     return steps
-        .call(() -> file.read(range.start(), bytes))
+        .call(
+            () ->
+                activity()
+                    .read(
+                        file.path().text(),
+                        () -> file.read(range.start(), bytes),
+                        _ -> bytes.position()))
         .thenApply(
             _ -> {
               if (bytes.hasRemaining()) {

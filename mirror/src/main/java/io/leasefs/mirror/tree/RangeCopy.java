@@ -22,6 +22,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Writes ranges of one file into a copy whose other bytes are already right.
@@ -176,7 +178,7 @@ final class RangeCopy {
       return done();
     }
     return steps
-        .call(() -> editor.write(offset, bytes))
+        .call(() -> counted(() -> editor.write(offset, bytes), AsyncEditor.Part::bytes))
         .thenCompose(
             part -> {
               int count = part.bytes();
@@ -196,10 +198,16 @@ final class RangeCopy {
                     () -> appender.close(seal, false)));
   }
 
+  private <T> CompletableFuture<T> counted(
+      Supplier<CompletableFuture<T>> write, ToLongFunction<T> bytes) {
+    return target.activity().write(copy.path().text(), write, bytes);
+  }
+
   private CompletableFuture<Void> appendAt(AsyncAppender appender, long offset, ByteBuffer bytes) {
-    boolean last = offset + bytes.remaining() == lengthBytes;
+    int length = bytes.remaining();
+    boolean last = offset + length == lengthBytes;
     return steps
-        .call(() -> appender.appendCut(bytes, last))
+        .call(() -> counted(() -> appender.appendCut(bytes, last), _ -> length))
         .thenAccept(
             result -> {
               if (last) {

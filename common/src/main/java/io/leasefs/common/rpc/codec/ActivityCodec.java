@@ -105,7 +105,8 @@ public final class ActivityCodec {
             .setTotal(toProto(sample.total()));
     sample.clients().forEach(row -> proto.addClients(toProto(row)));
     for (Activity.UserRow row : sample.users()) {
-      proto.addUsers(named(row.user(), row.load()).setClients(row.clients()));
+      proto.addUsers(
+          named(row.user(), row.load()).setAccount(row.account()).setClients(row.clients()));
     }
     for (Activity.DirectoryRow row : sample.directories()) {
       proto.addDirectories(named(row.directory().text(), row.load()));
@@ -124,7 +125,10 @@ public final class ActivityCodec {
         toModel(proto.getTotal()),
         proto.getClientsList().stream().map(ActivityCodec::toModel).toList(),
         proto.getUsersList().stream()
-            .map(row -> new Activity.UserRow(row.getName(), row.getClients(), load(row)))
+            .map(
+                row ->
+                    new Activity.UserRow(
+                        row.getName(), row.getAccount(), row.getClients(), load(row)))
             .toList(),
         proto.getDirectoriesList().stream()
             .map(row -> new Activity.DirectoryRow(new FilePath(row.getName()), load(row)))

@@ -1,0 +1,143 @@
+package io.leasefs.cli.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.cli.clients.ActivityTables.Table;
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Output;
+import io.leasefs.cli.output.OutputFormat;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.Activity;
+import io.leasefs.common.api.ClientWaits;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.api.Load;
+import io.leasefs.common.api.Wait;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The part of {@code client get} that shows a client's load, and where its calls wait. */
+final class ActivitySection {
+  private static final int ROWS = 10;
+
+  /** One thing that calls wait for. */
+  private record Cause(String kind, @Nullable String server, boolean reported, Wait waited) {}
+
+  private final Activity.Sample sample;
+  private final Activity.ClientRow row;
+  private final Activity.TimeSpent time;
+
+  private ActivitySection(Activity.Sample sample, Activity.TimeSpent time) {
+    this.sample = sample;
+    this.row = sample.clients().getFirst();
+    this.time = time;
+  }
+
+  /** Empty if the leader has seen no work of the client in the last minute. */
+  static Optional<ActivitySection> of(BaseCommand command, Clients.Status client) {
+    var query =
+        new Activity.Query(
+            Activity.Order.LOAD,
+            ROWS,
+            Optional.of(client.identity()).filter(name -> !name.isEmpty()),
+            Optional.of(client.client()));
+    Activity.Sample sample = command.await(command.client().admin().activity(query));
+    return sample.timeSpent().map(time -> new ActivitySection(sample, time));
+  }
+
+  Map<String, Object> json() {
+    Map<String, Object> json = ActivityJson.of(row);
+    json.put("directories", sample.directories().stream().map(ActivityJson::of).toList());
+    json.put("accessKeys", sample.accessKeys().stream().map(ActivityJson::of).toList());
+    json.put("waitsSpanMillis", time.spanNanos() / 1_000_000);
+    json.put("waits", causes().stream().map(ActivitySection::json).toList());
+    return json;
+  }
+
+  private static Map<String, Object> json(Cause cause) {
+    return Json.object(
+        "for", cause.kind(),
+        "address", cause.server(),
+        "measuredBy", cause.reported() ? "client" : "master",
+        "calls", cause.waited().calls(),
+        "nanos", cause.waited().nanos());
+  }
+
+  String text() {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    Output out = new Output(text, OutputFormat.TABLE, false);
+    out.line("requests  " + ActivityTables.rate(row.requests().operations()) + "/s at the master");
+    row.reported().ifPresent(reported -> printLoad(out, reported));
+    ActivityTables tables = new ActivityTables(out, sample);
+    for (Table table : List.of(Table.DIRECTORY, Table.KEY)) {
+      if (tables.hasRows(table)) {
+        out.line("");
+        tables.print(table);
+      }
+    }
+    out.line("");
+    printWaits(out);
+    out.line("");
+    out.line(
+        time.reported().isPresent()
+            ? "* As the client reports it."
+            : "It has sent no report, as no client before 0.7 does. Its bytes, its directories,\n"
+                + "and its waits for locks and chunkservers are unknown.");
+    return text.toString(UTF_8).stripTrailing();
+  }
+
+  private static void printLoad(Output out, Activity.Reported reported) {
+    Load total = reported.total();
+    out.line("now*      " + ActivityTables.sentence(reported.load()));
+    out.line(
+        "in all*   %s, %s read, %s written"
+            .formatted(
+                Quantities.count(Math.round(total.operations()), "operation", "operations"),
+                Quantities.human(Math.round(total.readBytes())),
+                Quantities.human(Math.round(total.writtenBytes()))));
+  }
+
+  private void printWaits(Output out) {
+    List<Cause> causes = causes();
+    double all = causes.stream().mapToDouble(cause -> (double) cause.waited().nanos()).sum();
+    String period = "WAITS IN THE LAST " + Math.max(1, Math.round(time.spanNanos() / 1e9)) + " S";
+    Listing listing = out.listing(period, ">SHARE", ">TIME", ">CALLS", ">MEAN");
+    for (Cause cause : causes) {
+      Wait waited = cause.waited();
+      String name = cause.server() == null ? cause.kind() : cause.kind() + " " + cause.server();
+      listing.add(
+          name,
+          Map.of(),
+          cause.reported() ? name + "*" : name,
+          Math.round(100.0 * waited.nanos() / Math.max(1, all)) + "%",
+          waited.nanos() == 0 ? "0" : ActivityTables.time((double) waited.nanos()),
+          Long.toString(waited.calls()),
+          waited.calls() == 0
+              ? "-"
+              : ActivityTables.time(waited.nanos() / (double) waited.calls()));
+    }
+    listing.finish();
+  }
+
+  /** The longest first. */
+  private List<Cause> causes() {
+    List<Cause> causes = new ArrayList<>();
+    causes.add(new Cause("master", null, time.reported().isPresent(), time.master()));
+    causes.add(new Cause("recall", null, false, time.recalls()));
+    if (time.reported().isPresent()) {
+      ClientWaits waits = time.reported().get();
+      causes.add(new Cause("lock", null, true, waits.locks()));
+      waits
+          .chunkServers()
+          .forEach((at, wait) -> causes.add(new Cause("chunkserver", at.toString(), true, wait)));
+    }
+    causes.sort(Comparator.<Cause>comparingLong(cause -> cause.waited().nanos()).reversed());
+    return causes;
+  }
+}

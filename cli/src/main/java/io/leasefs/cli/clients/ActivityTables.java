@@ -1,0 +1,186 @@
+package io.leasefs.cli.clients;
+
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Output;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.Activity;
+import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.Clients;
+import io.leasefs.common.api.Load;
+import io.leasefs.common.model.FilePath;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Prints a sample of the clients' activity as tables. */
+final class ActivityTables {
+  enum Table {
+    CLIENT,
+    USER,
+    DIRECTORY,
+    KEY;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private static final List<String> LOAD_HEADERS =
+      List.of(">OPS/S*", ">READ/S*", ">WRITE/S*", ">LATENCY*");
+  private static final String UNKNOWN = "?";
+
+  private final Output out;
+  private final Activity.Sample sample;
+
+  ActivityTables(Output out, Activity.Sample sample) {
+    this.out = out;
+    this.sample = sample;
+  }
+
+  /** Prints the totals, those of these tables that have rows, and what the marks mean. */
+  void printAll(Set<Table> tables) {
+    if (sample.activeClients() == 0) {
+      out.line("No client is active.");
+      return;
+    }
+    out.line(
+        Quantities.count(sample.activeClients(), "active client", "active clients")
+            + ": "
+            + sentence(sample.total()));
+    for (Table table : tables) {
+      if (hasRows(table)) {
+        out.line("");
+        print(table);
+      }
+    }
+    out.line("");
+    out.line("* As the clients report it. 'leasefs client get ID' shows what a client waits for.");
+    if (sample.unreportedClients() > 0) {
+      out.line(
+          "? Unknown: no report from "
+              + Quantities.count(sample.unreportedClients(), "client", "clients")
+              + " (new, short-lived, or older than 0.7). The totals have only REQ/S of those.");
+    }
+  }
+
+  boolean hasRows(Table table) {
+    return switch (table) {
+      case CLIENT -> !sample.clients().isEmpty();
+      case USER -> !sample.users().isEmpty();
+      case DIRECTORY -> !sample.directories().isEmpty();
+      case KEY -> !sample.accessKeys().isEmpty();
+    };
+  }
+
+  void print(Table table) {
+    Listing listing =
+        switch (table) {
+          case CLIENT -> clients();
+          case USER -> users();
+          case DIRECTORY -> directories();
+          case KEY -> accessKeys();
+        };
+    listing.finish();
+  }
+
+  private Listing clients() {
+    Listing listing =
+        listing("CLIENT", ">REQ/S", "USER", "HOST*", "+>PID*", "PROGRAM*", "DIRECTORY*");
+    for (Activity.ClientRow row : sample.clients()) {
+      ClientDescription said =
+          row.status().map(Clients.Status::description).orElse(ClientDescription.UNKNOWN);
+      add(
+          listing,
+          row.client().toString(),
+          row.reported()
+              .map(reported -> cells(reported.load()))
+              .orElse(List.of(UNKNOWN, UNKNOWN, UNKNOWN, UNKNOWN)),
+          rate(row.requests().operations()),
+          user(row.user(), said.user()),
+          said.host(),
+          said.pid() == 0 ? "" : Long.toString(said.pid()),
+          row.status().map(ClientText::program).orElse(""),
+          row.reported()
+              .map(reported -> reported.directory().map(FilePath::text).orElse(""))
+              .orElse(UNKNOWN));
+    }
+    return listing;
+  }
+
+  private Listing users() {
+    Listing listing = listing("USER", ">CLIENTS");
+    for (Activity.UserRow row : sample.users()) {
+      String name = user(row.user(), row.account());
+      add(listing, name, cells(row.load()), Integer.toString(row.clients()));
+    }
+    return listing;
+  }
+
+  private Listing directories() {
+    Listing listing = listing("DIRECTORY*");
+    sample.directories().forEach(row -> add(listing, row.directory().text(), cells(row.load())));
+    return listing;
+  }
+
+  private Listing accessKeys() {
+    Listing listing = listing("S3 ACCESS KEY*", "USER");
+    for (Activity.AccessKeyRow row : sample.accessKeys()) {
+      String name = row.accessKey().isEmpty() ? "(anonymous)" : row.accessKey();
+      add(listing, name, cells(row.load()), row.user());
+    }
+    return listing;
+  }
+
+  private Listing listing(String first, String... last) {
+    return out.listing(row(first, LOAD_HEADERS, last).toArray(String[]::new));
+  }
+
+  private static void add(Listing listing, String name, List<String> load, String... last) {
+    listing.add(
+        name,
+        Map.of(),
+        row(name, load, last).map(cell -> cell.isEmpty() ? "-" : cell).toArray(String[]::new));
+  }
+
+  private static Stream<String> row(String first, List<String> load, String... last) {
+    return Stream.of(List.of(first), load, List.of(last)).flatMap(List::stream);
+  }
+
+  /** The name in a certificate, or else the account that a client claims. */
+  private static String user(String identity, String account) {
+    return identity.isEmpty() && !account.isEmpty() ? account + "*" : identity;
+  }
+
+  private static List<String> cells(Load load) {
+    return List.of(
+        rate(load.operations()),
+        Quantities.human(Math.round(load.readBytes())),
+        Quantities.human(Math.round(load.writtenBytes())),
+        load.operations() == 0 ? "" : time(load.latencyNanos()));
+  }
+
+  static String sentence(Load load) {
+    return "%s operations/s, %s/s read, %s/s written"
+        .formatted(
+            rate(load.operations()),
+            Quantities.human(Math.round(load.readBytes())),
+            Quantities.human(Math.round(load.writtenBytes())));
+  }
+
+  static String rate(double perSecond) {
+    return String.format(Locale.ROOT, perSecond > 0 && perSecond < 10 ? "%.1f" : "%.0f", perSecond);
+  }
+
+  /** Like {@link Quantities#duration}, down to microseconds. */
+  static String time(double nanos) {
+    if (nanos >= 100e6) {
+      return Quantities.duration(Math.round(nanos));
+    }
+    return nanos >= 1e6
+        ? String.format(Locale.ROOT, "%.1fms", nanos / 1e6)
+        : Math.round(nanos / 1e3) + "us";
+  }
+}

@@ -1,0 +1,126 @@
+package io.leasefs.cli.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Output;
+import io.leasefs.cli.output.OutputFormat;
+import io.leasefs.common.api.Activity;
+import io.leasefs.common.api.ActivityReport;
+import java.io.ByteArrayOutputStream;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code leasefs top}. */
+@Command(
+    description = "Show which clients, users and directories load the cluster.",
+    footer =
+        """
+
+        The figures are rates of the last two or three seconds. A column with * has what the
+        clients report, which nothing verifies. REQ/S counts the changes and cached lookups that the
+        master has answered. With TLS, a user sees only that user's clients.
+
+        On a terminal the view is renewed until Ctrl-C. Otherwise, and with --json, the command
+        prints one sample and exits.
+
+        Examples:
+          leasefs top
+          leasefs top --by directory --sort bytes
+          leasefs top --json
+        """)
+final class TopCommand extends BaseCommand {
+  private static final String CLEAR_SCREEN = "\033[H\033[2J";
+  private static final int ROWS_OF_EACH_TABLE = 5;
+  private static final int ROWS_OF_ONE_TABLE = 20;
+
+  @Option(
+      names = "--by",
+      paramLabel = "TABLE",
+      description = "Show only one table: client, user, directory or key (S3 access keys).")
+  private ActivityTables.@Nullable Table by;
+
+  @Option(
+      names = "--sort",
+      paramLabel = "ORDER",
+      description =
+          "load (the default; 64 KiB count as one operation), operations, bytes or latency.")
+  private Activity.Order order = Activity.Order.LOAD;
+
+  @Option(
+      names = {"-n", "--limit"},
+      paramLabel = "N",
+      description = "Rows in each table, up to 200. Default: 5, or 20 with --by or --json.")
+  private @Nullable Integer limit;
+
+  @Option(names = "--user", paramLabel = "NAME", description = "Count only this user's clients.")
+  private @Nullable String user;
+
+  @Option(names = "--client", paramLabel = "ID", description = "Count only this client.")
+  private @Nullable String clientId;
+
+  @Option(names = "--once", description = "Print one sample, also on a terminal.")
+  private boolean once;
+
+  @Option(
+      names = {"-w", "--watch"},
+      description = "Repeat every two seconds, also in a pipe or with --json.")
+  private boolean watch;
+
+  @Override
+  protected int run() throws InterruptedException {
+    if (once && watch) {
+      throw usageError("--once and --watch exclude each other");
+    }
+    Activity.Query query = query();
+    boolean fullScreen = streams().outIsTerminal() && isTable() && !once;
+    while (true) {
+      print(await(client().admin().activity(query)), fullScreen);
+      if (!fullScreen && !watch) {
+        return ExitCode.DONE;
+      }
+      TimeUnit.NANOSECONDS.sleep(ActivityReport.INTERVAL_NANOS);
+    }
+  }
+
+  private Activity.Query query() {
+    int usual = by == null && !out().isJson() ? ROWS_OF_EACH_TABLE : ROWS_OF_ONE_TABLE;
+    int rows = limit == null ? usual : limit;
+    if (rows < 1 || rows > Activity.Query.MAX_ROWS) {
+      throw usageError("--limit is 1 to " + Activity.Query.MAX_ROWS + ", not " + rows);
+    }
+    return new Activity.Query(
+        order,
+        rows,
+        Optional.ofNullable(user),
+        Optional.ofNullable(clientId).map(id -> ClientIds.resolve(this, id)));
+  }
+
+  private boolean isTable() {
+    return out().format() == OutputFormat.TABLE || out().format() == OutputFormat.WIDE;
+  }
+
+  private void print(Activity.Sample sample, boolean fullScreen) {
+    Set<ActivityTables.Table> tables =
+        by == null ? EnumSet.allOf(ActivityTables.Table.class) : EnumSet.of(by);
+    if (out().isJson()) {
+      out().answer(ActivityJson.of(sample, tables), "");
+    } else if (!isTable()) {
+      new ActivityTables(out(), sample).print(by == null ? ActivityTables.Table.CLIENT : by);
+    } else {
+      // One write, so that the screen does not flicker.
+      ByteArrayOutputStream frame = new ByteArrayOutputStream();
+      frame.writeBytes((fullScreen ? CLEAR_SCREEN : "").getBytes(UTF_8));
+      new ActivityTables(new Output(frame, out().format(), false), sample).printAll(tables);
+      frame.writeBytes((watch && !fullScreen ? "\n" : "").getBytes(UTF_8));
+      out().bytes(frame.toByteArray());
+    }
+    out().flush();
+  }
+}
