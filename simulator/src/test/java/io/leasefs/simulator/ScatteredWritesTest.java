@@ -62,6 +62,41 @@ class ScatteredWritesTest {
   }
 
   @Test
+  void writerThatComesBackNeedsNoMasterUnderItsDelegation() {
+    script.cut(script.clientHost(1), script.world.masters().first());
+
+    within(SECOND / 2, writer.writeThrough(file.chunkBytes(), ByteBuffer.allocate(1)));
+    within(SECOND / 2, writer.sync());
+  }
+
+  @Test
+  void oldLayoutIsNotUsedAfterAnotherClientHasRemovedItsChunk() {
+    ChunkNode primary =
+        script.primary(
+            script.chunks().stream().filter(chunk -> chunk.index() == 1).findFirst().orElseThrow());
+    Descriptor other = await(mount(2).open(file));
+    await(other.resize(0, Resize.EXACTLY));
+    await(other.resize(CHUNKS * file.chunkBytes(), Resize.EXACTLY));
+    script.world.kill(primary.host());
+
+    // At the old primary, this write would get no answer, and its outcome would be unknown.
+    await(writer.writeThrough(file.chunkBytes(), ByteBuffer.allocate(1)));
+  }
+
+  @Test
+  void writeWithAnOldLayoutGoesToACopyAfterTheMountsOwnSnapshot() {
+    await(
+        mount
+            .router()
+            .change("snapshot", (master, id) -> master.createSnapshot(id, directory.path(), "s")));
+    int chunks = script.chunks().size();
+
+    write(1);
+
+    assertThat(script.chunks()).hasSize(chunks + 1);
+  }
+
+  @Test
   void delegationKeepsTheChunksOpenBetweenTwoPrograms() {
     await(writer.close());
     await(writer.release());

@@ -24,6 +24,7 @@ final class DelegatedContent implements DelegatedFiles {
   private final Monitor monitor;
   private final Sessions sessions;
   private final OpenFiles openings;
+  private long lastTenure;
 
   DelegatedContent(Holder holder, Sessions sessions, OpenFiles openings) {
     this.holder = holder;
@@ -262,6 +263,19 @@ final class DelegatedContent implements DelegatedFiles {
   @Override
   public boolean mayKeepWriters(FileId file) {
     return underLock(file, false, (session, node) -> holder.writing.size() <= MAX_KEPT_WRITERS);
+  }
+
+  @Override
+  public long tenure(FileId file) {
+    return underLock(
+        file,
+        0L,
+        (session, node) -> {
+          if (node.plain && node.tenure == 0) {
+            node.tenure = ++lastTenure;
+          }
+          return node.plain ? node.tenure : 0;
+        });
   }
 
   private void update(FileId file, Consumer<Node> change) {

@@ -55,7 +55,6 @@ public final class DelegationClient {
   private final DelegatedContent content;
 
   /** Guarded by the monitor. */
-  private long lastTenure;
 
   /** Takes over the small files of the table, which must have no open file yet. */
   public DelegationClient(Settings settings, FileContext files, OpenFileTable openFiles) {
@@ -135,18 +134,7 @@ public final class DelegationClient {
 
   /** Numbers the period for which no other client can have written this file; 0 if one can. */
   public long tenure(FileId file) {
-    return monitor.callUnderLock(
-        () -> {
-          DelegationSession session = sessions.current();
-          Node node = session == null ? null : session.trees.known(file);
-          if (node == null || !node.plain) {
-            return 0L;
-          }
-          if (node.tenure == 0) {
-            node.tenure = ++lastTenure;
-          }
-          return node.tenure;
-        });
+    return content.tenure(file);
   }
 
   /** The directories whose delegations may be used now. Asking does not count as a use. */

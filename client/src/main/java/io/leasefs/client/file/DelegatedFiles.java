@@ -87,6 +87,11 @@ public interface DelegatedFiles {
 
   default void writersClosed(FileId file) {}
 
+  /** Numbers the period for which no other client can have written this file; 0 if one can. */
+  default long tenure(FileId file) {
+    return 0;
+  }
+
   /** Whether the writers may stay open after a close, because a recall will close them. */
   default boolean mayKeepWriters(FileId file) {
     return false;

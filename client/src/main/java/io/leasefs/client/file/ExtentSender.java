@@ -43,6 +43,9 @@ final class ExtentSender {
     /** Fails if no more bytes may be sent. */
     void checkMayWrite();
 
+    /** See {@link DelegatedFiles#tenure}. Any thread. */
+    long tenure();
+
     /** Has {@link ExtentSender#settle} called after the calls that are waiting. Any thread. */
     void requestSettle();
   }
@@ -433,7 +436,14 @@ final class ExtentSender {
     if (editor != null) {
       return CompletableFuture.completedFuture(editor);
     }
-    return opener.editor(checked).thenApply(opened -> editor = opened);
+    return opener
+        .editor(checked)
+        .thenApply(
+            opened -> {
+              opened.useTenures(users::tenure);
+              editor = opened;
+              return opened;
+            });
   }
 
   private CompletableFuture<AppendPipeline> appender(boolean checked) {

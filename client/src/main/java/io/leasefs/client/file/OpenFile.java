@@ -144,6 +144,11 @@ public final class OpenFile {
               }
 
               @Override
+              public long tenure() {
+                return delegated.tenure(id);
+              }
+
+              @Override
               public void requestSettle() {
                 Futures.ignore(flush());
               }

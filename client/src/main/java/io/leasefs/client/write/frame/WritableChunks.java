@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * Caches the layouts of one file's writable chunks, by file offset (protocol, section 8).
  *
  * <p>A stale entry is safe to use. A chunk is sealed or gets a new version before it is truncated,
- * moved or fenced, and its replicas then reject frames of the cached version. Thread-safe.
+ * moved or fenced, and its replicas then reject frames of the cached version. But if another client
+ * has removed the chunk, an unanswered write has an unknown outcome. An entry therefore lasts long
+ * only within a <i>tenure</i>, a numbered period in which no other client can change the file.
+ * Tenure 0 means that one can. Thread-safe.
  */
 public final class WritableChunks {
   /**
@@ -23,11 +26,32 @@ public final class WritableChunks {
    */
   static final long LIFETIME_NANOS = 1_000_000_000L;
 
+  /** Ends well before the 50 s for which the master normally keeps an idle chunk open. */
+  static final long TENURE_LIFETIME_NANOS = 30_000_000_000L;
+
+  /**
+   * After this many uses, an entry has the short lifetime. The master then learns that the chunk is
+   * busy, and seals others first if too many are idle.
+   */
+  static final int BUSY_USES = 16;
+
   static final int MAX_ENTRIES = 256;
 
-  private record Entry(ChunkLayout chunk, long requestedAt) {
-    boolean isExpired(long now) {
-      return now - requestedAt >= LIFETIME_NANOS;
+  private static final class Entry {
+    final ChunkLayout chunk;
+    final long requestedAt;
+    final long tenure;
+    int uses;
+
+    Entry(ChunkLayout chunk, long requestedAt, long tenure) {
+      this.chunk = chunk;
+      this.requestedAt = requestedAt;
+      this.tenure = tenure;
+    }
+
+    boolean isExpired(long now, long currentTenure) {
+      boolean lasts = tenure != 0 && tenure == currentTenure && uses < BUSY_USES;
+      return now - requestedAt >= (lasts ? TENURE_LIFETIME_NANOS : LIFETIME_NANOS);
     }
   }
 
@@ -43,20 +67,28 @@ public final class WritableChunks {
   }
 
   /** Returns the chunk that holds the offset, unless its entry has expired. */
-  public synchronized Optional<ChunkLayout> find(long offset, long now) {
+  public synchronized Optional<ChunkLayout> find(long offset, long now, long tenure) {
     Map.Entry<Long, Entry> floor = entries.floorEntry(offset);
-    return Optional.ofNullable(floor)
-        .map(Map.Entry::getValue)
-        .filter(entry -> !entry.isExpired(now) && offset < end(entry.chunk()))
-        .map(Entry::chunk);
+    Entry entry = floor == null ? null : floor.getValue();
+    if (entry == null || entry.isExpired(now, tenure) || offset >= end(entry.chunk)) {
+      return Optional.empty();
+    }
+    entry.uses++;
+    return Optional.of(entry.chunk);
   }
 
-  /** Adds a chunk that has a primary, unless the cache is full of unexpired entries. */
-  public synchronized void add(ChunkLayout chunk, long requestedAt) {
-    entries.values().removeIf(entry -> entry.isExpired(requestedAt));
+  /**
+   * Adds a chunk that has a primary, unless the cache is full of recent entries.
+   *
+   * @param tenure as of the request
+   */
+  public synchronized void add(ChunkLayout chunk, long requestedAt, long tenure) {
     entries.subMap(chunk.fileOffset(), end(chunk)).clear();
+    if (entries.size() >= MAX_ENTRIES) {
+      entries.values().removeIf(entry -> requestedAt - entry.requestedAt >= LIFETIME_NANOS);
+    }
     if (entries.size() < MAX_ENTRIES) {
-      entries.put(chunk.fileOffset(), new Entry(chunk, requestedAt));
+      entries.put(chunk.fileOffset(), new Entry(chunk, requestedAt, tenure));
     }
   }
 

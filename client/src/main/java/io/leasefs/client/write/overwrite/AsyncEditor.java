@@ -40,6 +40,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,7 @@ public final class AsyncEditor {
   private final AtomicLong knownLength;
   private volatile OpenFile opening;
   private volatile boolean madeHole;
+  private volatile LongSupplier tenure = () -> 0;
   private volatile CompletableFuture<Void> reopening = CompletableFuture.allOf();
   private volatile CompletableFuture<?> lastChange = CompletableFuture.completedFuture(true);
 
@@ -134,6 +136,11 @@ public final class AsyncEditor {
   /** Returns the path by which the file was opened. */
   public FilePath path() {
     return opening.status().path();
+  }
+
+  /** Lets cached layouts last longer within the tenures that {@link WritableChunks} describes. */
+  public void useTenures(LongSupplier current) {
+    tenure = current;
   }
 
   /** Returns a length that the file has had. It may have grown or been truncated since. */
@@ -496,7 +503,7 @@ public final class AsyncEditor {
 
     private void sendIfCached(Runnable otherwise) {
       cache
-          .find(offset, now())
+          .find(offset, now(), tenure.getAsLong())
           .filter(this::fits)
           .ifPresentOrElse(chunk -> send(chunk, true), otherwise);
     }
@@ -532,9 +539,10 @@ public final class AsyncEditor {
     /** Completes when the master's answer has been handled. */
     private CompletableFuture<Void> locate() {
       long requestedAt = now();
+      long requestedIn = tenure.getAsLong();
       locatedWith = opening;
       CompletableFuture<Void> handled =
-          askMaster().thenAccept(layout -> located(layout, requestedAt));
+          askMaster().thenAccept(layout -> located(layout, requestedAt, requestedIn));
       Futures.onDone(handled, done -> {}, this::masterFailed);
       return handled;
     }
@@ -543,7 +551,7 @@ public final class AsyncEditor {
       return router.ask("write", master -> master.locateWrite(file, opening.openNumber(), offset));
     }
 
-    private void located(FileLayout layout, long requestedAt) {
+    private void located(FileLayout layout, long requestedAt, long requestedIn) {
       if (layout.chunks().stream().anyMatch(ChunkLayout::recovering)) {
         deadline.recovering(now());
       } else if (now() - requestedAt >= timeoutNanos) {
@@ -567,7 +575,7 @@ public final class AsyncEditor {
             added -> retry("the new chunk"),
             this::masterFailed);
       } else if (offset < end && chunk.primary().isPresent() && !chunk.recovering()) {
-        cache.add(chunk, requestedAt);
+        cache.add(chunk, requestedAt, requestedIn);
         if (chunk.seal().isEmpty()) {
           cache.setTail(layout);
         }

@@ -1,7 +1,9 @@
 package io.leasefs.client.write.frame;
 
+import static io.leasefs.client.write.frame.WritableChunks.BUSY_USES;
 import static io.leasefs.client.write.frame.WritableChunks.LIFETIME_NANOS;
 import static io.leasefs.client.write.frame.WritableChunks.MAX_ENTRIES;
+import static io.leasefs.client.write.frame.WritableChunks.TENURE_LIFETIME_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.ChunkHandle;
@@ -21,33 +23,64 @@ class WritableChunksTest {
   @Test
   void entryCoversItsRangeUntilItExpires() {
     ChunkLayout chunk = chunk(100, 50);
-    cache.add(chunk, 7);
+    cache.add(chunk, 7, 0);
 
-    assertThat(cache.find(99, 7)).isEmpty();
-    assertThat(cache.find(100, 7)).contains(chunk);
-    assertThat(cache.find(149, 6 + LIFETIME_NANOS)).contains(chunk);
-    assertThat(cache.find(150, 7)).isEmpty();
-    assertThat(cache.find(100, 7 + LIFETIME_NANOS)).isEmpty();
+    assertThat(cache.find(99, 7, 0)).isEmpty();
+    assertThat(cache.find(100, 7, 0)).contains(chunk);
+    assertThat(cache.find(149, 6 + LIFETIME_NANOS, 0)).contains(chunk);
+    assertThat(cache.find(150, 7, 0)).isEmpty();
+    assertThat(cache.find(100, 7 + LIFETIME_NANOS, 0)).isEmpty();
   }
 
   @Test
   void newEntryReplacesThoseThatStartInItsRange() {
-    cache.add(chunk(100, 50), 0);
-    cache.add(chunk(0, 200), 0);
+    cache.add(chunk(100, 50), 0, 0);
+    cache.add(chunk(0, 200), 0, 0);
 
-    assertThat(cache.find(120, 0)).contains(chunk(0, 200));
+    assertThat(cache.find(120, 0, 0)).contains(chunk(0, 200));
   }
 
   @Test
   void fullCacheTakesAnEntryOnlyAfterOthersExpire() {
     for (int i = 0; i <= MAX_ENTRIES; i++) {
-      cache.add(chunk(i, 1), 0);
+      cache.add(chunk(i, 1), 0, 0);
     }
-    assertThat(cache.find(MAX_ENTRIES - 1, 0)).isPresent();
-    assertThat(cache.find(MAX_ENTRIES, 0)).isEmpty();
+    assertThat(cache.find(MAX_ENTRIES - 1, 0, 0)).isPresent();
+    assertThat(cache.find(MAX_ENTRIES, 0, 0)).isEmpty();
 
-    cache.add(chunk(MAX_ENTRIES, 1), LIFETIME_NANOS);
-    assertThat(cache.find(MAX_ENTRIES, LIFETIME_NANOS)).isPresent();
+    cache.add(chunk(MAX_ENTRIES, 1), LIFETIME_NANOS, 0);
+    assertThat(cache.find(MAX_ENTRIES, LIFETIME_NANOS, 0)).isPresent();
+  }
+
+  @Test
+  void entryLastsLongerOnlyWithinItsTenure() {
+    cache.add(chunk(0, 50), 0, 3);
+
+    assertThat(cache.find(0, TENURE_LIFETIME_NANOS - 1, 3)).isPresent();
+    assertThat(cache.find(0, TENURE_LIFETIME_NANOS, 3)).isEmpty();
+    assertThat(cache.find(0, LIFETIME_NANOS, 4)).isEmpty();
+    assertThat(cache.find(0, LIFETIME_NANOS, 0)).isEmpty();
+  }
+
+  @Test
+  void busyEntryHasTheShortLifetime() {
+    cache.add(chunk(0, 50), 0, 3);
+    for (int i = 0; i < BUSY_USES; i++) {
+      assertThat(cache.find(0, LIFETIME_NANOS, 3)).isPresent();
+    }
+
+    assertThat(cache.find(0, LIFETIME_NANOS - 1, 3)).isPresent();
+    assertThat(cache.find(0, LIFETIME_NANOS, 3)).isEmpty();
+  }
+
+  @Test
+  void entriesOfATenureDoNotKeepNewOnesOut() {
+    for (int i = 0; i < MAX_ENTRIES; i++) {
+      cache.add(chunk(i, 1), 0, 3);
+    }
+    cache.add(chunk(MAX_ENTRIES, 1), LIFETIME_NANOS, 3);
+
+    assertThat(cache.find(MAX_ENTRIES, LIFETIME_NANOS, 3)).isPresent();
   }
 
   private static ChunkLayout chunk(long fileOffset, long length) {
