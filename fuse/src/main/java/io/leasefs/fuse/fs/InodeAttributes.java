@@ -143,7 +143,7 @@ final class InodeAttributes {
         owners.groups.idOf(status.group()),
         FileTypes.deviceOf(status),
         link.map(target -> (long) target.getBytes(UTF_8).length).orElse(length),
-        status.isSparse() ? sizes.dataBytes(inode, status, pending.isPresent()) : length,
+        status.isSparse() ? sizes.dataBytes(inode, status, pending) : length,
         status.accessedTime(),
         pending.isPresent() ? pending.get().modifiedTime(status) : status.modifiedTime(),
         Math.max(status.details().changedMillis(), writtenMillis),
