@@ -202,6 +202,9 @@ public final class ChunkServerMain {
 
   private static final long BLOCKED_NANOS = 250_000_000;
 
+  /** A write sets a timer for its chunk. Those of writes to many chunks share their wake-ups. */
+  private static final long TIMER_SLACK_NANOS = 10_000_000;
+
   private ChunkServerMain() {}
 
   /** Runs until a signal ends the process. */
@@ -364,7 +367,7 @@ public final class ChunkServerMain {
   }
 
   private static Threads startThreads(ServerProcess process) {
-    TimerThread timer = untilStop(process, "timer", new TimerThread("timer"));
+    TimerThread timer = untilStop(process, "timer", new TimerThread("timer", TIMER_SLACK_NANOS));
     List<ThreadPool> disks = new CopyOnWriteArrayList<>();
     process.onStop("disk threads", () -> disks.forEach(ThreadPool::close));
     int networkLoops = process.tls().isPresent() ? SECURE_EVENT_LOOPS : EVENT_LOOPS;

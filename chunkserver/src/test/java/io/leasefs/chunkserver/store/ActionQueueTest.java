@@ -108,6 +108,16 @@ class ActionQueueTest {
   }
 
   @Test
+  void taskThatRunsAnFsyncAlsoReportsIt() throws IOException {
+    StoredChunk chunk = create(Durability.SYNCED);
+    fixture.submit(chunk, append(1, 10, true));
+    while (!operations.contains("FORCE journal")) {
+      assertThat(fixture.runOne()).isTrue();
+    }
+    assertThat(fixture.events).containsExactly(new ReplicaEvent.DiskDone(1));
+  }
+
+  @Test
   void largeSyncedAppendsForceBothFilesOnce() throws IOException {
     StoredChunk chunk = create(Durability.SYNCED);
     fixture.submit(chunk, append(1, 100_000, true), append(2, 100_000, true));

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * system's journal merges those into few commits. Each chunk has only a few requests outstanding,
  * so the queue needs no bound of its own.
  *
- * <p>Thread-safe. {@link Done} runs on the executor's thread and must not block.
+ * <p>Thread-safe. {@link Done} runs on the executor's thread. If it blocks, it delays only the
+ * callbacks of the same fsync.
  */
 public final class ForceQueue {
   /** A callback that is called once per request. */

@@ -229,7 +229,12 @@ final class DataServerConnection implements DataConnection.Listener {
       traces.forEach(trace -> trace.streamClosed(status));
       sendClose(status, trailers);
       connection.resume();
-      connection.execute(() -> listener.onComplete());
+      if (getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
+        // Such a call has nothing left to release, so its end is not worth a wake-up.
+        connection.executeWhenAwake(() -> listener.onComplete());
+      } else {
+        connection.execute(() -> listener.onComplete());
+      }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.leasefs.server.threads;
 
+import com.google.common.math.LongMath;
 import io.leasefs.common.edge.Scheduler;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -13,8 +14,18 @@ public final class TimerThread implements Scheduler, AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(TimerThread.class);
 
   private final ScheduledThreadPoolExecutor executor;
+  private final long slackNanos;
 
   public TimerThread(String name) {
+    this(name, 0);
+  }
+
+  /**
+   * @param slackNanos how long a task may be postponed, so that it shares a wake-up with others.
+   *     This applies only to delays that are at least twice as long.
+   */
+  public TimerThread(String name, long slackNanos) {
+    this.slackNanos = slackNanos;
     executor =
         new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name(name).factory());
     executor.setRemoveOnCancelPolicy(true);
@@ -24,13 +35,20 @@ public final class TimerThread implements Scheduler, AutoCloseable {
   @Override
   public Cancellable after(long delayNanos, Runnable task) {
     try {
-      Future<?> future =
-          executor.schedule(() -> run(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
+      long delay = withSlack(System.nanoTime(), Math.max(0, delayNanos));
+      Future<?> future = executor.schedule(() -> run(task), delay, TimeUnit.NANOSECONDS);
       return () -> future.cancel(false);
     } catch (RejectedExecutionException closed) {
       // The process is stopping, so the task never runs.
       return () -> {};
     }
+  }
+
+  /** Lengthens a delay so that it ends at a multiple of the slack. */
+  long withSlack(long now, long delayNanos) {
+    return slackNanos == 0 || delayNanos < 2 * slackNanos
+        ? delayNanos
+        : LongMath.saturatedAdd(delayNanos, Math.floorMod(-(now + delayNanos), slackNanos));
   }
 
   private static void run(Runnable task) {

@@ -97,6 +97,17 @@ class ThreadsTest {
     assertThat(never.getCount()).isEqualTo(1);
   }
 
+  @Test
+  void slackMakesLongDelaysEndTogetherAndNeverEarly() {
+    try (TimerThread timers = new TimerThread("test", 10)) {
+      assertThat(101 + timers.withSlack(101, 20)).isEqualTo(130);
+      assertThat(110 + timers.withSlack(110, 20)).isEqualTo(130);
+      assertThat(-109 + timers.withSlack(-109, 20)).isEqualTo(-80);
+      assertThat(timers.withSlack(102, 19)).isEqualTo(19);
+      assertThat(timers.withSlack(0, Long.MAX_VALUE)).isEqualTo(Long.MAX_VALUE);
+    }
+  }
+
   private static void awaitQuietly(CountDownLatch latch) {
     try {
       if (!latch.await(10, TimeUnit.SECONDS)) {

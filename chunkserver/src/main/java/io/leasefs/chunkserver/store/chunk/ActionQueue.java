@@ -32,9 +32,10 @@ import org.slf4j.LoggerFactory;
  * <p>Queued actions run together, in a {@link BatchWriter}. {@link QueueState} describes what an
  * error does.
  *
- * <p>Any thread may call {@link #submit}. Everything else runs on the executor, one run at a time,
- * and may block on the disk. Events are delivered there, in order; the receiver must not block. An
- * action cannot be refused, so the caller checks {@link #isFull} before the core accepts more.
+ * <p>Any thread may call {@link #submit}. Everything else runs one run at a time, on the executor
+ * or on the thread that has finished an fsync, and may block on the disk. Events are delivered
+ * there, in order; the receiver must not block. An action cannot be refused, so the caller checks
+ * {@link #isFull} before the core accepts more.
  */
 public final class ActionQueue {
   private static final Logger LOG = LoggerFactory.getLogger(ActionQueue.class);
@@ -94,7 +95,7 @@ public final class ActionQueue {
     this.lastUsed = clock.nanos();
     Scheduler timers = (delay, task) -> scheduler.after(delay, () -> mail(task));
     state = new QueueState(file.header().spec().handle(), damaged, distrust);
-    fsyncs = new Fsyncs(forces, writeBack, this::mail, state);
+    fsyncs = new Fsyncs(forces, writeBack, this::mail, this::mailFromDiskThread, state);
     watermarks = new Watermarks(file, fsyncs, state, timers);
     overwrites = new Overwrites(file, fsyncs, state);
     compactions = new Compactions(file, fsyncs, state);
@@ -332,14 +333,22 @@ public final class ActionQueue {
 
   /** Runs the task on the queue's executor, between batches. */
   public void mail(Runnable task) {
-    boolean start;
-    synchronized (this) {
-      mail.add(task);
-      start = schedule();
-    }
-    if (start) {
+    if (addMail(task)) {
       executor.execute(this::run);
     }
+  }
+
+  /** Like {@link #mail}, but an idle queue runs on the calling thread, which saves a wake-up. */
+  private void mailFromDiskThread(Runnable task) {
+    if (addMail(task)) {
+      run();
+    }
+  }
+
+  /** Returns whether the caller must have the queue run. */
+  private synchronized boolean addMail(Runnable task) {
+    mail.add(task);
+    return schedule();
   }
 
   private boolean schedule() {

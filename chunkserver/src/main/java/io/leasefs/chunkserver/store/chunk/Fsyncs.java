@@ -21,6 +21,7 @@ final class Fsyncs {
 
   private final ForceQueue forces;
   private final Executor mailbox;
+  private final Executor afterFsync;
   private final QueueState state;
   final WriteBack writeBack;
   private final AtomicInteger running = new AtomicInteger();
@@ -39,7 +40,14 @@ final class Fsyncs {
   /** Whether anything was written since the last background flush began. Any thread. */
   volatile boolean dirty;
 
-  Fsyncs(ForceQueue forces, WriteBack writeBack, Executor mailbox, QueueState state) {
+  /** Both executors run a task in the queue. The second may use the calling thread for that. */
+  Fsyncs(
+      ForceQueue forces,
+      WriteBack writeBack,
+      Executor mailbox,
+      Executor afterFsync,
+      QueueState state) {
+    this.afterFsync = afterFsync;
     this.writeBack = writeBack;
     this.forces = forces;
     this.mailbox = mailbox;
@@ -76,7 +84,12 @@ final class Fsyncs {
 
   private void force(DiskFile which, QueueState.Step next, Runnable ifHalted) {
     running.incrementAndGet();
-    forces.force(which, failure -> mailbox.execute(() -> finished(failure, next, ifHalted)));
+    // Recording a failure takes further fsyncs, for which no other callback should wait.
+    forces.force(
+        which,
+        failure ->
+            (failure == null ? afterFsync : mailbox)
+                .execute(() -> finished(failure, next, ifHalted)));
   }
 
   private void finished(@Nullable IOException failure, QueueState.Step next, Runnable ifHalted) {

@@ -168,6 +168,11 @@ public final class DataConnection {
     loop.execute(task);
   }
 
+  /** Like {@link #execute}, for a task that can wait for the next packet or tick. */
+  public void executeWhenAwake(Runnable task) {
+    loop.executeWhenAwake(task);
+  }
+
   /** Adds a packet to those that {@link #flush} sends. The payload may be reused at once. */
   public void send(PacketType type, byte[] header, ByteBuffer payload) {
     if (!gatherWhole(type, header, payload)) {

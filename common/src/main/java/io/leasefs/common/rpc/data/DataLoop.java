@@ -47,6 +47,7 @@ public final class DataLoop implements AutoCloseable {
   // Guarded by lock.
   private final ArrayDeque<Job> jobs = new ArrayDeque<>();
   private List<Runnable> tasks = new ArrayList<>();
+  private boolean wokenForTasks;
   private long batches;
   private boolean inBatch;
   private boolean hasStandby;
@@ -110,6 +111,15 @@ public final class DataLoop implements AutoCloseable {
     var unused = offer(task);
   }
 
+  /** Like {@link #execute}, but wakes no thread. A loop with connections runs it within a tick. */
+  void executeWhenAwake(Runnable task) {
+    synchronized (lock) {
+      if (!stopped) {
+        tasks.add(task);
+      }
+    }
+  }
+
   /** Like {@link #execute}, for the first task of a connection. */
   void adopt(Runnable registration) throws ClosedChannelException {
     if (!offer(registration)) {
@@ -123,7 +133,8 @@ public final class DataLoop implements AutoCloseable {
         return false;
       }
       tasks.add(task);
-      if (tasks.size() == 1 && !Thread.currentThread().equals(leader)) {
+      if (!wokenForTasks && !Thread.currentThread().equals(leader)) {
+        wokenForTasks = true;
         selector.wakeup();
       }
       return true;
@@ -149,6 +160,7 @@ public final class DataLoop implements AutoCloseable {
       if (!tasks.isEmpty()) {
         due = tasks;
         tasks = new ArrayList<>();
+        wokenForTasks = false;
       }
     }
     due.forEach(DataLoop::runLogged);

@@ -60,6 +60,15 @@ class DataLoopTest {
   }
 
   @Test
+  void aTaskThatWakesNobodyDoesNotDelayLaterOnes() {
+    for (int i = 0; i < 100; i++) {
+      CompletableFuture<Void> earlier =
+          CompletableFuture.runAsync(() -> {}, loop::executeWhenAwake);
+      assertThat(onLoop(earlier::isDone)).isTrue();
+    }
+  }
+
+  @Test
   void aJobDoesNotRunOnItsCallersStack() {
     assertThat(onLoop(() -> submit().isDone())).isFalse();
   }
