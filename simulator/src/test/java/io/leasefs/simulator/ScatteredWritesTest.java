@@ -80,7 +80,9 @@ class ScatteredWritesTest {
     script.world.kill(primary.host());
 
     // At the old primary, this write would get no answer, and its outcome would be unknown.
-    await(writer.writeThrough(file.chunkBytes(), ByteBuffer.allocate(1)));
+    CompletableFuture<Void> write = writer.writeThrough(file.chunkBytes(), ByteBuffer.allocate(1));
+    script.until(40 * SECOND, "an answer", write::isDone);
+    assertThat(write).isCompleted();
   }
 
   @Test
