@@ -24,6 +24,8 @@ final class DelegatedContent implements DelegatedFiles {
   private final Monitor monitor;
   private final Sessions sessions;
   private final OpenFiles openings;
+
+  /** Guarded by the monitor. */
   private long lastTenure;
 
   DelegatedContent(Holder holder, Sessions sessions, OpenFiles openings) {

@@ -54,8 +54,6 @@ public final class DelegationClient {
   private final Sessions sessions;
   private final DelegatedContent content;
 
-  /** Guarded by the monitor. */
-
   /** Takes over the small files of the table, which must have no open file yet. */
   public DelegationClient(Settings settings, FileContext files, OpenFileTable openFiles) {
     this.holder =
