@@ -48,7 +48,11 @@ public final class ReadAhead {
       count = readFromWindow(target);
     }
     position += Math.max(0, count);
-    counter.read(Math.max(0, count));
+    if (count < 0) {
+      counter.flush();
+    } else {
+      counter.read(count);
+    }
     return count;
   }
 

@@ -56,6 +56,18 @@ final class ClientContacts {
     return leads;
   }
 
+  /** An older client's writes show only in that it renews a session with an open file. */
+  void renewedWithOpenFile(ClientId client) {
+    boolean older =
+        loop.clients()
+            .find(ClientKey.of(client), loop.nanos())
+            .filter(entry -> entry.description().release().isEmpty())
+            .isPresent();
+    if (older && isLeader()) {
+      loop.activity().writes(Caller.current().map(Identity::name).orElse(""), client);
+    }
+  }
+
   private boolean isLeader() {
     return loop.role().leading() && loop.role().ready();
   }

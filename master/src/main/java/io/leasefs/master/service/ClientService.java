@@ -44,6 +44,7 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.ClientReads;
 import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.namespace.FileAccess;
@@ -410,6 +411,9 @@ public final class ClientService implements MasterApi {
       ClientId client, SessionId session, Optional<ActivityReport> activity) {
     CompletableFuture<Long> renewal = renew(client, session);
     activity.ifPresent(report -> contacts.reported(client, report));
+    if (state.read(view -> !new ClientReads(view).openFiles(session).isEmpty())) {
+      contacts.renewedWithOpenFile(client);
+    }
     return renewal;
   }
 
