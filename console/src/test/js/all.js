@@ -14,6 +14,7 @@ import {
   shown,
   useOrigin,
 } from "./browser.js";
+import { clientTests } from "./clients.js";
 import { fileTests, uploadFiles } from "./files.js";
 import {
   dist,
@@ -189,6 +190,8 @@ describe("a mini-cluster", () => {
     await inspect("charts");
     await follow("Overview");
   });
+
+  describe("clients", clientTests);
 
   it("fires the server-down alert and exports the same gap", async () => {
     const alert = await until("the alert", async () => (await query(SERVER_DOWN))[0]);

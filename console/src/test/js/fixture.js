@@ -30,6 +30,20 @@ export const run = async (program, ...args) =>
 export const leasefs = (...args) => run(`${dist}/bin/leasefs`, ...args);
 
 /**
+ * Starts a command that reads its standard input, as this account of the operating system.
+ * @type {(account: string, ...args: string[]) => import("node:child_process").ChildProcessByStdio<import("node:stream").Writable, null, null>}
+ */
+export function leasefsWithInput(account, ...args) {
+  const JAVA_TOOL_OPTIONS = `${env.JAVA_TOOL_OPTIONS} -Duser.name=${account}`;
+  const child = spawn(`${dist}/bin/leasefs`, args, {
+    env: { ...env, JAVA_TOOL_OPTIONS },
+    stdio: ["pipe", "ignore", "inherit"],
+  });
+  children.push(child);
+  return child;
+}
+
+/**
  * Polls until the probe returns something truthy.
  * @type {<T>(what: string, probe: () => T | Promise<T>) => Promise<NonNullable<T>>}
  */

@@ -17,18 +17,41 @@ final class ClientLanes {
   /** For each kind. */
   static final int MAX_SHOWN = 4;
 
+  static final int MAX_SHOWN_OF_ONE_CLIENT = 12;
+
   enum Kind {
     DELEGATION,
     LOCK,
     CACHE
   }
 
-  /** One tenure. It is {@code expired} if its holder stopped renewing it. */
+  /**
+   * One tenure. It is {@code expired} if its holder stopped renewing it.
+   *
+   * @param client the holder's id, if the leader recorded it
+   */
   record Bar(
-      String holder, long from, Optional<Long> recalled, Optional<Long> to, boolean expired) {}
+      String holder,
+      Optional<String> client,
+      long from,
+      Optional<Long> recalled,
+      Optional<Long> to,
+      boolean expired) {}
 
   /** {@code name} is that of a directory, a lock or a caching client. */
-  record Row(Kind kind, String name, List<Bar> bars) {}
+  record Row(Kind kind, String name, List<Bar> bars) {
+    /** A copy with the bars of one client, or of all. */
+    Row of(Optional<String> client) {
+      return new Row(
+          kind,
+          name,
+          bars.stream().filter(bar -> client.isEmpty() || client.equals(bar.client())).toList());
+    }
+
+    boolean reaches(long millis) {
+      return !bars.isEmpty() && bars.getLast().to().orElse(millis) >= millis;
+    }
+  }
 
   /** Several clients may have one name, so a cache has a row for each session. */
   private record Key(Kind kind, String id) {}
@@ -54,15 +77,19 @@ final class ClientLanes {
     }
   }
 
-  /** The most recently active rows of each kind that reach into this period. */
-  List<Row> since(long millis) {
+  /**
+   * The most recently active rows of each kind that reach into this period, of one client or all.
+   */
+  List<Row> since(long millis, Optional<String> client) {
     List<Row> shown = new ArrayList<>();
     for (Kind kind : Kind.values()) {
       rows.reversed().values().stream()
-          .filter(row -> row.kind() == kind && row.bars().getLast().to().orElse(millis) >= millis)
-          .limit(MAX_SHOWN)
+          .filter(row -> row.kind() == kind && row.reaches(millis))
+          .map(row -> row.of(client))
+          .filter(row -> row.reaches(millis))
+          .limit(client.isEmpty() ? MAX_SHOWN : MAX_SHOWN_OF_ONE_CLIENT)
           .sorted(Comparator.comparing(Row::name))
-          .forEach(row -> shown.add(new Row(kind, row.name(), List.copyOf(row.bars()))));
+          .forEach(shown::add);
     }
     return shown;
   }
@@ -74,7 +101,10 @@ final class ClientLanes {
     Row row =
         rows.getOrDefault(
             key, new Row(kind, fields.getOrDefault("name", holder), new ArrayList<>()));
-    row.bars().add(new Bar(holder, event.wallMillis(), Optional.empty(), Optional.empty(), false));
+    Optional<String> client = Optional.ofNullable(fields.get("client"));
+    row.bars()
+        .add(
+            new Bar(holder, client, event.wallMillis(), Optional.empty(), Optional.empty(), false));
     if (row.bars().size() > MAX_BARS) {
       row.bars().removeFirst();
     }
@@ -87,14 +117,19 @@ final class ClientLanes {
   private void recall(ClusterEvent event) {
     Key key = key(Kind.DELEGATION, event);
     Optional<Long> now = Optional.of(event.wallMillis());
-    open(key).ifPresent(bar -> set(key, new Bar(bar.holder(), bar.from(), now, bar.to(), false)));
+    open(key)
+        .ifPresent(
+            bar -> set(key, new Bar(bar.holder(), bar.client(), bar.from(), now, bar.to(), false)));
   }
 
   private void end(Key key, ClusterEvent event, boolean expired) {
     Optional<Long> now = Optional.of(event.wallMillis());
     open(key)
         .ifPresent(
-            bar -> set(key, new Bar(bar.holder(), bar.from(), bar.recalled(), now, expired)));
+            bar ->
+                set(
+                    key,
+                    new Bar(bar.holder(), bar.client(), bar.from(), bar.recalled(), now, expired)));
   }
 
   private Optional<Bar> open(Key key) {

@@ -45,6 +45,9 @@ public final class Console implements MasterPlugin {
         "/console/space",
         CLIENT,
         get(clients, new SpacePage(leader, surveys, System::nanoTime)::get));
+    server.add("/console/clients", CLIENT, get(clients, ClientPages::list));
+    server.add("/console/client", CLIENT, get(clients, ClientPages::one));
+    server.add("/console/activity", CLIENT, get(clients, ClientPages::activity));
     addFilePages(server, host.access(), leader, clients);
     recorder.start();
     freeIdle(timer, clients, surveys);

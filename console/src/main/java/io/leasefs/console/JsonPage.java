@@ -6,6 +6,7 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSerializer;
 import io.leasefs.client.blocking.IoExceptions;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -69,7 +70,8 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
             FilePath.class,
             FileId.class,
             SessionId.class,
-            ClientId.class)
+            ClientId.class,
+            ClientKey.class)
         .forEach(type -> builder.registerTypeAdapter(type, text));
     // JavaScript would round a larger number, such as a fencing token.
     JsonSerializer<Long> exact =

@@ -82,7 +82,7 @@ final class Overview {
   /**
    * Parameters: {@code seconds} of history, and the {@code path} of the selected file. {@code
    * nodeFilter} selects chunkservers, and {@code nodeLimit} returns only so many of them, those
-   * with problems first.
+   * with problems first. {@code client} limits the leases of clients to those of one id.
    */
   View get(AdminRequest request) {
     int seconds = request.number("seconds", 60, MAX_SECONDS);
@@ -118,7 +118,7 @@ final class Overview {
         matching.size(),
         nodes.stream().filter(node -> holders.contains(node.server())).toList(),
         lanes,
-        recorder.clientLanes(since),
+        recorder.clientLanes(since, request.parameter("client")),
         renewals,
         recorder.events(),
         actions.progress(),

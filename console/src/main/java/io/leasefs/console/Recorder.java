@@ -16,6 +16,7 @@ import io.leasefs.server.threads.TimerThread;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -137,8 +138,8 @@ final class Recorder implements AutoCloseable {
     return history.tenures(chunk);
   }
 
-  synchronized List<ClientLanes.Row> clientLanes(long sinceMillis) {
-    return clients.since(sinceMillis);
+  synchronized List<ClientLanes.Row> clientLanes(long sinceMillis, Optional<String> client) {
+    return clients.since(sinceMillis, client);
   }
 
   /** The latest events, newest first. */

@@ -15,6 +15,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MirrorApi;
@@ -87,6 +88,9 @@ class TokenAndRouteTest {
           "/console/snapshots",
           "/console/diff",
           "/console/space",
+          "/console/clients",
+          "/console/client",
+          "/console/activity",
           "/console/versions",
           "/console/check-restore",
           "/console/restore",
@@ -291,6 +295,33 @@ class TokenAndRouteTest {
       open.write(new byte[1], 0, 1);
       open.flush();
       assertThat(upload(user, "/tight/fits", "x".repeat(600_000))).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void theConsoleShowsAUserOnlyThatUsersClients() throws Exception {
+    try (LeaseFs dora = cluster.connect(new Identity("dora", Role.USER));
+        FileWriter _ = dora.create("/shared/held-by-dora", PRIVATE);
+        HttpClient owner = https(issue("dora", Role.USER));
+        HttpClient other = https(issue("emil", Role.USER));
+        HttpClient operator = https(cluster.clientConfig().credentials().orElseThrow())) {
+      String id = ClientKey.of(dora.client()).toString();
+      for (HttpClient viewer : List.of(owner, operator)) {
+        assertThat(console(viewer, "clients").body()).contains(id, "\"identity\":\"dora\"");
+        assertThat(console(viewer, "client?id=" + id).body()).contains("/shared/held-by-dora");
+      }
+      assertThat(console(other, "clients?all=1").body()).contains("entries").doesNotContain(id);
+      assertThat(console(other, "client?id=" + id).statusCode()).isEqualTo(404);
+
+      // The other user asks between two answers that show the client as busy.
+      boolean before;
+      String seen;
+      do {
+        dora.setMode("/shared/held-by-dora", 0600);
+        before = console(owner, "activity").body().contains(id);
+        seen = console(other, "activity").body();
+      } while (!before || !console(owner, "activity").body().contains(id));
+      assertThat(seen).contains("activeClients").doesNotContain(id, "dora");
     }
   }
 

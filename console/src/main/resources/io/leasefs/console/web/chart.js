@@ -165,12 +165,13 @@ export function compactRow(axis, { path, bars, gaps }) {
  */
 function clientRow(axis, { kind, name, bars }) {
   const what = printable(name);
-  const marks = bars.map(({ holder, from, recalled, to, expired }) => {
+  const marks = bars.map(({ holder, client, from, recalled, to, expired }) => {
     const end = to ? `${expired ? "expired" : "ended"} ${time(to)}` : "still held";
     const label = kind === "CACHE" ? what : `${what}: ${printable(holder)}`;
     const title = `${label}, granted ${time(from)}, ${end}`;
+    const text = client ? h("a", { href: link({ client }) }, label || client) : label;
     return [
-      axis.range(`lease ${color(holder)}`, from, to ?? axis.now, label, title),
+      axis.range(`lease ${color(holder)}`, from, to ?? axis.now, text, title),
       recalled &&
         axis.range("recalled", recalled, to ?? axis.now, "", `recalled ${time(recalled)}`),
       expired && to && axis.range("expired", to, to, "", `expired ${time(to)}`),

@@ -25,6 +25,16 @@ export function duration(millis, digits = 1) {
   return `${Math.round(millis / 86_400_000)} d`;
 }
 
+/** A time that may be far below a second. @param {number} nanos */
+export function latency(nanos) {
+  if (nanos >= 1e9) return duration(nanos / 1e6);
+  return nanos >= 1e6 ? `${(nanos / 1e6).toFixed(1)} ms` : `${Math.round(nanos / 1e3)} µs`;
+}
+
+/** @param {number} perSecond */
+export const rate = (perSecond) =>
+  perSecond > 0 && perSecond < 10 ? perSecond.toFixed(1) : number(Math.round(perSecond));
+
 /** @param {number} value */
 export function bytes(value) {
   if (value < 1024) return `${value} B`;

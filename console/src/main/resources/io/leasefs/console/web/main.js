@@ -1,6 +1,8 @@
 /** Lays out the page and keeps it up to date. */
 /** @import { Master, Overview } from "./types.js" */
 import { h, render } from "./preact.js";
+import { clientPage } from "./client.js";
+import { clientsPage } from "./clients.js";
 import { cacheCard, locksCard, mastersCard, rebalanceCard } from "./coordination.js";
 import { dialog } from "./dialog.js";
 import { filesPage } from "./files.js";
@@ -15,6 +17,7 @@ import {
   authenticate,
   changes,
   link,
+  loadActivity,
   loadCacheHolders,
   loadPage,
   refresh,
@@ -34,6 +37,7 @@ import { alert, card, consoleLink, div, span } from "./widgets.js";
 const POLL_MILLIS = 500;
 const SLOW_POLL_MILLIS = 2000;
 const FRAME_MILLIS = 100;
+const TIMELINE_VIEWS = ["overview", "clients", "client"];
 
 const isLive = () => !state.paused && !state.loginNeeded && !document.hidden;
 
@@ -52,6 +56,7 @@ function header() {
         "nav",
         { "aria-label": "Pages" },
         admin && tab("overview", "Overview", "#"),
+        tab("clients", "Clients", link({ clients: "1" })),
         tab("files", "Files", link({ files: "/" })),
         tab("snapshots", "Snapshots", link({ snapshots: "/" })),
         tab("trash", "Trash", link({ trash: "1" })),
@@ -118,6 +123,8 @@ const PAGES = {
   history: historyPage,
   snapshots: snapshotsCard,
   diff: diffCard,
+  clients: clientsPage,
+  client: clientPage,
 };
 
 function draw() {
@@ -141,8 +148,9 @@ async function poll() {
   if (isLive()) {
     const recovering = Boolean(state.overviewError);
     await refresh();
-    const live = view() === "history" || state.page.files?.chunks.length;
+    const live = view() === "history" || view() === "client" || state.page.files?.chunks.length;
     if (!state.overviewError && (live || recovering)) await loadPage();
+    if (!state.overviewError && view() === "clients") await loadActivity();
   }
   setTimeout(poll, view() === "overview" ? POLL_MILLIS : SLOW_POLL_MILLIS);
 }
@@ -160,8 +168,9 @@ async function navigate() {
   const typing = isTyping();
   update({ pageError: "", actionError: "", notice: "", paused: false, preview: undefined });
   if (!typing) update({ page: {}, nameFilter: route().filter ?? "" });
-  if (!state.session || view() === "overview") await refresh();
+  if (!state.session || TIMELINE_VIEWS.includes(view())) await refresh();
   if (!state.session) return;
+  if (view() === "clients" && !typing) loadActivity();
   await (view() === "overview" ? loadCacheHolders() : loadPage().then(loadPreview));
 }
 

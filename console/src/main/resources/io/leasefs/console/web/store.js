@@ -1,5 +1,5 @@
 /** The page's state, and how it is loaded. */
-/** @import { CacheHolder, Dialog, Master, Overview, Pages, Preview, Session, Upload } from "./types.js" */
+/** @import { Activity, CacheHolder, Dialog, Master, Overview, Pages, Preview, Session, Upload } from "./types.js" */
 import { get, messageOf, post, send } from "./api.js";
 
 /** A master that is paused or cut off must not look current for longer than this. */
@@ -19,6 +19,8 @@ export const state = {
   masters: [],
   /** @type {CacheHolder[]} */
   cacheHolders: [],
+  /** The busiest clients. @type {Activity | undefined} */
+  activity: undefined,
   /** @type {Upload[]} */
   uploads: [],
   /** @type {Dialog | undefined} */
@@ -33,6 +35,7 @@ export const state = {
   pageError: "",
   actionError: "",
   cacheError: "",
+  activityError: "",
   /** The result of the last change to a file. */
   notice: "",
   /** The server that this page killed last. */
@@ -72,6 +75,8 @@ const REQUESTS = {
   problems: ({ cursor }) => ({ cursor }),
   snapshots: ({ snapshots, cursor }) => ({ path: snapshots, cursor }),
   diff: ({ diff, from, to, cursor }) => ({ path: diff, from, to, cursor }),
+  clients: ({ cursor, filter, all }) => ({ cursor, filter, all }),
+  client: ({ client }) => ({ id: client }),
   history: () => ({ seconds: state.chartSeconds }),
 };
 
@@ -92,7 +97,14 @@ export async function authenticate(action, code) {
     () => "",
     messageOf,
   );
-  update({ loginError, loginNeeded: false, session: undefined, overview: undefined, page: {} });
+  update({
+    loginError,
+    loginNeeded: false,
+    session: undefined,
+    overview: undefined,
+    activity: undefined,
+    page: {},
+  });
 }
 
 /** @param {Overview} overview */
@@ -104,6 +116,7 @@ function received(overview) {
 
 let latestRefresh = 0;
 let latestLoad = 0;
+let latestActivity = 0;
 
 /** Loads the state of the cluster. Answers to an earlier call are dropped. */
 export async function refresh() {
@@ -119,6 +132,7 @@ export async function refresh() {
       const parameters = {
         seconds: state.seconds,
         path: route().leases,
+        client: route().client,
         nodeFilter: state.serverFilter,
         nodeLimit: MAX_SERVERS,
       };
@@ -131,6 +145,7 @@ export async function refresh() {
         loginNeeded: true,
         session: undefined,
         overview: undefined,
+        activity: undefined,
         page: {},
       });
     }
@@ -158,6 +173,16 @@ export async function loadPage() {
     (error) => ({ page: {}, pageError: messageOf(error) }),
   );
   if (id === latestLoad) update(values);
+}
+
+/** Polled apart from the list of clients, whose filter can take many requests to the leader. */
+export async function loadActivity() {
+  const id = ++latestActivity;
+  const values = await get("activity", { sort: route().sort }).then(
+    (activity) => ({ activity, activityError: "" }),
+    (error) => ({ activity: undefined, activityError: messageOf(error) }),
+  );
+  if (id === latestActivity) update(values);
 }
 
 /** @param {"start" | "stop" | "kill" | "freeze"} name */

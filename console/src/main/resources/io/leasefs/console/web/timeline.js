@@ -170,3 +170,25 @@ export function timelineCard(overview, now) {
     overview.allowFaults && failoverControls(overview.writer),
   );
 }
+
+/**
+ * The part of the timeline that shows what clients hold. Only administrators have it, because it is
+ * made from the cluster's events.
+ * @param {string} [client] limits it to one client
+ */
+export function clientTimelineCard(client) {
+  const { overview } = state;
+  if (!overview) return null;
+  // Just after a link was followed, the overview is still that of the previous view.
+  const lanes = overview.clientLanes.filter(
+    ({ bars }) => !client || bars.every((bar) => bar.client === client),
+  );
+  const axis = new Axis(overview.now, state.seconds * 1000, overview.ttlMillis);
+  return card(
+    "Lease timeline",
+    viewControls(),
+    lanes.length
+      ? [clientChart(axis, lanes), legend(CLIENT_LEGEND)]
+      : div("note", "The leader recorded no delegation, lock or cache session in this period."),
+  );
+}

@@ -42,6 +42,8 @@ export interface Pages {
   history: History;
   snapshots: Paged<Snapshot> & { problems: string[] };
   space: { report: SpaceReport; partial: boolean };
+  clients: Paged<Client>;
+  client: ClientDetails;
   diff: { names: string[]; differences: Paged<Difference> };
 }
 
@@ -336,7 +338,81 @@ export interface CacheHolder {
 export interface ClientLane {
   kind: "DELEGATION" | "LOCK" | "CACHE";
   name: string;
-  bars: { holder: string; from: number; recalled?: number; to?: number; expired: boolean }[];
+  bars: {
+    holder: string;
+    client?: string;
+    from: number;
+    recalled?: number;
+    to?: number;
+    expired: boolean;
+  }[];
+}
+
+/** An unknown text is empty. Nothing verifies `description` and `sessionName`. */
+export interface Client {
+  client: string;
+  state: string;
+  description: {
+    host: string;
+    pid: number | string;
+    user: string;
+    program: string;
+    detail: string;
+    release: string;
+    ageMillis: number;
+  };
+  sessionName: string;
+  identity: string;
+  address: string;
+  silentMillis: number;
+  openFiles: number;
+  locks: number;
+  delegations: number;
+  cacheLeases: number;
+}
+
+export interface ClientDetails {
+  status: Client;
+  holdings: {
+    kind: "WRITER" | "EXCLUSIVE_WRITER" | "DELEGATION" | "FILE_LOCK" | "LOCK";
+    name: string;
+  }[];
+  activity: Activity;
+  masterWait?: Wait;
+}
+
+/** Rates per second, except in a client's `total`. */
+export interface Load {
+  operations: number;
+  readBytes: number;
+  writtenBytes: number;
+  nanos: number;
+}
+
+export interface Wait {
+  calls: number | string;
+  nanos: number | string;
+}
+
+export interface Activity {
+  activeClients: number;
+  unreportedClients: number;
+  total: Load;
+  clients: {
+    client: string;
+    user: string;
+    status?: Client;
+    requests: Load;
+    reported?: { load: Load; total: Load; directory?: string };
+  }[];
+  users: { user: string; account?: string; clients: number; load: Load }[];
+  directories: { directory: string; load: Load }[];
+  accessKeys: { accessKey: string; user: string; load: Load }[];
+  timeSpent?: {
+    spanNanos: number;
+    recalls: Wait;
+    reported?: { locks: Wait; chunkServers: Record<string, Wait> };
+  };
 }
 
 // The rest exists only in the browser.

@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.lease.CacheHolder;
@@ -7,6 +8,7 @@ import io.leasefs.master.lease.DelegationTable;
 import io.leasefs.master.term.ClientLeaseEvents;
 import io.leasefs.master.term.ClientLeaseEvents.Subject;
 import io.leasefs.master.term.TermContext;
+import java.util.Optional;
 
 /**
  * Records and counts what happens to delegations and to sessions of shared leases. A single shared
@@ -30,7 +32,7 @@ final class CacheEvents implements DelegationTable.Listener {
     held++;
     grants++;
     delegations.granted(
-        EventKind.DELEGATION_GRANTED, subject(holder, directory), holder.session().name());
+        EventKind.DELEGATION_GRANTED, subject(holder, directory), described(holder));
   }
 
   @Override
@@ -47,7 +49,7 @@ final class CacheEvents implements DelegationTable.Listener {
 
   void opened(CacheHolder holder) {
     if (!holder.session().delegates()) {
-      sessions.granted(EventKind.CACHE_SESSION_OPENED, subject(holder), holder.session().name());
+      sessions.granted(EventKind.CACHE_SESSION_OPENED, subject(holder), described(holder));
     }
   }
 
@@ -57,10 +59,9 @@ final class CacheEvents implements DelegationTable.Listener {
 
   /** Every expiry has at least one event, because others may have waited for it. */
   void expired(CacheHolder holder) {
-    String name = holder.session().name();
     if (!holder.session().delegates()) {
       if (!sessions.ended(EventKind.CACHE_SESSION_EXPIRED, subject(holder))) {
-        sessions.record(EventKind.CACHE_SESSION_EXPIRED, subject(holder), name);
+        sessions.record(EventKind.CACHE_SESSION_EXPIRED, subject(holder), described(holder));
       }
       return;
     }
@@ -70,12 +71,17 @@ final class CacheEvents implements DelegationTable.Listener {
       recorded |= delegations.ended(EventKind.DELEGATION_EXPIRED, subject(holder, directory));
     }
     if (!recorded) {
-      delegations.record(EventKind.DELEGATION_EXPIRED, subject(holder), name);
+      delegations.record(EventKind.DELEGATION_EXPIRED, subject(holder), described(holder));
     }
   }
 
   CacheStats.Delegations stats() {
     return new CacheStats.Delegations(held, grants, recalls, expiries);
+  }
+
+  private static ClientLeaseEvents.Holder described(CacheHolder holder) {
+    return new ClientLeaseEvents.Holder(
+        holder.session().name(), Optional.of(ClientKey.of(holder.session().client())));
   }
 
   private static Subject subject(CacheHolder holder) {

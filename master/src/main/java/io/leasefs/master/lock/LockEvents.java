@@ -1,6 +1,7 @@
 package io.leasefs.master.lock;
 
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.LockUpdate;
 import io.leasefs.master.state.LockTable;
 import io.leasefs.master.term.ClientLeaseEvents;
@@ -53,12 +54,14 @@ final class LockEvents {
   }
 
   private void granted(LockTable.Claim claim) {
-    String owner =
-        metadata
-            .read(view -> view.locks().session(claim.id().session()))
-            .map(LockTable.Session::owner)
-            .orElse("");
-    if (leaseEvents.granted(EventKind.LOCK_GRANTED, subject(claim), owner)) {
+    SessionId session = claim.id().session();
+    ClientLeaseEvents.Holder holder =
+        metadata.read(
+            view ->
+                new ClientLeaseEvents.Holder(
+                    view.locks().session(session).map(LockTable.Session::owner).orElse(""),
+                    view.locks().clientOf(session)));
+    if (leaseEvents.granted(EventKind.LOCK_GRANTED, subject(claim), holder)) {
       followed.put(claim.name(), claim);
     }
   }

@@ -1,5 +1,6 @@
 package io.leasefs.master.term;
 
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.SessionId;
@@ -21,11 +22,14 @@ public final class ClientLeaseEvents {
   /** A lease, or with an empty name a whole session. */
   public record Subject(SessionId session, String name) {}
 
+  /** The name that a client gave its session, and the client if the master knows it. */
+  public record Holder(String name, Optional<ClientKey> client) {}
+
   private final Clock clock;
   private final EventSink events;
 
   /** The holder of each lease whose grant was recorded. */
-  private final Map<Subject, String> followed = new HashMap<>();
+  private final Map<Subject, Holder> followed = new HashMap<>();
 
   private long spentUntilNanos;
 
@@ -36,7 +40,7 @@ public final class ClientLeaseEvents {
   }
 
   /** Records a grant if the rate allows it, and returns whether it did. */
-  public boolean granted(EventKind kind, Subject subject, String holder) {
+  public boolean granted(EventKind kind, Subject subject, Holder holder) {
     long now = clock.nanos();
     spentUntilNanos = Math.max(spentUntilNanos, now);
     if (spentUntilNanos - now >= BURST * NANOS_PER_GRANT || followed.size() >= MAX_FOLLOWED) {
@@ -50,7 +54,7 @@ public final class ClientLeaseEvents {
 
   /** Records an event if the grant was recorded. */
   public void changed(EventKind kind, Subject subject) {
-    String holder = followed.get(subject);
+    Holder holder = followed.get(subject);
     if (holder != null) {
       record(kind, subject, holder);
     }
@@ -63,9 +67,10 @@ public final class ClientLeaseEvents {
   }
 
   /** Records an event whatever the rate. */
-  public void record(EventKind kind, Subject subject, String holder) {
+  public void record(EventKind kind, Subject subject, Holder holder) {
     Map<String, String> fields = new HashMap<>();
-    fields.put("holder", holder);
+    fields.put("holder", holder.name());
+    holder.client().ifPresent(client -> fields.put("client", client.toString()));
     fields.put("session", subject.session().toString());
     if (!subject.name().isEmpty()) {
       fields.put("name", subject.name());
