@@ -77,7 +77,7 @@ final class ClientEvictCommand extends BaseCommand {
     Clients.Status status = details.status();
     String program = ClientText.program(status);
     warn(
-        "client %s%s%s is %s; every change or lock that it attempts will fail"
+        "client %s%s%s is %s; once it is evicted, its changes and locks fail"
             .formatted(
                 client,
                 program.isEmpty() ? "" : " (" + program + ")",

@@ -25,7 +25,11 @@ public final class Clients {
     /** It is overdue, or this leader has not heard from it yet. */
     SILENT,
     /** It has said that it closes. */
-    CLOSED
+    CLOSED,
+    /** Its eviction has begun. */
+    EVICTING,
+    /** Its eviction has finished, though it may still be running. */
+    EVICTED
   }
 
   /**

@@ -139,7 +139,7 @@ public final class ClientListing {
     steps += locks;
     return new Status(
         client.key(),
-        entry.map(one -> one.state(now)).orElse(State.SILENT),
+        state(client),
         entry.map(one -> one.descriptionAt(now)).orElse(ClientDescription.UNKNOWN),
         sessionName(client),
         client.identity(),
@@ -149,6 +149,13 @@ public final class ClientListing {
         locks,
         leases(client, true),
         leases(client, false));
+  }
+
+  private State state(Client client) {
+    if (view.evicted().contains(client.key())) {
+      return view.evicted().isFinished(client.key()) ? State.EVICTED : State.EVICTING;
+    }
+    return client.entry().map(one -> one.state(now)).orElse(State.SILENT);
   }
 
   private Optional<ClientKey> ceiling(ClientKey from, ClientKey last) {

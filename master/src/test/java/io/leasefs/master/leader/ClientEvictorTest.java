@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.Eviction.Stage;
 import io.leasefs.common.api.MasterApi;
@@ -136,6 +137,8 @@ class ClientEvictorTest {
     evict();
     world.pass(world.settings.clientTtlNanos() - SECOND);
     assertThat(evict()).isEqualTo(Stage.WRITERS);
+    assertThat(world.get(world.operator.getClient(KEY)).status().state())
+        .isEqualTo(Clients.State.EVICTING);
     assertThat(world.refusal(world.client.renew(world.clientId, open.session())))
         .isEqualTo(ErrorCode.FENCED);
     assertThat(world.refusal(mkdir(world.request(), "/d"))).isEqualTo(ErrorCode.FENCED);

@@ -247,7 +247,7 @@ public final class RandomOperations {
   /** Any level above the automatic one. */
   private FeatureLevel finalizedLevel() {
     int levels = FeatureLevel.NEWEST.number() - FeatureLevel.AUTOMATIC.number();
-    return new FeatureLevel(FeatureLevel.NEWEST.number() - Math.floorMod(wall, levels));
+    return new FeatureLevel(FeatureLevel.NEWEST.number() - Math.floorMod(wall / 3, levels));
   }
 
   private Operation restoreOperation() {
@@ -1234,6 +1234,9 @@ public final class RandomOperations {
   }
 
   private Operation lockOperation() {
+    if (wall % 7 == 0 && state.featureLevel().has(Feature.CLIENT_EVICTION)) {
+      return new Operation.BeginEviction(new ClientKey(1 + wall % 3));
+    }
     List<LockTable.Session> sessions = state.locks().sessions();
     if (sessions.size() < 2) {
       return new Operation.OpenLockSession(
