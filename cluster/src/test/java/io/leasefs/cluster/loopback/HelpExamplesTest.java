@@ -91,12 +91,18 @@ class HelpExamplesTest {
     }
   }
 
+  private static String examplesOf(String page) {
+    if (page.isEmpty()) {
+      return CommandTreeTest.tree().getUsageMessage().split("Examples:\n", 2)[1].split("\n\n", 2)[0];
+    }
+    String footer = String.join("\n", CommandTreeTest.spec(page).usageMessage().footer());
+    return footer.split("Examples:\n", 2)[1];
+  }
+
   @ParameterizedTest
   @MethodSource("pages")
   void examplesSucceed(String page) throws Exception {
-    CommandSpec spec =
-        page.isEmpty() ? CommandTreeTest.tree().getCommandSpec() : CommandTreeTest.spec(page);
-    String examples = String.join("\n", spec.usageMessage().footer()).split("Examples:\n", 2)[1];
+    String examples = examplesOf(page);
     // A failure to the left of && would not end the script.
     String script =
         examples.replace("# until Ctrl-C", "--deadline 200ms || test $? = 6").replace(" && ", "; ");
