@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Runs the examples of every help page with bash, in an empty directory and on an empty cluster. To
@@ -93,7 +92,10 @@ class HelpExamplesTest {
 
   private static String examplesOf(String page) {
     if (page.isEmpty()) {
-      return CommandTreeTest.tree().getUsageMessage().split("Examples:\n", 2)[1].split("\n\n", 2)[0];
+      return CommandTreeTest.tree()
+          .getUsageMessage()
+          .split("Examples:\n", 2)[1]
+          .split("\n\n", 2)[0];
     }
     String footer = String.join("\n", CommandTreeTest.spec(page).usageMessage().footer());
     return footer.split("Examples:\n", 2)[1];

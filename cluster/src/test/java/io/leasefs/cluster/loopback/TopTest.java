@@ -6,6 +6,8 @@ import com.google.common.base.Splitter;
 import com.google.common.collect.ObjectArrays;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.leasefs.client.FileReader;
+import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.SigningClient;
@@ -17,6 +19,7 @@ import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,6 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(180)
 class TopTest {
+  private static final int MIB = 1 << 20;
+
   @AutoClose private static InProcessCluster cluster;
 
   @TempDir Path home;
@@ -110,6 +115,29 @@ class TopTest {
           });
     } finally {
       done.set(true);
+    }
+  }
+
+  @Test
+  void dataThatBypassesTheMasterCountsExactly() throws Exception {
+    client.mkdirs("/exact");
+    for (int size : List.of(3 * MIB, 100)) {
+      try (FileWriter writer = client.create("/exact/" + size)) {
+        writer.write(new byte[size]);
+      }
+    }
+    try (LeaseFs reading = cluster.client();
+        FileReader large = reading.open("/exact/" + 3 * MIB);
+        InputStream small = reading.newInputStream("/exact/100")) {
+      large.readFully(MIB, ByteBuffer.allocate(5_000));
+      assertThat(large.stream().readAllBytes()).hasSize(3 * MIB);
+      assertThat(small.readAllBytes()).hasSize(100);
+
+      eventually(
+          () -> {
+            assertThat(total(id(client), "writtenBytes")).isEqualTo(3 * MIB + 100);
+            assertThat(total(id(reading), "readBytes")).isEqualTo(3 * MIB + 5_100);
+          });
     }
   }
 
@@ -190,6 +218,10 @@ class TopTest {
         Thread.sleep(500);
       }
     }
+  }
+
+  private static String id(LeaseFs fs) {
+    return ClientKey.of(fs.client()).toString();
   }
 
   private String idOf(String directory) {
