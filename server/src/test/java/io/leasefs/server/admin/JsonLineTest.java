@@ -23,7 +23,7 @@ class JsonLineTest {
   @Test
   void textIsEscaped() {
     assertThat(JsonLine.print("\"\\\n\r\t\u0001é😀\ud800"))
-        .isEqualTo("\"\\\"\\\\\\n\\r\\t\\u0001é😀\ud800\"");
+        .isEqualTo("\"\\\"\\\\\\n\\r\\t\\u0001é😀\\ud800\"");
   }
 
   @Test
