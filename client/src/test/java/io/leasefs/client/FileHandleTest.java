@@ -113,6 +113,16 @@ class FileHandleTest extends ClientFixture {
   }
 
   @Test
+  void writeToADirectoryFailsWithTheMastersRefusal() {
+    refuse("openForWrite", ErrorCode.IS_A_DIRECTORY);
+    FileStatus directory = fs.stat("/");
+    assertThat(directory.chunkBytes()).isZero();
+    try (FileHandle handle = client.handles().open(directory)) {
+      assertFails(ErrorCode.IS_A_DIRECTORY, () -> handle.writeThrough(0, ByteBuffer.allocate(10)));
+    }
+  }
+
+  @Test
   void unreportedLossFailsTheSyncOfALaterOpening() {
     FileHandle writer = client.handles().open(file);
     refuse("addChunk", ErrorCode.QUOTA_EXCEEDED);

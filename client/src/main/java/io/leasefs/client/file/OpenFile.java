@@ -582,7 +582,9 @@ public final class OpenFile {
     List<Extent> dropped = new ArrayList<>();
     synchronized (this) {
       unacknowledged.remove(extent);
-      if (!streaming && !extent.isAppend() && overwrittenChunks.size() < MANY_CHUNKS) {
+      // A directory can be opened too. It has no chunk size, and its writes fail.
+      boolean overwrites = chunkBytes > 0 && !streaming && !extent.isAppend();
+      if (overwrites && overwrittenChunks.size() < MANY_CHUNKS) {
         overwrittenChunks.add(extent.offset / chunkBytes);
       }
       if (failure != null && !extent.writers.isEmpty()) {

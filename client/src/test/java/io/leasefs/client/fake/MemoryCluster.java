@@ -146,7 +146,7 @@ public final class MemoryCluster {
         file.folder,
         file.length(),
         1,
-        chunkBytes,
+        file.folder ? 0 : chunkBytes,
         Durability.REPLICATED,
         0644,
         0,
