@@ -18,6 +18,7 @@ import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -132,6 +133,10 @@ final class ReplicaQueries {
           long leaseLeft = primary ? leaseEndNanos.getAsLong() - now : 0;
           ReplicaReport report = loop.report();
           ReplicaContent content = loop.content();
+          if (verify && report.state() == ReplicaState.SEALED && report.seal().isEmpty()) {
+            // After a restart, a replica computes its seal's checksum at its first event.
+            loop.step(new ReplicaEvent.Tick());
+          }
           loop.afterDisk(
               () ->
                   loop.volume()

@@ -119,7 +119,7 @@ public final class Readmission {
         return true;
       }
       for (Map.Entry<ServerId, ReplicaReport> one : reports.entrySet()) {
-        if (isIntact(entry, one.getKey(), one.getValue()) && mayHold(entry, one.getKey())) {
+        if (mayBeIntact(entry, one.getKey(), one.getValue()) && mayHold(entry, one.getKey())) {
           ReplicaVerifier.Result result =
               verifier.verify(
                   one.getKey(),
@@ -127,10 +127,12 @@ public final class Readmission {
                   one.getValue().replica(),
                   one.getValue().lengthBytes(),
                   lacksReplicas(entry));
-          if (result == ReplicaVerifier.Result.INTACT) {
-            readmit(entry, one.getKey(), one.getValue());
+          if (result == ReplicaVerifier.Result.PENDING) {
+            return true;
           }
-          if (result != ReplicaVerifier.Result.FAILED) {
+          if (result == ReplicaVerifier.Result.INTACT
+              && ReplicaFacts.isWhole(entry, one.getValue())) {
+            readmit(entry, one.getKey(), one.getValue());
             return true;
           }
           // The failure may be transient, and this may be the last whole replica.
@@ -188,9 +190,17 @@ public final class Readmission {
   }
 
   private boolean isIntact(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    return ReplicaFacts.isWhole(entry, report) && mayBeIntact(entry, server, report);
+  }
+
+  /**
+   * A restarted server reports a replica without its seal if the seal's checksum was not stored.
+   * The verification has it compute that checksum and report the seal.
+   */
+  private boolean mayBeIntact(ChunkEntry entry, ServerId server, ReplicaReport report) {
     return replicaFacts.isOutside(entry, server, report)
         && report.state() == ReplicaState.SEALED
-        && ReplicaFacts.isWhole(entry, report)
+        && (report.seal().isEmpty() || ReplicaFacts.isWhole(entry, report))
         && report.accepted() == entry.active().version()
         && report.committedSerial() >= entry.committedSerial()
         && report.lengthBytes() == entry.seal().orElseThrow().lengthBytes();
