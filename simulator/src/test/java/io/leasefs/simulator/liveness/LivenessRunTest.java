@@ -74,7 +74,7 @@ class LivenessRunTest {
             "an open chunk can be repaired only on the server whose disk failed",
             "COPY OPEN_CHUNK TWO_REACHABLE_SERVERS ONE_USABLE_MEMBER TARGET_BESIDE_FAILED_DISK"),
         kept(
-            6851,
+            29393,
             "a follower with a clock that is behind becomes the leader",
             "STEP_LOST_MASTER FOLLOWER_CLOCK_BEHIND",
             "ELECTION LEADER_CLOCK_BEHIND"),
@@ -83,12 +83,12 @@ class LivenessRunTest {
             "the best replica after a power cut is on an unreachable server",
             "RECOVERY UNCERTAIN_MEMBER UNREACHABLE_MEMBER DRAINING_UNREACHABLE_SERVER"),
         kept(
-            13771,
+            11478,
             "a leader fails just after its clock has jumped backwards",
             "STEP_LOST_MASTER LEADER_CLOCK_BEHIND",
             "ELECTION FOLLOWER_CLOCK_BEHIND"),
         kept(
-            87001542,
+            802237,
             "an unreachable server with a member of a stripe is drained",
             "COPY IN_STRIPE UNREACHABLE_MEMBER DRAINING_UNREACHABLE_SERVER"),
         kept(
@@ -101,14 +101,14 @@ class LivenessRunTest {
             "all peers that probe a working server are unreachable",
             "RECOVERY TWO_UNREACHABLE_SERVERS NO_WORKING_DISK ONE_USABLE_MEMBER"),
         kept(
-            19873,
+            226168,
             "a master starts with a clock that is behind, leads briefly and fails",
             "START_WITH_WRONG_CLOCK",
             "ELECTION LEADER_CLOCK_BEHIND",
             "STEP_LOST_MASTER LEADER_CLOCK_BEHIND",
             "ELECTION FOLLOWER_CLOCK_BEHIND"),
         kept(
-            87011796,
+            231794,
             "disks return one by one while the other replicas are unreachable",
             "DISK_RETURN ONE_OF_TWO_DISKS_FAILED TWO_UNREACHABLE_SERVERS"),
         kept(
