@@ -23,7 +23,9 @@ final class HelpPage {
   /** Installs this layout for the command's help. */
   static void configureHelp(CommandSpec spec) {
     UsageMessageSpec usage = spec.usageMessage();
-    usage.footer(reflow(usage.footer()).toArray(String[]::new));
+    List<String> footer = reflow(usage.footer());
+    usage.footer(footer.toArray(String[]::new));
+    usage.footerHeading(footer.isEmpty() || footer.getFirst().isEmpty() ? "" : "%n");
     usage
         .sectionMap()
         .put(UsageMessageSpec.SECTION_KEY_SYNOPSIS, help -> synopsis(help.commandSpec()));

@@ -60,6 +60,13 @@ class CommandTreeTest {
             });
   }
 
+  @ParameterizedTest
+  @MethodSource("commands")
+  void oneBlankLineFollowsTheExitCodes(String command) {
+    assertThat(spec(command).commandLine().getUsageMessage())
+        .containsPattern("\nExit codes: those.*\n(  .*\n)*(\n.|\\z)");
+  }
+
   static CommandSpec spec(String command) {
     CommandLine at = TREE;
     for (String word : words(command)) {
