@@ -273,6 +273,7 @@ class LoopbackErrorsTest {
     assertThat(e.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
     assertThat(e)
         .hasMessage(at + " is another kind or version of server: it does not offer Inspect");
+    assertThat(e.hint().toString()).contains("older release", "check the address");
   }
 
   @Test

@@ -247,7 +247,8 @@ public final class StatusMapper {
               ErrorCode.INVALID_ARGUMENT,
               ErrorReason.UNSUPPORTED,
               address + " is another kind or version of server: it does not offer " + call,
-              "check the address: a client needs a master's port, not a chunkserver's",
+              "upgrade the cluster if 'leasefs version --check-cluster' shows an older release, or"
+                  + " else check the address: a client needs a master's port, not a chunkserver's",
               status.getCause());
       case RESOURCE_EXHAUSTED ->
           new LeaseFsException(
