@@ -27,8 +27,8 @@ import picocli.CommandLine.Option;
         clients report, which nothing verifies. REQ/S counts the changes and cached lookups that the
         master has answered. With TLS, a user sees only that user's clients.
 
-        On a terminal the view is renewed until Ctrl-C. Otherwise, and with --json, the command
-        prints one sample and exits.
+        On a terminal the view is renewed until Ctrl-C, and what does not fit in the window is cut
+        off. Otherwise, and with --json, the command prints one sample and exits.
 
         Examples:
           leasefs top
@@ -36,7 +36,6 @@ import picocli.CommandLine.Option;
           leasefs top --json
         """)
 final class TopCommand extends BaseCommand {
-  private static final String CLEAR_SCREEN = "\033[H\033[2J";
   private static final int ROWS_OF_EACH_TABLE = 5;
   private static final int ROWS_OF_ONE_TABLE = 20;
 
@@ -116,10 +115,9 @@ final class TopCommand extends BaseCommand {
     } else {
       // One write, so that the screen does not flicker.
       ByteArrayOutputStream frame = new ByteArrayOutputStream();
-      frame.writeBytes((fullScreen ? CLEAR_SCREEN : "").getBytes(UTF_8));
       new ActivityTables(new Output(frame, out().format(), false), sample).printAll(tables);
-      frame.writeBytes((watch && !fullScreen ? "\n" : "").getBytes(UTF_8));
-      out().bytes(frame.toByteArray());
+      String text = frame.toString(UTF_8);
+      out().bytes((fullScreen ? Screen.showing(text) : text + (watch ? "\n" : "")).getBytes(UTF_8));
     }
     out().flush();
   }
