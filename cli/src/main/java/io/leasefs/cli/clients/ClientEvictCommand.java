@@ -75,6 +75,10 @@ final class ClientEvictCommand extends BaseCommand {
       return;
     }
     Clients.Status status = details.status();
+    if (status.state() == Clients.State.EVICTED) {
+      warn("client " + client + " is already evicted");
+      return;
+    }
     String program = ClientText.program(status);
     warn(
         "client %s%s%s is %s; once it is evicted, its changes and locks fail"
@@ -89,6 +93,8 @@ final class ClientEvictCommand extends BaseCommand {
     if (more > 0) {
       warn("it holds " + more + " more; see 'leasefs client get " + client + "'");
     }
+    // A mount buffers writes to a file before it opens the file at the master.
+    warn("any file that it has open may lose unsynced writes, even if it is not named here");
   }
 
   private static String lossOf(Clients.Holding held) {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
         """
         A column with * has what the client says about itself, which nothing verifies. IDENTITY is
         the name in its certificate, and ADDRESS is where its requests come from. FILES counts the
-        files that are open for writing. With TLS, a user sees only that user's clients.
+        files that it is writing. With TLS, a user sees only that user's clients.
 
         Examples:
           leasefs client ls

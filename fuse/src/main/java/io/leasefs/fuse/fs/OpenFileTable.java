@@ -217,8 +217,13 @@ final class OpenFileTable implements AutoCloseable {
 
   private void lost(FileId id, LeaseFsException cause) {
     lastLoss.set(cause);
-    log.warn("buffered writes failed file={} code={}: {}", id, cause.code(), cause.getMessage());
     OpenInode file = files.get(id);
+    log.warn(
+        "buffered writes failed file={} path={} code={}: {}",
+        id,
+        file == null ? "unknown" : file.inode.path.text(),
+        cause.code(),
+        cause.getMessage());
     if (file != null) {
       file.pages.discard();
     }

@@ -1,0 +1,95 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.leasefs.cli.command.Waiting;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.api.ClientKey;
+import io.leasefs.fuse.Mount;
+import io.leasefs.fuse.MountOptions;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** What {@code leasefs client evict} and an evicted mount say about lost writes. */
+@Tag("slow")
+@Timeout(180)
+class EvictCommandTest {
+  @AutoClose private static InProcessCluster cluster;
+
+  @TempDir Path home;
+  @TempDir Path mountPoint;
+
+  @BeforeAll
+  static void startCluster() throws Exception {
+    cluster = InProcessCluster.start(3);
+  }
+
+  @Test
+  void itWarnsOfUnlistedFilesUntilTheClientIsEvicted() {
+    try (LeaseFs victim = cluster.client()) {
+      victim.mkdirs("/before");
+      String id = ClientKey.of(victim.client()).toString();
+
+      CommandLineRun refused = run("client", "evict", id).mustBe(2);
+      assertThat(refused.err()).contains("any file that it has open", "not confirmed");
+      victim.mkdirs("/still-allowed");
+
+      run("client", "evict", id, "--yes").mustBe(0);
+      CommandLineRun again = run("client", "evict", id, "--yes").mustBe(0);
+      assertThat(again.err()).contains("is already evicted").doesNotContain("once it is", "lost");
+    }
+  }
+
+  @Test
+  void theLogOfAnEvictedMountNamesTheFileThatLostWrites() throws Exception {
+    MountTest.requireFuse();
+    Logger logger = (Logger) LoggerFactory.getLogger("io.leasefs.fuse.fs.OpenFileTable");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress()));
+    try (Mount _ = Mount.open(config, mountPoint, MountOptions.of("/"))) {
+      String script =
+          "exec 3>\"$0\"; echo a >&3; sync \"$0\"; echo; read -r; echo b >&3; exec 3>&-";
+      Process program =
+          new ProcessBuilder("bash", "-c", script, mountPoint.resolve("journal").toString())
+              .start();
+      try {
+        assertThat(program.getInputStream().read()).isEqualTo('\n');
+        new Waiting("the mount in the list", 120_000_000_000L).until(() -> mountId().isPresent());
+        run("client", "evict", mountId().orElseThrow(), "--yes").mustBe(0);
+      } finally {
+        program.getOutputStream().close();
+        program.waitFor();
+      }
+    } finally {
+      logger.detachAppender(log);
+    }
+    assertThat(log.list).anyMatch(line -> line.getFormattedMessage().contains("path=/journal "));
+  }
+
+  private Optional<String> mountId() {
+    return run("client", "ls").mustBe(0).outLines().stream()
+        .filter(row -> row.contains(mountPoint.toString()))
+        .map(row -> row.substring(0, ClientKey.DIGITS))
+        .findFirst();
+  }
+
+  private CommandLineRun run(String... arguments) {
+    String master = cluster.masterAddress().toString();
+    return new Shell(Map.of("HOME", home.toString(), "LEASEFS_MASTER", master)).run(arguments);
+  }
+}
