@@ -213,6 +213,8 @@ public final class RestoreWorkload {
         .filter(file -> !file.path().isWithin(QuotaWorkload.ROOT))
         .filter(file -> AllowanceWorkload.LIMITED.stream().noneMatch(file.path()::isWithin))
         .filter(file -> Trees.snapshotOf(file.path()).isEmpty())
+        // I18 expects two replicas, but a mirror's empty notes ask for only one.
+        .filter(file -> file.replication() > 1)
         .filter(file -> appended.add(file.id())) // A file may have several names.
         .limit(APPENDED_FILES)
         .forEach(file -> append(client, file));
