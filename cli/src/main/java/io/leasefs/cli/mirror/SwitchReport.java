@@ -18,6 +18,7 @@ final class SwitchReport {
     QUOTA,
     SCHEDULE,
     ERASURE_POLICY,
+    REPLICATION,
     BUCKET_SETTINGS,
     S3_KEY,
     USER,

@@ -4,6 +4,7 @@ import com.google.common.collect.Iterables;
 import io.leasefs.cli.mirror.SwitchReport.Kind;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.MirrorApi.State;
@@ -13,6 +14,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -51,7 +53,8 @@ final class SwitchSurvey {
     LeaseFs.join(Mirror.checkPair(from.site(), to.site()));
     checkState(from, status(from));
     checkState(to, status(to));
-    walk(from.fs().stat(from.directory().text()));
+    ClusterStatus standby = LeaseFs.join(to.fs().admin().status());
+    walk(from.fs().stat(from.directory().text()), FileDefaults.NONE, standby);
     compareSchedules();
     compareErasurePolicies();
     compareUsers();
@@ -88,7 +91,7 @@ final class SwitchSurvey {
   }
 
   /** No request lists quotas or users, so this visits every entry. */
-  private void walk(FileStatus entry) {
+  private void walk(FileStatus entry, FileDefaults ofParent, ClusterStatus standby) {
     if (!entry.owner().isEmpty() && owners.size() < MAX_USERS) {
       owners.add(entry.owner());
     }
@@ -98,13 +101,34 @@ final class SwitchSurvey {
       }
     }
     if (entry.isDirectory()) {
+      FileDefaults defaults = entry.fileDefaults();
+      if (defaults.replication() != ofParent.replication()) {
+        checkReplication(entry.path(), defaults.replication(), standby);
+      }
       Tolerated.run(
           () -> {
             compareQuotas(entry.path());
-            from.fs().entries(entry.path().text()).forEach(this::walk);
+            from.fs().entries(entry.path().text()).forEach(child -> walk(child, defaults, standby));
           },
           ErrorCode.NOT_FOUND,
           ErrorCode.NOT_A_DIRECTORY);
+    }
+  }
+
+  /** Rounds copy this default but do not use it, so it first matters after the switch. */
+  private void checkReplication(FilePath directory, int replicas, ClusterStatus standby) {
+    int servers = standby.nodesLive();
+    if (replicas > servers) {
+      // A new chunk needs two servers, and may use a draining one.
+      boolean fails = servers + standby.nodesDraining() < 2;
+      report.differs(
+          Kind.REPLICATION,
+          to.label(to.counterpart(from, directory)),
+          "its default is %s, but its cluster has %s, so %s; add chunkservers, or lower it with 'leasefs defaults set -R'"
+              .formatted(
+                  Quantities.count(replicas, "replica", "replicas"),
+                  Quantities.count(servers, "live chunkserver", "live chunkservers"),
+                  fails ? "writes would fail" : "new files would be under-replicated"));
     }
   }
 

@@ -76,13 +76,17 @@ class SwitchDryRunTest {
   }
 
   @Test
-  void aFileThatTheStandbyCannotReadIsNamed() throws Exception {
+  void aStandbyWithOneServerIsToldWhatItCannotWriteOrRead() throws Exception {
     try (InProcessCluster other = InProcessCluster.start(1, "--replication", "1")) {
       run("context add far " + other.masterAddress()).mustBe(0);
       shell.pipe(new byte[1], "--context", "dr", "put", "-p", "-", "/g/precious").mustBe(0);
       run("mirror run dr:/g far:/g --once").mustBe(0);
       String dryRun = "mirror switch dr:/g far:/g --dry-run";
       assertThat(run(dryRun).mustBe(0).out()).contains("0 findings");
+
+      run("--context dr defaults set --replication 2 /g").mustBe(0);
+      assertThat(run(dryRun + " -o jsonl").mustBe(0).out())
+          .contains("\"kind\":\"replication\"", "1 live chunkserver, so writes would fail");
 
       other.stopChunkServer(other.names().getFirst());
 
@@ -91,6 +95,20 @@ class SwitchDryRunTest {
       }
       assertThat(run(dryRun).mustBe(10).out()).contains("refused: far:/g: ", "(precious)");
     }
+  }
+
+  @Test
+  void aDefaultOfMoreReplicasThanTheStandbyHasServersIsListed() {
+    run("mkdir -p /h/fits /h/wide/inherits").mustBe(0);
+    run("defaults set --replication 4 /h/fits").mustBe(0);
+    run("defaults set -R --replication 5 /h/wide").mustBe(0);
+    run("mirror run /h dr:/i --once").mustBe(0);
+
+    assertThat(run("mirror switch /h dr:/i --dry-run").mustBe(0).out())
+        .contains(
+            "dr:/i/wide: its default is 5 replicas, but its cluster has 4 live chunkservers, so"
+                + " new files would be under-replicated",
+            "1 finding");
   }
 
   @Test
