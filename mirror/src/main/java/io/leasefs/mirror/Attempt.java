@@ -5,7 +5,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -49,6 +51,15 @@ final class Attempt {
 
   boolean isAborted() {
     return aborted != null;
+  }
+
+  /** Why it has lost its lock or its admission. Its present request may take long to end. */
+  Optional<LeaseFsException> fenced() {
+    return Optional.ofNullable(aborted).filter(Attempt::fences);
+  }
+
+  static boolean fences(LeaseFsException failure) {
+    return failure.code() == ErrorCode.FENCED || failure.code() == ErrorCode.NOT_FOUND;
   }
 
   /** Fails if the attempt has been aborted. */

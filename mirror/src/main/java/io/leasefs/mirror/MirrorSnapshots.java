@@ -78,13 +78,14 @@ final class MirrorSnapshots {
 
   /**
    * The first snapshot of millions of files outlasts a request's timeout. The master continues it,
-   * so this keeps asking for the same name. A new round would delete it and start from nothing.
+   * so this keeps asking for the same name. A new round would delete it and start from nothing. An
+   * aborted attempt does not ask again.
    */
-  CompletableFuture<Void> create(String name) {
-    return create(name, MAX_TIMEOUTS);
+  CompletableFuture<Void> create(Attempt attempt, String name) {
+    return create(attempt, name, MAX_TIMEOUTS);
   }
 
-  private CompletableFuture<Void> create(String name, int timeoutsLeft) {
+  private CompletableFuture<Void> create(Attempt attempt, String name, int timeoutsLeft) {
     return site.change((master, id) -> master.createSnapshot(id, directory, name))
         .thenAccept(_ -> {})
         .exceptionallyCompose(
@@ -95,8 +96,10 @@ final class MirrorSnapshots {
                           name,
                           () ->
                               timeoutsLeft > 1
-                                  ? UnsealableFiles.requireNone(site)
-                                      .thenCompose(_ -> create(name, timeoutsLeft - 1))
+                                  ? attempt
+                                      .check()
+                                      .thenCompose(_ -> UnsealableFiles.requireNone(site))
+                                      .thenCompose(_ -> create(attempt, name, timeoutsLeft - 1))
                                   : failedFuture(failure));
                   case ALREADY_EXISTS -> unlessTaken(name, () -> failedFuture(failure));
                   default -> failedFuture(failure);

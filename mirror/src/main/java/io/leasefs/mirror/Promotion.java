@@ -64,7 +64,7 @@ final class Promotion {
     String base = site.snapshots().newName(side.rounds());
     return side.step(new MirrorStep.BeginPromotion(force))
         .thenCompose(_ -> new Rollback(attempt, side).run())
-        .thenCompose(_ -> side.snapshot(base, new Progress("", List.of(base))))
+        .thenCompose(_ -> side.snapshot(attempt, base, new Progress("", List.of(base))))
         .thenCompose(_ -> awaitLease(side))
         .thenApply(_ -> new Round(side.rounds(), base, side.lastRound().takenMillis()))
         .thenCompose(round -> side.step(new MirrorStep.Promote(round, Progress.NONE)))

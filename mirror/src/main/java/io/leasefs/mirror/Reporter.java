@@ -71,6 +71,13 @@ final class Reporter {
     return new Gaps(found.skipped(), causes, found.unreadable()).describe();
   }
 
+  /** Takes a file that a check has found. A check can take minutes if there are many. */
+  synchronized void standbyCannotRead(String path, BooleanSupplier isCurrent) {
+    if (gaps.isEmpty()) {
+      standbyChecked("the standby cannot read at least 1 file (" + path + ")", isCurrent);
+    }
+  }
+
   /** Takes the result of a check between rounds, unless a later round has ended meanwhile. */
   synchronized void standbyChecked(String found, BooleanSupplier isCurrent) {
     if (isCurrent.getAsBoolean()) {
@@ -83,7 +90,9 @@ final class Reporter {
     return !error.isEmpty();
   }
 
-  private synchronized Report current(long nowNanos) {
+  /** A fenced attempt vouches for nothing, because the sides may have changed roles. */
+  private synchronized Report current(Attempt attempt) {
+    long nowNanos = attempt.now();
     Optional<TreeTransfer.Totals> totals = transfer.map(TreeTransfer::totals);
     long bytesSent = totals.map(TreeTransfer.Totals::bytesSent).orElse(0L);
     if (nowNanos - startNanos < RECOVERY_NANOS) {
@@ -92,7 +101,9 @@ final class Reporter {
       error = "";
     }
     String known = nextGaps.isEmpty() ? gaps : nextGaps;
-    String text = error.isEmpty() || known.isEmpty() ? error + known : error + "; " + known;
+    String failure =
+        error.isEmpty() ? attempt.fenced().map(Throwable::getMessage).orElse("") : error;
+    String text = failure.isEmpty() || known.isEmpty() ? failure + known : failure + "; " + known;
     return new Report(
         totals.map(TreeTransfer.Totals::bytesLeft).orElse(0L),
         Ascii.truncate(text, MirrorApi.MAX_TEXT, "..."));
@@ -105,8 +116,7 @@ final class Reporter {
         .exceptionallyCompose(
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
-              if ((failure.code() == ErrorCode.FENCED || failure.code() == ErrorCode.NOT_FOUND)
-                  && side.keepsToken(token)) {
+              if (Attempt.fences(failure) && side.keepsToken(token)) {
                 attempt.abort(failure);
               }
               return Async.done();
@@ -114,6 +124,6 @@ final class Reporter {
   }
 
   private CompletableFuture<Void> send(Side side, Attempt attempt) {
-    return side.site.mirrors().report(side.state(), () -> current(attempt.now()));
+    return side.site.mirrors().report(side.state(), () -> current(attempt));
   }
 }

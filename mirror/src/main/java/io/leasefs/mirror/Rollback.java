@@ -44,7 +44,7 @@ final class Rollback {
                 empty
                     ? Async.done()
                     : new UnsealableFiles(attempt, site, /* ofUsers= */ true)
-                        .removeFor(() -> site.snapshots().create(name))
+                        .removeFor(() -> site.snapshots().create(attempt, name))
                         .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
   }
 
@@ -55,7 +55,7 @@ final class Rollback {
     String present = site.snapshots().newName(standby.rounds());
     return new UnsealableFiles(
             attempt, site, /* ofUsers= */ before.stage() == StandbyProgress.Stage.DIVERGED)
-        .removeFor(() -> standby.snapshot(present, before.pinning(present)))
+        .removeFor(() -> standby.snapshot(attempt, present, before.pinning(present)))
         .thenCompose(_ -> TreeTransfer.firstPhase(site.files(), site.files()))
         .thenApply(
             phase -> new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, phase, present, 0))

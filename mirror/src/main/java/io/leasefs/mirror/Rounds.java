@@ -206,7 +206,7 @@ final class Rounds {
     String name = source.site.snapshots().newName(number());
     long takenMillis = source.site.edges().clock().wallMillis();
     return source
-        .snapshot(name, new Progress("", List.of(name)))
+        .snapshot(attempt, name, new Progress("", List.of(name)))
         .thenCompose(_ -> TreeTransfer.firstPhase(source.site.files(), standby.site.files()))
         .thenApply(
             phase -> new StandbyProgress(StandbyProgress.Stage.COPYING, phase, name, takenMillis))
@@ -307,7 +307,7 @@ final class Rounds {
   private CompletableFuture<Round> snapshotStandby(Round sent) {
     String name = standby.site.snapshots().newName(sent.number());
     return standby
-        .snapshot(name, StandbyProgress.of(standby.state()).pinning(name))
+        .snapshot(attempt, name, StandbyProgress.of(standby.state()).pinning(name))
         .thenApply(_ -> new Round(sent.number(), name, sent.takenMillis()));
   }
 

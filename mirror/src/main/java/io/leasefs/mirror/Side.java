@@ -100,10 +100,10 @@ final class Side {
    * Takes a snapshot that {@code pinning} names. Its name is logged first, so that a former mirror
    * cannot delete it, and leftovers go before it, so that failures do not pile up snapshots.
    */
-  CompletableFuture<Void> snapshot(String name, Progress pinning) {
+  CompletableFuture<Void> snapshot(Attempt attempt, String name, Progress pinning) {
     return save(pinning)
         .thenCompose(_ -> deleteUnusedSnapshots())
-        .thenCompose(_ -> site.snapshots().create(name));
+        .thenCompose(_ -> site.snapshots().create(attempt, name));
   }
 
   CompletableFuture<Void> deleteUnusedSnapshots() {

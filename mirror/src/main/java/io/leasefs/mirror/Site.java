@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -41,9 +42,13 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   /** Returns the files that the last round in this state of a standby does not protect. */
   public CompletableFuture<Gaps> gaps(State state) {
+    return gaps(state, _ -> {});
+  }
+
+  CompletableFuture<Gaps> gaps(State state, Consumer<String> onUnreadable) {
     return state
         .lastRound()
-        .map(round -> UnreadableSearch.inSnapshot(this, round.snapshot()))
+        .map(round -> UnreadableSearch.inSnapshot(this, round.snapshot(), onUnreadable))
         .orElse(completedFuture(UnreadableFiles.NONE))
         .thenApply(unreadable -> new Gaps(state.gaps(), unreadable));
   }

@@ -4,6 +4,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Looks for {@link Gaps} in the last round, so that a loss is reported before the next one. */
 final class StandbyWatch {
@@ -29,9 +30,13 @@ final class StandbyWatch {
       return Async.done();
     }
     State state = standby.state();
+    BooleanSupplier isCurrent =
+        () ->
+            standby.state().lastRound().equals(state.lastRound())
+                && standby.state().gaps().equals(state.gaps());
     return standby
         .site
-        .gaps(state)
+        .gaps(state, path -> reporter.standbyCannotRead(path, isCurrent))
         .thenApply(reporter::describe)
         .exceptionally(thrown -> describe(Futures.failureOf(thrown)))
         .thenAccept(
@@ -40,11 +45,7 @@ final class StandbyWatch {
                   Math.min(
                       PAUSE_FACTOR * (attempt.now() - begun), state.settings().intervalNanos());
               dueNanos = attempt.now() + pause;
-              reporter.standbyChecked(
-                  text,
-                  () ->
-                      standby.state().lastRound().equals(state.lastRound())
-                          && standby.state().gaps().equals(state.gaps()));
+              reporter.standbyChecked(text, isCurrent);
             });
   }
 

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Finds the {@link UnreadableFiles} of a tree with {@code fsck}. It reads no data, and needs only
@@ -36,6 +37,7 @@ final class UnreadableSearch {
 
   private final Site site;
   private final FilePath root;
+  private final Consumer<String> onFound;
   private final Set<ServerId> brieflyDown = new HashSet<>();
   private final Queue<Finding> findings = new ArrayDeque<>();
   private final List<String> lost = new ArrayList<>();
@@ -45,18 +47,25 @@ final class UnreadableSearch {
   private String after = "";
   private FilePath lastFound = FilePath.ROOT;
 
-  private UnreadableSearch(Site site, FilePath root) {
+  private UnreadableSearch(Site site, FilePath root, Consumer<String> onFound) {
     this.site = site;
     this.root = root;
+    this.onFound = onFound;
   }
 
   static CompletableFuture<UnreadableFiles> inSnapshot(Site site, String name) {
-    return new UnreadableSearch(site, SnapshotApi.path(site.directory(), name)).run();
+    return inSnapshot(site, name, _ -> {});
+  }
+
+  /** Also passes on each path as soon as it is found, because each takes a request. */
+  static CompletableFuture<UnreadableFiles> inSnapshot(
+      Site site, String name, Consumer<String> onFound) {
+    return new UnreadableSearch(site, SnapshotApi.path(site.directory(), name), onFound).run();
   }
 
   /** Searches the present files, without the snapshots and the trash. */
   static CompletableFuture<UnreadableFiles> inDirectory(Site site) {
-    return new UnreadableSearch(site, site.directory()).run();
+    return new UnreadableSearch(site, site.directory(), _ -> {}).run();
   }
 
   private CompletableFuture<UnreadableFiles> run() {
@@ -160,8 +169,9 @@ final class UnreadableSearch {
             || chunk.layout().configuration().members().stream()
                 .anyMatch(member -> brieflyDown.contains(member.server()));
     List<String> names = file.names();
-    (mayReturn ? waiting : lost)
-        .add(String.join("/", names.subList(root.names().size(), names.size())));
+    String path = String.join("/", names.subList(root.names().size(), names.size()));
+    (mayReturn ? waiting : lost).add(path);
+    onFound.accept(path);
   }
 
   private boolean isLive() {

@@ -6,6 +6,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.mirror.MirrorEvent;
 import io.leasefs.simulator.world.ChunkNode;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A leader must not take an outdated report for the present state of the mirror. */
@@ -48,6 +49,43 @@ class MirrorReportsTest extends MirrorFixture {
 
     assertThat(error(mainUser)).contains("(lost)");
     assertThat(error(drUser)).contains("(lost)");
+  }
+
+  @Test
+  void lossIsReportedBeforeAllLostFilesHaveBeenListed() {
+    for (int i = 0; i < 200; i++) {
+      put(mainUser, "more" + i);
+    }
+    Program service = new Program(OPTIONS.withInterval(Duration.ofSeconds(900)));
+    var _ = service.run();
+    service.await(1, MirrorEvent.RoundCompleted.class);
+    script
+        .dr
+        .world
+        .network()
+        .slow(service.process.host(), script.dr.world.masters().first(), SECOND);
+
+    loseDisks(script.dr);
+
+    assertThat(List.of(error(mainUser), error(drUser))).allMatch(text -> text.contains("(first"));
+  }
+
+  @Test
+  void formerSourceIsNotOkWhileTheMirrorStillWaitsForItsSnapshot() {
+    Program service = service(OPTIONS);
+    var log = script.await(mainUser.create(DATA.child("log")));
+    script.await(log.append(content("log")));
+    script.main.world.chunkServers().nodes().forEach(script.main.world.disks()::wipe);
+    script.main.pass(3 * SECOND);
+
+    promote();
+    script.main.pass(3 * SECOND);
+
+    assertThat(service.told(MirrorEvent.Retrying.class)).as("it still waits").isEmpty();
+    assertThat(error(mainUser)).contains("taken over");
+    service.await(1, MirrorEvent.Retrying.class);
+    assertThat(service.told(MirrorEvent.Retrying.class).getFirst().failure())
+        .hasMessageContaining("taken over");
   }
 
   private long lastRoundOfStandby() {
