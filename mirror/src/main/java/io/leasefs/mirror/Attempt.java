@@ -44,8 +44,13 @@ final class Attempt {
     this.lockToken = lockToken;
   }
 
+  /** The first reason stays. */
   void abort(LeaseFsException reason) {
-    aborted = reason;
+    synchronized (this) {
+      if (aborted == null) {
+        aborted = reason;
+      }
+    }
     interrupt.run();
   }
 

@@ -55,8 +55,13 @@ final class MirrorLock {
         .thenCompose(_ -> one.identity().thenCombine(other.identity(), ORDER::compare))
         .thenApply(order -> new MirrorLock(attempt, order < 0 ? one : other, use))
         .thenCompose(
-            lock ->
-                Async.andFinally(lock.acquire().thenCompose(_ -> work.get()), lock.locks::close));
+            lock -> Async.andFinally(lock.acquire().thenCompose(_ -> work.get()), lock::release));
+  }
+
+  /** Ends the attempt first, so that no report takes the release for a loss of the lock. */
+  private CompletableFuture<Boolean> release() {
+    attempt.abort(new LeaseFsException(ErrorCode.INTERNAL, "the mirror has released its lock"));
+    return locks.close();
   }
 
   private CompletableFuture<Void> acquire() {
