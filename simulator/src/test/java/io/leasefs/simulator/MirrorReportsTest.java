@@ -56,7 +56,7 @@ class MirrorReportsTest extends MirrorFixture {
     for (int i = 0; i < 200; i++) {
       put(mainUser, "more" + i);
     }
-    Program service = new Program(OPTIONS.withInterval(Duration.ofSeconds(900)));
+    Program service = new Program(OPTIONS.withInterval(Duration.ofMinutes(15)));
     var _ = service.run();
     service.await(1, MirrorEvent.RoundCompleted.class);
     script
