@@ -70,6 +70,20 @@ class EvictionScenariosTest {
   }
 
   @Test
+  void writeThatTheClientAbandonedByClosingIsDecidedToo() {
+    victim.appendAndWait(SECOND);
+    script.world.network().clog(primary(), script.secondaries(script.chunk()).getFirst().host());
+    long version = script.chunk().active().version();
+    victim.append(100);
+    script.pass(10 * MILLI);
+    victim.close();
+
+    evict();
+
+    assertThat(script.chunk().active().version()).isGreaterThan(version);
+  }
+
+  @Test
   void evictionWaitsForASilentServerEvenIfTheClientHasNoFileOpenThere() {
     victim.appendAndWait(SECOND);
     ChunkNode silent =

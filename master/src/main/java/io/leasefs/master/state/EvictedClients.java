@@ -25,23 +25,12 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 
-/**
- * The logged state of evictions (protocol, section 20). The public methods only read.
- *
- * <p>A client may be evicted after its sessions have expired, while a chunk still has its writes in
- * flight. The files that every ended session has left open are therefore kept too, for as long as
- * the results of its requests.
- */
+/** The logged state of evictions (protocol, section 20). The public methods only read. */
 public final class EvictedClients {
   /** Beyond this many finished evictions, the oldest is forgotten. */
   static final int MAX_FINISHED = 10_000;
 
   static final int MAX_UNFINISHED = 1_000;
-
-  /** Beyond this many, only the files of evicted clients are added. */
-  private static final int MAX_LEFT_OPEN = 100_000;
-
-  private record LeftOpen(ClientKey client, long file) {}
 
   private final RequestHistory history;
   private final CacheSessionTable cacheSessions;
@@ -50,11 +39,7 @@ public final class EvictedClients {
   private final ChunkTable chunks;
   private final Set<ClientKey> unfinished = new LinkedHashSet<>();
   private final SequencedSet<ClientKey> finished = new LinkedHashSet<>();
-
-  /** Each with the ordinal at which it was last added. */
-  private final NavigableMap<LeftOpen, Long> leftOpen =
-      new TreeMap<>(Comparator.comparing(LeftOpen::client).thenComparingLong(LeftOpen::file));
-
+  private final FormerWriters formerWriters;
   private long requiredWatermark;
 
   EvictedClients(
@@ -68,6 +53,7 @@ public final class EvictedClients {
     this.locks = locks;
     this.namespace = namespace;
     this.chunks = chunks;
+    this.formerWriters = new FormerWriters(file -> !chunks.inUse(file).isEmpty());
   }
 
   /** Whether the client's eviction has begun, or finished. */
@@ -94,10 +80,11 @@ public final class EvictedClients {
     return requiredWatermark;
   }
 
-  /** The chunks that are open, or have a lease, in the files that the client has left open. */
+  /** The chunks that are open, or have a lease, in the files that the client has had open. */
   public List<ChunkEntry> chunksLeftOpen(ClientKey client) {
-    return filesOf(client).keySet().stream()
-        .flatMap(left -> chunks.inUse(new FileId(left.file)).stream())
+    return formerWriters
+        .filesOf(client)
+        .flatMap(file -> chunks.inUse(file).stream())
         .map(chunks::get)
         .toList();
   }
@@ -129,8 +116,6 @@ public final class EvictedClients {
     }
     unfinished.add(client);
     requiredWatermark = ordinal;
-    // The client may yet close these files without waiting for its writes.
-    history.sessionsOf(client.value()).forEach(session -> leave(client, session, ordinal));
     return new OperationResult.Counted(1);
   }
 
@@ -143,7 +128,6 @@ public final class EvictedClients {
     if (!unfinished.remove(client)) {
       return new OperationResult.Counted(0);
     }
-    filesOf(client).clear();
     finished.add(client);
     if (finished.size() > MAX_FINISHED) {
       finished.removeFirst();
@@ -153,31 +137,21 @@ public final class EvictedClients {
 
   /** Called before the session's files are closed. */
   void sessionEnding(ClientKey client, SessionId session, long ordinal) {
-    if (namespace.has(Feature.CLIENT_EVICTION)) {
-      leave(client, session, ordinal);
-    }
+    namespace.writers().openFiles(session).forEach(file -> closed(file, client));
     if (contains(client)) {
       requiredWatermark = ordinal;
     }
   }
 
-  private void leave(ClientKey client, SessionId session, long ordinal) {
-    for (FileId file : namespace.writers().openFiles(session)) {
-      if (!chunks.inUse(file).isEmpty() && (leftOpen.size() < MAX_LEFT_OPEN || contains(client))) {
-        leftOpen.put(new LeftOpen(client, file.value()), ordinal);
-      }
+  void closed(FileId file, ClientKey client) {
+    if (namespace.has(Feature.CLIENT_EVICTION)) {
+      formerWriters.add(file, client);
     }
   }
 
-  void forget(long endedThrough) {
-    leftOpen
-        .entrySet()
-        .removeIf(left -> left.getValue() <= endedThrough && !contains(left.getKey().client));
-  }
-
-  private Map<LeftOpen, Long> filesOf(ClientKey client) {
-    return leftOpen.subMap(
-        new LeftOpen(client, Long.MIN_VALUE), true, new LeftOpen(client, Long.MAX_VALUE), true);
+  /** Called when the feature level allows evictions. Nothing tells who has closed a file before. */
+  void enabled() {
+    chunks.filesInUse().forEach(formerWriters::addUnknown);
   }
 
   void write(StateSink sink) {
@@ -186,13 +160,7 @@ public final class EvictedClients {
       sink.number(clients.size());
       clients.forEach(client -> sink.number(client.value()));
     }
-    sink.number(leftOpen.size());
-    leftOpen.forEach(
-        (left, ordinal) -> {
-          sink.number(left.client.value());
-          sink.number(left.file);
-          sink.number(ordinal);
-        });
+    formerWriters.write(sink);
   }
 
   void read(StateSource source) {
@@ -200,8 +168,6 @@ public final class EvictedClients {
     for (Set<ClientKey> clients : List.of(unfinished, finished)) {
       clients.addAll(ChunkEntryCodec.readList(source, from -> new ClientKey(from.number())));
     }
-    for (long left = source.number(); left > 0; left--) {
-      leftOpen.put(new LeftOpen(new ClientKey(source.number()), source.number()), source.number());
-    }
+    formerWriters.read(source);
   }
 }

@@ -105,6 +105,7 @@ public final class MetadataState extends StateView {
     sessions.reservations().onCopyEnded(chunks.effects()::changed);
     sessionApplier =
         new SessionApplier(sessions, history, identities, evicted, namespace, chunks, chunkApplier);
+    namespace.writers().onClose(sessionApplier::closed);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
     fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier, mirrorGuard);
     restoreApplier = new RestoreApplier(namespace, chunks, sessions);
@@ -394,7 +395,11 @@ public final class MetadataState extends StateView {
   private Value raise(FeatureLevel level) {
     boolean hadOrigins = namespace.has(Feature.CHUNK_ORIGINS);
     boolean hadTiers = namespace.has(Feature.SCHEDULE_TIERS);
+    boolean hadEvictions = namespace.has(Feature.CLIENT_EVICTION);
     namespace.raiseFeatureLevel(level);
+    if (!hadEvictions && namespace.has(Feature.CLIENT_EVICTION)) {
+      evicted.enabled();
+    }
     if (!hadTiers && namespace.has(Feature.SCHEDULE_TIERS)) {
       namespace.schedules().recordLockedPaths();
     }
@@ -451,7 +456,6 @@ public final class MetadataState extends StateView {
     SessionApplier.checkTerm(operation.term(), entryTerm);
     forgotten = Math.max(forgotten, operation.endedThrough());
     history.forget(forgotten);
-    evicted.forget(forgotten);
     identities.removeClients(client -> history.client(client) == null);
     return Done.DONE;
   }

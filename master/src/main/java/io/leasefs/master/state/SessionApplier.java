@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.model.FileId;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.ClientKey;
@@ -285,6 +286,13 @@ final class SessionApplier {
   }
 
   // ---------------------------------------------------------------- clients
+
+  /** Called when an opening ends before its session does. */
+  void closed(FileId file, SessionId session) {
+    Optional.ofNullable(sessions.session(session))
+        .flatMap(SessionEntry::client)
+        .ifPresent(client -> evicted.closed(file, ClientKey.of(client)));
+  }
 
   /**
    * Executes a request at most once: a retry gets the original result. Creates the client's session

@@ -164,6 +164,32 @@ class ClientEvictorTest {
   }
 
   @Test
+  void fileThatWasClosedIsSettledAlsoAfterARestart() throws IOException {
+    world = World.at(FeatureLevel.NEWEST, "a");
+    var open = world.create("/f", 1);
+    world.get(
+        world.client.close(
+            world.request(),
+            open.status().id(),
+            open.openNumber(),
+            Optional.empty(),
+            Optional.empty(),
+            false));
+
+    assertThat(restarted().evicted().chunksLeftOpen(KEY)).hasSize(1);
+    assertThat(restarted().evicted().chunksLeftOpen(new ClientKey(8))).isEmpty();
+  }
+
+  @Test
+  void fileThatWasInUseBeforeTheUpgradeIsSettledForEveryClient() throws IOException {
+    world = World.at(new FeatureLevel(3), "a");
+    world.create("/f", 1);
+    world.log.follow(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
+
+    assertThat(restarted().evicted().chunksLeftOpen(new ClientKey(8))).hasSize(1);
+  }
+
+  @Test
   void evictionOutlastsARestore() {
     openLocks(Optional.of(KEY));
     evict();

@@ -64,8 +64,12 @@ final class Victim {
 
   /** Another client has the shared file open too, so that its chunk stays open. */
   void start(FileStatus shared, FileStatus mounted) {
-    Futures.ignore(stack.openFiles.openForWrite(shared.path(), 0).thenAccept(this::keepAppending));
-    maybe(() -> overwrite(shared.path()));
+    if (random.nextInt(3) == 0) {
+      repeat(() -> stack.openFiles.openForWrite(shared.path(), 0).thenCompose(this::abandonAppend));
+    } else {
+      Futures.ignore(stack.openFiles.openForWrite(shared.path(), 0).thenAccept(this::keepAppending));
+      maybe(() -> overwrite(shared.path()));
+    }
     maybe(() -> repeat(() -> stack.mkdirs(newPath())));
     maybe(this::putSmallFiles);
     maybe(this::takeLocks);
@@ -106,6 +110,17 @@ final class Victim {
 
   private void keepAppending(AsyncAppender appender) {
     repeat(() -> appender.append(ByteBuffer.allocate(RECORD_BYTES)));
+  }
+
+  /** Closes the file soon after an append, whether or not that has been answered. */
+  private CompletableFuture<FileStatus> abandonAppend(AsyncAppender appender) {
+    Futures.ignore(appender.append(ByteBuffer.allocate(RECORD_BYTES)));
+    CompletableFuture<FileStatus> closed = new CompletableFuture<>();
+    var _ =
+        stack.process.after(
+            random.nextLong(20 * MILLI),
+            () -> Futures.pass(appender.close(Optional.empty(), false), closed));
+    return closed;
   }
 
   private void overwrite(FilePath path) {

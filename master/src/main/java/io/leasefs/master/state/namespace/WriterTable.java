@@ -1,5 +1,6 @@
 package io.leasefs.master.state.namespace;
 
+import java.util.function.BiConsumer;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.error.ErrorCode;
@@ -34,6 +35,7 @@ public final class WriterTable {
   private final NavigableMap<Long, SessionId> hidden = new TreeMap<>();
   private final SetMultimap<SessionId, Long> hiddenBySession = TreeMultimap.create();
   private LongSupplier firstLockToken = () -> Long.MAX_VALUE;
+  private BiConsumer<FileId, SessionId> onClose = (_, _) -> {};
   private final NavigableSet<Long> truncated = new TreeSet<>();
 
   /** Files with an open chunk whose seal must not change the modification time. */
@@ -137,6 +139,11 @@ public final class WriterTable {
     provisionalTimes.put(file.value(), time);
   }
 
+  /** Sets who learns of each opening that {@link #close} ends. */
+  public void onClose(BiConsumer<FileId, SessionId> listener) {
+    onClose = listener;
+  }
+
   public void setFirstLockToken(LongSupplier source) {
     firstLockToken = source;
   }
@@ -176,6 +183,7 @@ public final class WriterTable {
       return false;
     }
     putOpenings(file, left);
+    onClose.accept(file, session);
     if (left.stream().noneMatch(o -> o.session().equals(session))) {
       forgetOpening(session, file);
     }
