@@ -205,11 +205,13 @@ public final class ClientListing {
   }
 
   private String sessionName(Client client) {
-    return Stream.concat(
+    return Stream.of(
             client.caches().stream().map(holder -> holder.session().name()),
+            client.entry().stream().map(Entry::sessionName).filter(name -> !name.isEmpty()),
             client.lockers().stream()
                 .flatMap(session -> view.locks().session(session).stream())
                 .map(LockTable.Session::owner))
+        .flatMap(texts -> texts)
         .findFirst()
         .orElse("");
   }

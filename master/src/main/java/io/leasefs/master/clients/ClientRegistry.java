@@ -1,5 +1,6 @@
 package io.leasefs.master.clients;
 
+import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
@@ -13,8 +14,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients have told the leader of this term about themselves. Nothing here is logged, and no
- * rule of the protocol depends on it.
+ * What clients have told the leader of this term about themselves. Nothing here is logged.
  *
  * <p>A client that announces itself or renews a session is <em>lasting</em>. One that has only
  * greeted, as a short command does, or that has closed, is <em>brief</em>. The two kinds have
@@ -48,10 +48,12 @@ public final class ClientRegistry {
    * One client.
    *
    * @param description with its age at {@code heardNanos}
+   * @param sessionName that of its latest cache or delegation session, which may have ended
    * @param dueNanos when it becomes silent
    */
   public record Entry(
       ClientDescription description,
+      String sessionName,
       Origin origin,
       long heardNanos,
       long dueNanos,
@@ -75,25 +77,44 @@ public final class ClientRegistry {
   private final SequencedSet<ClientKey> lasting = new LinkedHashSet<>();
   private final SequencedSet<ClientKey> brief = new LinkedHashSet<>();
 
+  private final OlderMounts olderMounts = new OlderMounts();
+
   /** Records a greeting. */
   public synchronized void greeted(
       ClientKey client, ClientDescription description, Origin origin, long now) {
     long due = now + MISSED * Clients.FIRST_ANNOUNCEMENT_NANOS;
-    record(client, new Entry(description, origin, now, due, false, false));
+    record(client, new Entry(description, "", origin, now, due, false, false));
   }
 
   /** Records an announcement, and returns the time until the next one. */
   public synchronized long announced(Clients.Announcement said, Origin origin, long now) {
     long interval = Math.max(MIN_INTERVAL_NANOS, lasting.size() * INTERVAL_NANOS_PER_CLIENT);
     long due = now + MISSED * interval;
-    record(said.client(), new Entry(said.description(), origin, now, due, true, said.closing()));
+    record(said.client(), new Entry(said.description(), "", origin, now, due, true, said.closing()));
     return interval;
   }
 
   /** Records the renewal of a session, which is all that an older client sends regularly. */
   public synchronized void renewed(ClientKey client, Origin origin, long intervalNanos, long now) {
     long due = now + MISSED * intervalNanos;
-    record(client, new Entry(ClientDescription.UNKNOWN, origin, now, due, true, false));
+    record(client, new Entry(ClientDescription.UNKNOWN, "", origin, now, due, true, false));
+  }
+
+  /** Records the name of a cache or delegation session, even if the session is refused. */
+  public synchronized void named(ClientKey client, String sessionName, Origin origin, long now) {
+    if (sessionName.length() > Caching.MAX_NAME_CHARS) {
+      return;
+    }
+    record(client, new Entry(ClientDescription.UNKNOWN, sessionName, origin, now, now, false, false));
+    find(client, now)
+        .filter(entry -> entry.origin().equals(origin))
+        .ifPresent(
+            entry -> olderMounts.named(client, sessionName, entry.description().host(), origin));
+  }
+
+  /** The mount from before release 0.7 that gives its locks this owner, if only one does. */
+  public synchronized Optional<ClientKey> ofLockOwner(String owner, Origin origin) {
+    return olderMounts.ofLockOwner(owner, origin);
   }
 
   public synchronized Optional<Entry> find(ClientKey client, long now) {
@@ -132,6 +153,7 @@ public final class ClientRegistry {
     boolean describes = !heard.description().release().isEmpty();
     return new Entry(
         describes ? heard.description() : known.descriptionAt(heard.heardNanos()),
+        heard.sessionName().isEmpty() ? known.sessionName() : heard.sessionName(),
         heard.origin(),
         heard.heardNanos(),
         Math.max(known.dueNanos(), heard.dueNanos()),

@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import java.util.Optional;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
@@ -45,6 +46,23 @@ final class ClientContacts {
     if (isLeader()) {
       loop.clients().renewed(client, origin(), intervalNanos, loop.nanos());
     }
+  }
+
+  void named(ClientId client, String sessionName) {
+    if (isLeader()) {
+      loop.clients().named(ClientKey.of(client), sessionName, origin(), loop.nanos());
+    }
+  }
+
+  boolean lacksName(ClientId client) {
+    return loop.clients()
+        .find(ClientKey.of(client), loop.nanos())
+        .filter(entry -> entry.sessionName().isEmpty())
+        .isPresent();
+  }
+
+  Optional<ClientKey> ofLockOwner(String owner) {
+    return loop.clients().ofLockOwner(owner, origin());
   }
 
   /** Returns false if this master does not lead, and so has no use for the report. */

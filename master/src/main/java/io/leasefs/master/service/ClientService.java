@@ -461,6 +461,7 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Caching.Session> openCacheSession(
       ClientId client, String name, int maxLeases) {
     ownership.checkClient(client);
+    contacts.named(client, name);
     Optional<Identity> caller = Caller.current();
     return loop.later(
         (leader, reply) -> leader.caches.openSession(client, name, maxLeases, caller, reply));
@@ -479,6 +480,12 @@ public final class ClientService implements MasterApi {
       Caching.Session session, long acknowledged) {
     ownership.checkSession(session.id());
     contacts.renewed(ClientKey.of(session.client()), settings.terms().ttlNanos() / 2);
+    if (contacts.lacksName(session.client())) { // An earlier leader has opened the session.
+      state
+          .read(view -> view.cacheSession(session.id()))
+          .filter(entry -> entry.client().equals(session.client()))
+          .ifPresent(entry -> contacts.named(entry.client(), entry.name()));
+    }
     return loop.urgently(
         (leader, reply) -> leader.caches.renewSession(session, acknowledged, reply));
   }
@@ -527,6 +534,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Delegating.Session> openDelegationSession(ClientId client, String name) {
     ownership.checkClient(client);
+    contacts.named(client, name);
     Optional<Identity> caller = Caller.current();
     return loop.later(
         (leader, reply) -> leader.caches.openDelegationSession(client, name, caller, reply));
@@ -847,9 +855,10 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
     Optional<Identity> caller = Caller.current();
+    Optional<ClientKey> known = client.or(() -> contacts.ofLockOwner(owner));
     return loop.later(
         (leader, reply) ->
-            leader.locks.openSession(owner, ttlNanos, detached, client, caller, reply));
+            leader.locks.openSession(owner, ttlNanos, detached, known, caller, reply));
   }
 
   @Override

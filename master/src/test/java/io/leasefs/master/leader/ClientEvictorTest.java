@@ -1,5 +1,8 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.common.security.CallerAddress;
+import java.util.List;
+import io.leasefs.common.model.Locality;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -83,6 +86,37 @@ class ClientEvictorTest {
     SessionId locks = openLocks(Optional.empty());
     world.get(world.client.renewLockSession(locks, Optional.of(KEY)));
     assertThat(world.state.locks().sessionsOf(KEY)).containsExactly(locks);
+  }
+
+  @Test
+  void olderMountGetsNoLockOnANewConnection() {
+    world.get(world.client.greet(world.clientId, new Locality(List.of("old1"), "")));
+    world.get(world.client.openCacheSession(world.clientId, "mount 42", 10));
+    evict();
+    world.pass(700 * SECOND);
+
+    assertThat(world.refusal(openUnnamedLocks("42@old1.example"))).isEqualTo(ErrorCode.FENCED);
+    world.get(openUnnamedLocks("43@old1"));
+    world.get(openUnnamedLocks("42@another-container"));
+    CallerAddress.runFrom("10.0.0.5", () -> world.get(openUnnamedLocks("42@old1")));
+
+    world.get(world.client.openCacheSession(new ClientId(8, 1), "mount 42", 10));
+    world.get(openUnnamedLocks("42@old1"));
+  }
+
+  @Test
+  void nextLeaderRecognizesAnOlderMountByItsRefusedSession() {
+    evict();
+    world.log.lead();
+    world.pass(20 * SECOND);
+    assertThat(world.refusal(world.client.openCacheSession(world.clientId, "mount 42", 10)))
+        .isEqualTo(ErrorCode.FENCED);
+
+    assertThat(world.refusal(openUnnamedLocks("42@old1"))).isEqualTo(ErrorCode.FENCED);
+  }
+
+  private CompletableFuture<SessionId> openUnnamedLocks(String owner) {
+    return world.client.openLockSession(owner, 10 * SECOND, false, Optional.empty());
   }
 
   @Test

@@ -143,6 +143,10 @@ class ClientListTest {
     assertThat(status.description().host()).isEqualTo("old1");
     assertThat(status.description().release()).isEmpty();
     assertThat(status.sessionName()).isEqualTo("mount 42");
+
+    world.pass(60 * SECOND);
+    assertThat(world.state.cacheSessions()).isEmpty();
+    assertThat(list(true)).extracting(Status::sessionName).containsExactly("mount 42");
   }
 
   @Test

@@ -19,6 +19,9 @@ final class AddressInterceptor implements ServerInterceptor {
       Set.of(
           MasterServiceGrpc.getGreetMethod().getFullMethodName(),
           MasterServiceGrpc.getAnnounceMethod().getFullMethodName(),
+          MasterServiceGrpc.getOpenCacheSessionMethod().getFullMethodName(),
+          MasterServiceGrpc.getOpenDelegationSessionMethod().getFullMethodName(),
+          LockServiceGrpc.getOpenLockSessionMethod().getFullMethodName(),
           LockServiceGrpc.getRenewLockSessionMethod().getFullMethodName(),
           MasterServiceGrpc.getRenewMethod().getFullMethodName(),
           MasterServiceGrpc.getRenewCacheSessionMethod().getFullMethodName());
