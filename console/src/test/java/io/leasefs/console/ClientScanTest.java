@@ -66,6 +66,6 @@ class ClientScanTest {
   private static Clients.Status status(long key) {
     var said = new ClientDescription("host" + key + ".example", 1, "ann", "mount", "", "0.7.0", 0);
     return new Clients.Status(
-        new ClientKey(key), Clients.State.ACTIVE, said, "", "", "", 0, 0, 0, 0, 0);
+        new ClientKey(key), Clients.State.ACTIVE, said, "", "", "", 0, 0, 0, 0, 0, 0);
   }
 }

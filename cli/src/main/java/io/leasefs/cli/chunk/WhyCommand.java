@@ -80,7 +80,7 @@ final class WhyCommand extends BaseCommand {
       Clients.Holders found =
           HolderLines.fetchIfSupported(this, file).orElse(new Clients.Holders(List.of(), 0));
       describeLocks(file, found);
-      HolderLines.writers(found).forEach(out()::line);
+      HolderLines.openers(found).forEach(out()::line);
     }
     return ExitCode.DONE;
   }

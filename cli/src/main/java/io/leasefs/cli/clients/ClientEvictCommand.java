@@ -89,7 +89,7 @@ final class ClientEvictCommand extends BaseCommand {
                 ClientText.word(status.state())));
     details.holdings().stream().limit(MAX_SHOWN).forEach(held -> warn(lossOf(held)));
     int shown = Math.min(MAX_SHOWN, details.holdings().size());
-    int more = status.openFiles() + status.locks() + status.delegations() - shown;
+    int more = status.holdingCount() - shown;
     if (more > 0) {
       warn("it holds " + more + " more; see 'leasefs client get " + client + "'");
     }
@@ -100,6 +100,8 @@ final class ClientEvictCommand extends BaseCommand {
   private static String lossOf(Clients.Holding held) {
     return switch (held.kind()) {
       case WRITER, EXCLUSIVE_WRITER -> "its unsynced writes to " + held.name() + " may be lost";
+      case PUT -> "its unfinished put of " + held.name() + " is discarded";
+      case REPORTED_OPEN -> "it says that it has " + held.name() + " open";
       case DELEGATION -> "its unsent changes in " + held.name() + " may be lost";
       case FILE_LOCK -> "it loses its lock on " + held.name();
       case LOCK -> "it loses the lock " + held.name();

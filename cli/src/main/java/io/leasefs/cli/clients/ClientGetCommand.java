@@ -1,5 +1,6 @@
 package io.leasefs.cli.clients;
 
+import java.util.stream.Stream;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.HumanValues;
@@ -35,9 +36,7 @@ final class ClientGetCommand extends BaseCommand {
     List<String> sections = new ArrayList<>();
     sections.add(observed(details.status()));
     sections.add(reported(details.status()));
-    if (!details.holdings().isEmpty()) {
-      sections.add(holdings(details));
-    }
+    sections.addAll(holdings(details));
     Optional<ActivitySection> activity = ActivitySection.of(this, details.status());
     activity.ifPresent(found -> json.put("activity", found.json()));
     sections.add(
@@ -80,17 +79,29 @@ final class ClientGetCommand extends BaseCommand {
         : section("It says about itself (not verified):", HumanValues.lines(said));
   }
 
-  private static String holdings(Clients.Details details) {
-    List<String> lines = new ArrayList<>();
+  private static List<String> holdings(Clients.Details details) {
+    List<String> granted = new ArrayList<>();
+    List<String> open = new ArrayList<>();
     for (Clients.Holding one : details.holdings()) {
-      lines.add("%-16s  %s".formatted(ClientText.word(one.kind()), Printable.of(one.name())));
+      String name = Printable.of(one.name());
+      if (one.kind() == Clients.Kind.REPORTED_OPEN) {
+        open.add(name);
+      } else {
+        granted.add("%-16s  %s".formatted(ClientText.word(one.kind()), name));
+      }
     }
-    Clients.Status status = details.status();
-    int omitted = status.openFiles() + status.locks() + status.delegations() - lines.size();
-    if (omitted > 0) {
-      lines.add("and " + omitted + " more");
-    }
-    return section("It holds:", String.join("\n", lines));
+    int held = details.status().heldFiles();
+    return Stream.concat(
+            list("It holds:", granted, details.status().holdingCount() - held),
+            list("It says that it has these files open (not verified):", open, held))
+        .toList();
+  }
+
+  private static Stream<String> list(String title, List<String> lines, int total) {
+    String rest = total > lines.size() ? "\nand " + (total - lines.size()) + " more" : "";
+    return lines.isEmpty()
+        ? Stream.empty()
+        : Stream.of(section(title, String.join("\n", lines) + rest));
   }
 
   private static String section(String title, String body) {

@@ -24,6 +24,7 @@ public final class ClientText {
         "locks", status.locks(),
         "delegations", status.delegations(),
         "cacheLeases", status.cacheLeases(),
+        "reportedOpenFiles", status.heldFiles(),
         "reported", reported(status));
   }
 

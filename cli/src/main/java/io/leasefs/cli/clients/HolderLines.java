@@ -46,9 +46,9 @@ public final class HolderLines {
     return lines;
   }
 
-  /** The sentences about the writers alone. */
-  public static List<String> writers(Clients.Holders found) {
-    Set<Clients.Kind> kinds = Set.of(Clients.Kind.WRITER, Clients.Kind.EXCLUSIVE_WRITER);
+  /** The sentences about the clients that have the file open. */
+  public static List<String> openers(Clients.Holders found) {
+    Set<Clients.Kind> kinds = Set.of(Clients.Kind.WRITER, Clients.Kind.EXCLUSIVE_WRITER, Clients.Kind.REPORTED_OPEN);
     return lines(
         new Clients.Holders(
             found.holders().stream().filter(one -> kinds.contains(one.held().kind())).toList(),
@@ -58,7 +58,8 @@ public final class HolderLines {
   private static String line(Clients.Holder holder) {
     String what =
         switch (holder.held().kind()) {
-          case WRITER -> "open for writing";
+          case WRITER, PUT -> "open for writing";
+          case REPORTED_OPEN -> "reported as open";
           case EXCLUSIVE_WRITER -> "open for exclusive writing";
           case DELEGATION -> "delegated with " + holder.held().name();
           case FILE_LOCK, LOCK -> "locked";

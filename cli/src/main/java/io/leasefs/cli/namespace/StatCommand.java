@@ -40,8 +40,8 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
   @Option(
       names = "--holders",
       description =
-          "Name the clients that write, lock or have the delegation of it. This is the default"
-              + " for a file with writers.")
+          "Name the clients that have it open, lock it or have its delegation. This is the default"
+              + " for a file, but in JSON only for one with writers.")
   private boolean holders;
 
   @Mixin private GlobOption glob = new GlobOption();
@@ -79,7 +79,8 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
     if (holders) {
       return Optional.of(await(client().admin().fileHolders(path)));
     }
-    return status.openWriters() > 0 && !acceptsStaleLookups()
+    boolean wanted = status.openWriters() > 0 || (!status.isDirectory() && !status.isSymlink() && !out().isJson());
+    return wanted && !acceptsStaleLookups()
         ? HolderLines.fetchIfSupported(this, path)
         : Optional.empty();
   }

@@ -70,6 +70,11 @@ class EvictCommandTest {
       try {
         assertThat(program.getInputStream().read()).isEqualTo('\n');
         new Waiting("the mount in the list", 120_000_000_000L).until(() -> mountId().isPresent());
+        new Waiting("the idle file in stat", 120_000_000_000L)
+            .until(() -> run("stat", "/journal").out().contains("reported as open: client "));
+        assertThat(run("why", "/journal").out()).contains("reported as open: client " + mountId().orElseThrow());
+        assertThat(run("client", "get", mountId().orElseThrow()).out())
+            .contains("files open (not verified):\n  /journal\n");
         run("client", "evict", mountId().orElseThrow(), "--yes").mustBe(0);
       } finally {
         program.getOutputStream().close();

@@ -40,7 +40,8 @@ public final class Clients {
    * @param identity the name in its certificate
    * @param address the host from which its requests arrive
    * @param silentMillis since its last sign of life, or else since this leader began
-   * @param openFiles those open for writing; the master does not know of readers
+   * @param openFiles those open for writing
+   * @param heldFiles see {@link Kind#REPORTED_OPEN}
    */
   public record Status(
       ClientKey client,
@@ -53,7 +54,14 @@ public final class Clients {
       int openFiles,
       int locks,
       int delegations,
-      int cacheLeases) {}
+      int cacheLeases,
+      int heldFiles) {
+
+    /** The number of holdings that its {@link Details} would have without their limit. */
+    public int holdingCount() {
+      return openFiles + locks + delegations + heldFiles;
+    }
+  }
 
   /**
    * Asks for a page of clients, in the order of their keys.
@@ -74,7 +82,14 @@ public final class Clients {
     DELEGATION,
     /** A lock of {@code flock} or {@code fcntl}. */
     FILE_LOCK,
-    LOCK
+    LOCK,
+    /** The writer of a hidden file, which is named by the path that it will get. */
+    PUT,
+    /**
+     * The client has asked the master to keep the file even if it is deleted. A mount does so for
+     * each file that has been open for a second.
+     */
+    REPORTED_OPEN
   }
 
   /**
@@ -84,7 +99,7 @@ public final class Clients {
    */
   public record Holding(Kind kind, String name) {}
 
-  /** A client, with at most {@link #MAX_HOLDINGS} each of its files, delegations and locks. */
+  /** A client, with at most {@link #MAX_HOLDINGS} each of its written files, delegations, locks and held files. */
   public record Details(Status status, List<Holding> holdings) {
     public static final int MAX_HOLDINGS = 500;
   }

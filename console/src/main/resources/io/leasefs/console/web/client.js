@@ -15,6 +15,8 @@ const HOLDINGS = {
   DELEGATION: "Delegation",
   FILE_LOCK: "File lock",
   LOCK: "Lock",
+  PUT: "Unfinished put",
+  REPORTED_OPEN: "Open, as it reports",
 };
 
 /** Leaves out what is unknown. @param {Record<string, string | undefined>} values */
@@ -124,7 +126,7 @@ function waitsCard({ activity: { timeSpent }, masterWait }) {
 /** @param {ClientDetails} details */
 function holdingsCard({ status, holdings }) {
   const rows = holdings.map(({ kind, name }) => {
-    const isPath = kind !== "LOCK" && name.startsWith("/");
+    const isPath = kind !== "LOCK" && kind !== "PUT" && name.startsWith("/");
     const hasLeases = isPath && kind.endsWith("WRITER") && state.session?.admin;
     return [
       HOLDINGS[kind],
@@ -135,13 +137,14 @@ function holdingsCard({ status, holdings }) {
       ),
     ];
   });
-  const omitted = status.openFiles + status.locks + status.delegations - rows.length;
+  const total = status.openFiles + status.locks + status.delegations + status.heldFiles;
+  const omitted = total - rows.length;
   return card(
     "What it holds",
     null,
     rows.length
       ? table(["Kind", "Name"], rows)
-      : div("note", "It has no file open for writing, no lock and no delegation."),
+      : div("note", "It has no open file, no lock and no delegation."),
     omitted > 0 && div("note", `And ${number(omitted)} more.`),
   );
 }

@@ -369,12 +369,20 @@ export interface Client {
   locks: number;
   delegations: number;
   cacheLeases: number;
+  heldFiles: number;
 }
 
 export interface ClientDetails {
   status: Client;
   holdings: {
-    kind: "WRITER" | "EXCLUSIVE_WRITER" | "DELEGATION" | "FILE_LOCK" | "LOCK";
+    kind:
+      | "WRITER"
+      | "EXCLUSIVE_WRITER"
+      | "DELEGATION"
+      | "FILE_LOCK"
+      | "LOCK"
+      | "PUT"
+      | "REPORTED_OPEN";
     name: string;
   }[];
   activity: Activity;

@@ -1,5 +1,7 @@
 package io.leasefs.master.clients;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import static io.leasefs.common.api.Clients.Details.MAX_HOLDINGS;
 
 import io.leasefs.common.api.ClientDescription;
@@ -42,6 +44,10 @@ public final class ClientListing {
   static final int PAGE = 250;
 
   static final int MAX_STEPS = 2_000;
+
+  /** Precedes the target's name in the name of a put's hidden file. */
+  private static final Pattern UNFINISHED_PUT =
+      Pattern.compile("/" + Pattern.quote(FilePath.HIDDEN_PREFIX) + "[0-9a-f]{16}-(?=[^/]+\\z)");
 
   private final StateView view;
   private final ClientReads logged;
@@ -118,13 +124,17 @@ public final class ClientListing {
     for (SessionId session : client.writers()) {
       logged.openFiles(session).stream()
           .limit(MAX_HOLDINGS - holdings.size())
-          .forEach(file -> holdings.add(new Holding(writerKind(file), name(file))));
+          .forEach(file -> holdings.add(writing(file)));
     }
     client.caches().stream()
         .flatMap(holder -> holder.directories().stream())
         .limit(MAX_HOLDINGS)
         .forEach(path -> holdings.add(new Holding(Kind.DELEGATION, names.shown(path).text())));
     heldLocks(client).limit(MAX_HOLDINGS).map(this::lock).forEach(holdings::add);
+    client.writers().stream()
+        .flatMap(session -> logged.heldFiles(session).stream().limit(MAX_HOLDINGS))
+        .limit(MAX_HOLDINGS)
+        .forEach(file -> holdings.add(new Holding(Kind.REPORTED_OPEN, name(file))));
     return new Clients.Details(status(client), holdings);
   }
 
@@ -148,7 +158,8 @@ public final class ClientListing {
         openFiles(client),
         locks,
         leases(client, true),
-        leases(client, false));
+        leases(client, false),
+ heldFiles(client));
   }
 
   private State state(Client client) {
@@ -201,7 +212,8 @@ public final class ClientListing {
     return client.entry().filter(one -> one.lasting() && one.state(now) == State.ACTIVE).isPresent()
         || !client.caches().isEmpty()
         || !client.lockers().isEmpty()
-        || openFiles(client) > 0;
+        || openFiles(client) > 0
+        || heldFiles(client) > 0;
   }
 
   private String sessionName(Client client) {
@@ -238,11 +250,23 @@ public final class ClientListing {
     return client.writers().stream().mapToInt(session -> logged.openFiles(session).size()).sum();
   }
 
+  private int heldFiles(Client client) {
+    return client.writers().stream().mapToInt(session -> logged.heldFiles(session).size()).sum();
+  }
+
   private static int leases(Client client, boolean delegations) {
     return client.caches().stream()
         .filter(holder -> holder.session().delegates() == delegations)
         .mapToInt(CacheHolder::leaseCount)
         .sum();
+  }
+
+  private Holding writing(FileId file) {
+    String name = name(file);
+    Matcher put = UNFINISHED_PUT.matcher(name);
+    return put.find()
+        ? new Holding(Kind.PUT, put.replaceFirst("/"))
+        : new Holding(writerKind(file), name);
   }
 
   private Kind writerKind(FileId file) {

@@ -1,5 +1,9 @@
 package io.leasefs.master.clients;
 
+import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.master.state.ClientReads;
+import java.util.HashSet;
+import java.util.Set;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Clients.Kind;
@@ -17,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds who holds one path: its writers, its locks and the delegation that covers it. It recalls
+ * Finds who holds one path: its writers, its locks, the mounts that have it open, and the delegation that covers it. It recalls
  * nothing, so it answers while a holder is stuck. Control loop only; use an instance once.
  */
 public final class FileHolders {
@@ -26,6 +30,7 @@ public final class FileHolders {
   private final CacheLeaseListing leases;
   private final FileAccess access;
   private final List<Clients.Holder> holders = new ArrayList<>();
+  private final Set<SessionId> writers = new HashSet<>();
   private int omitted;
 
   public FileHolders(
@@ -52,6 +57,11 @@ public final class FileHolders {
       FileId file = view.lookUp(path);
       view.file(file).ifPresent(entry -> addWriters(entry, path));
       addLocks(file, path);
+      for (SessionId session : new ClientReads(view).holders(file)) {
+        if (!writers.contains(session)) {
+          add(Kind.REPORTED_OPEN, path.text(), session, clientOf(session));
+        }
+      }
     }
     return new Clients.Holders(holders, omitted);
   }
@@ -62,8 +72,13 @@ public final class FileHolders {
           opening.exclusive() ? Kind.EXCLUSIVE_WRITER : Kind.WRITER,
           path.text(),
           opening.session(),
-          view.session(opening.session()).flatMap(session -> session.client()).map(ClientKey::of));
+          clientOf(opening.session()));
+      writers.add(opening.session());
     }
+  }
+
+  private Optional<ClientKey> clientOf(SessionId session) {
+    return view.session(session).flatMap(SessionEntry::client).map(ClientKey::of);
   }
 
   private void addLocks(FileId file, FilePath path) {

@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import com.google.common.collect.Collections2;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
@@ -39,5 +40,14 @@ public final class ClientReads {
   /** Like {@link StateView#openFiles}, without a copy. */
   public Collection<FileId> openFiles(SessionId session) {
     return Collections.unmodifiableCollection(view.namespace.writers().openFiles(session));
+  }
+
+  /** The files that stay usable for this session even if they are deleted. */
+  public Collection<FileId> heldFiles(SessionId session) {
+    return Collections2.transform(view.namespace.removals().heldBy(session), FileId::new);
+  }
+
+  public Collection<SessionId> holders(FileId file) {
+    return Collections.unmodifiableCollection(view.namespace.removals().holders(file));
   }
 }

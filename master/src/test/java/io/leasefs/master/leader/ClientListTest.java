@@ -1,5 +1,10 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.PathChange;
+import static org.assertj.core.api.Assertions.tuple;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -177,6 +182,35 @@ class ClientListTest {
         .extracting(one -> one.held().kind())
         .containsExactly(Kind.WRITER, Kind.FILE_LOCK);
     assertThat(holders).allMatch(one -> one.client().orElseThrow().client().equals(key));
+  }
+
+  @Test
+  void heldFilesAreNamedUpToTheLimitAlsoByANewLeader() {
+    world.checksInvariant = false;
+    for (int i = 0; i <= Clients.Details.MAX_HOLDINGS; i++) {
+      var hold = new PathChange.HoldOpen().at(FilePath.parse("/f" + i));
+      var create = new MasterApi.CreateFile(FilePath.parse("/f" + i), false, 3, 0, Durability.REPLICATED, 0644, false);
+      OpenFile open = world.get(world.client.create(world.request(), create));
+      world.get(world.client.writeFiles(world.request(), new SmallFiles.Batch(List.of(hold), List.of(), false)));
+      world.get(world.client.close(world.request(), open.status().id(), open.openNumber(), Optional.empty(), Optional.empty(), false));
+    }
+    world.log.lead();
+    world.settle();
+
+    assertThat(list(false)).extracting(Status::heldFiles).containsExactly(501);
+    assertThat(world.get(world.operator.getClient(key)).holdings())
+        .hasSize(500)
+        .startsWith(new Holding(Kind.REPORTED_OPEN, "/f0"));
+    assertThat(world.get(world.operator.fileHolders(FilePath.parse("/f500"))).holders())
+        .extracting(one -> one.held().kind(), one -> one.client().orElseThrow().client())
+        .containsExactly(tuple(Kind.REPORTED_OPEN, key));
+  }
+
+  @Test
+  void aPutIsNamedByItsTarget() {
+    world.get(world.client.create(world.request(), new MasterApi.CreateFile(new FilePath("/" + FilePath.HIDDEN_PREFIX + "0123456789abcdef-app.log"), false, 3, 0, Durability.REPLICATED, 0644, false)));
+    assertThat(world.get(world.operator.getClient(key)).holdings())
+        .containsExactly(new Holding(Kind.PUT, "/app.log"));
   }
 
   @Test

@@ -139,6 +139,7 @@ public final class ClientsCodec {
         .setLocks(status.locks())
         .setDelegations(status.delegations())
         .setCacheLeases(status.cacheLeases())
+        .setHeldFiles(status.heldFiles())
         .build();
   }
 
@@ -154,7 +155,8 @@ public final class ClientsCodec {
         proto.getOpenFiles(),
         proto.getLocks(),
         proto.getDelegations(),
-        proto.getCacheLeases());
+        proto.getCacheLeases(),
+ proto.getHeldFiles());
   }
 
   private static HoldingProto toProto(Clients.Holding holding) {

@@ -30,8 +30,8 @@ final class HoldTable {
     return holders.get(file);
   }
 
-  List<Long> heldBy(SessionId session) {
-    return List.copyOf(held.get(session));
+  Set<Long> heldBy(SessionId session) {
+    return Collections.unmodifiableSet(held.get(session));
   }
 
   Set<Long> unlinked() {

@@ -265,6 +265,15 @@ public final class Removals {
         || !namespace.writers().openings(new FileId(inode.id)).isEmpty();
   }
 
+  /** The ids of the files that a session holds, as a view. */
+  public Set<Long> heldBy(SessionId session) {
+    return holds.heldBy(session);
+  }
+
+  public Set<SessionId> holders(FileId file) {
+    return holds.holders(file.value());
+  }
+
   Set<SessionId> holders(Inode inode) {
     return holds.holders(inode.id);
   }
@@ -471,7 +480,7 @@ public final class Removals {
 
   /** Closes the session's files, ends its holds and deletes its unfinished puts. */
   public void endSession(SessionId session) {
-    holds.heldBy(session).forEach(file -> release(file, session));
+    List.copyOf(holds.heldBy(session)).forEach(file -> release(file, session));
     for (long id : namespace.writers().endSession(session)) {
       Inode inode = namespace.known(id);
       if (inode.parent != null && namespace.placeOf(inode) != Place.DELETING) {
