@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.Clients.Query;
 import io.leasefs.common.model.Quota;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.zip.CRC32C;
 import org.apache.hadoop.HadoopIllegalArgumentException;
@@ -79,6 +81,17 @@ class LeaseFileSystemTest {
       assertThat(other.listStatus(directory)[0].getLen()).isEqualTo(1500);
       assertThat(other.listFiles(directory, true).next().getLen()).isEqualTo(1500);
       assertThat(other.getContentSummary(directory).getLength()).isEqualTo(1500);
+    }
+  }
+
+  @Test
+  void theListOfClientsNamesTheConnector() throws IOException {
+    files.mkdirs(directory);
+    try (LeaseFs fs = SharedCluster.connect()) {
+      var all = new Query("", true, Optional.empty());
+      assertThat(fs.admin().listClients(all).join().clients())
+          .extracting(client -> client.description().program())
+          .contains("hadoop");
     }
   }
 

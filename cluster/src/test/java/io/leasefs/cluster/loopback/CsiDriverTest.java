@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.ManagedChannel;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.cluster.LeaseFsMain;
+import io.leasefs.common.api.Clients;
 import io.leasefs.csi.rpc.UnixSockets;
 import io.leasefs.csi.rpc.spec.CapacityRange;
 import io.leasefs.csi.rpc.spec.ControllerExpandVolumeRequest;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -157,6 +159,10 @@ class CsiDriverTest {
   void fullVolumeGrowsWhileItIsMounted() throws Exception {
     stage("sized");
     Path pod = publish("sized", "sized pod", false);
+    assertThat(
+            fs.admin().listClients(new Clients.Query("", true, Optional.empty())).join().clients())
+        .extracting(one -> one.description().program() + " " + one.description().detail())
+        .contains("leasefs csi mounter " + staging("sized"));
     byte[] content = new byte[(int) CAPACITY + 1];
     assertThat(Files.getFileStore(pod).getTotalSpace()).isEqualTo(CAPACITY);
     assertThatThrownBy(() -> Files.write(pod.resolve("f"), content)).hasMessageContaining("quota");

@@ -48,6 +48,7 @@ class MirrorCommandsTest {
     createWithFile("/a");
     assertThat(run("mirror run /a dr:/b --once --json").mustBe(0).outLines().getLast())
         .contains("\"event\":\"roundCompleted\"", "\"bytesSent\":2,");
+    assertThat(run("client ls --all").mustBe(0).out()).contains("  leasefs mirror run\n");
     assertThat(run("mirror status dr:/b -o jsonl").mustBe(0).out())
         .contains("\"role\":\"standby\"", "\"writable\":false", "\"round\":1,", "\"bytesLeft\":0,");
     assertThat(run("mirror verify /a dr:/b --read -o jsonl").mustBe(0).out())
