@@ -9,6 +9,7 @@ import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.fuse.Mount;
 import io.leasefs.fuse.MountOptions;
 import java.nio.file.Path;
@@ -56,14 +57,15 @@ class EvictCommandTest {
   @Test
   void theLogOfAnEvictedMountNamesTheFileThatLostWrites() throws Exception {
     MountTest.requireFuse();
-    Logger logger = (Logger) LoggerFactory.getLogger("io.leasefs.fuse.fs.OpenFileTable");
+    Logger logger = (Logger) LoggerFactory.getLogger("io.leasefs");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);
     LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress()));
     try (Mount _ = Mount.open(config, mountPoint, MountOptions.of("/"))) {
       String script =
-          "exec 3>\"$0\"; echo a >&3; sync \"$0\"; echo; read -r; echo b >&3; exec 3>&-";
+          "exec 3>\"$0\"; echo a >&3; sync \"$0\"; echo; read -r; echo b >&3; exec 3>&-;"
+              + " mkdir \"$0.d\"; chmod 600 \"$0\"; echo c >>\"$0\"; mv \"$0\" \"$0.old\"";
       Process program =
           new ProcessBuilder("bash", "-c", script, mountPoint.resolve("journal").toString())
               .start();
@@ -72,7 +74,8 @@ class EvictCommandTest {
         new Waiting("the mount in the list", 120_000_000_000L).until(() -> mountId().isPresent());
         new Waiting("the idle file in stat", 120_000_000_000L)
             .until(() -> run("stat", "/journal").out().contains("reported as open: client "));
-        assertThat(run("why", "/journal").out()).contains("reported as open: client " + mountId().orElseThrow());
+        assertThat(run("why", "/journal").out())
+            .contains("reported as open: client " + mountId().orElseThrow());
         assertThat(run("client", "get", mountId().orElseThrow()).out())
             .contains("files open (not verified):\n  /journal\n");
         run("client", "evict", mountId().orElseThrow(), "--yes").mustBe(0);
@@ -83,7 +86,10 @@ class EvictCommandTest {
     } finally {
       logger.detachAppender(log);
     }
-    assertThat(log.list).anyMatch(line -> line.getFormattedMessage().contains("path=/journal "));
+    assertThat(List.copyOf(log.list))
+        .extracting(ILoggingEvent::getFormattedMessage)
+        .anyMatch(line -> line.contains("path=/journal "))
+        .noneMatch(line -> line.contains(FilePath.HIDDEN_PREFIX));
   }
 
   private Optional<String> mountId() {

@@ -80,7 +80,6 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
       KernelCache kernel) {
     AttributeLeases leases =
         new AttributeLeases(fs.cacheLeases().orElseThrow(), delegations, kernel);
-    delegations.whenLost(ClusterFileSystem::logLoss);
     this.delegations = delegations;
     Owners owners = new Owners(fs, identity, owner);
     this.fs = fs;
@@ -88,9 +87,10 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     activity.leaveCountingToFrontEnd();
     this.secure = identity.isPresent();
     this.inodes = new InodeTable(root, leases::forget);
+    delegations.whenLost(this::logLoss);
     this.lookups = new Lookups(fs, delegations, leases);
     this.pages = new PageInvalidator(kernel);
-    this.openFiles = new OpenFileTable(fs, delegations, lookups, pages);
+    this.openFiles = new OpenFileTable(fs, delegations, inodes, lookups, pages);
     this.attributes = new InodeAttributes(fs, lookups, leases, openFiles, owners);
     this.privileges =
         new PrivilegeBits(InternalAccess.namespace(fs), lookups, leases, owners, openFiles);
@@ -110,9 +110,12 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     evictor.start(heapBytes);
   }
 
-  private static void logLoss(LeaseFsException cause, int changes) {
+  private void logLoss(LeaseFsException cause, int changes) {
     log.warn(
-        "delayed changes failed count={} code={}: {}", changes, cause.code(), cause.getMessage());
+        "delayed changes failed count={} code={}: {}",
+        changes,
+        cause.code(),
+        inodes.messageOf(cause));
   }
 
   /** Where an inode was last seen, if the kernel still knows it. */
@@ -129,7 +132,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public Errno errnoOf(Throwable failure) {
-    return Errors.errnoOf(failure);
+    return Errors.errnoOf(failure, inodes::messageOf);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +16,7 @@ final class Errors {
 
   private Errors() {}
 
-  static Errno errnoOf(Throwable thrown) {
+  static Errno errnoOf(Throwable thrown, Function<LeaseFsException, String> message) {
     Throwable failure = Causes.unwrap(thrown);
     if (failure instanceof ErrnoException known) {
       return known.errno();
@@ -33,7 +34,7 @@ final class Errors {
           default -> errnoOf(cause.code());
         };
     if (errno == Errno.EIO || errno == Errno.ENOSPC || errno == Errno.EBUSY) {
-      log.warn("request failed errno={} code={}: {}", errno, cause.code(), cause.getMessage());
+      log.warn("request failed errno={} code={}: {}", errno, cause.code(), message.apply(cause));
     }
     return errno;
   }

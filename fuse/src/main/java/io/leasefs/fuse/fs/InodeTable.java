@@ -1,6 +1,8 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
@@ -11,10 +13,16 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The inodes to which the kernel holds references. {@link InodeEvictor} bounds their number. */
 final class InodeTable {
+  private static final Pattern ADDRESS =
+      Pattern.compile("/" + Pattern.quote(FilePath.HIDDEN_PREFIX) + "id-([0-7][0-9a-f]{15})(/?)");
+
   private final Map<Long, Inode> inodes = new ConcurrentHashMap<>();
 
   /** Least recently looked up first. Guarded by this. */
@@ -61,6 +69,19 @@ final class InodeTable {
 
   @Nullable Inode findOrNull(long number) {
     return inodes.get(number);
+  }
+
+  /** A failure's message for the log, with paths in place of each {@link Inode#address}. */
+  String messageOf(LeaseFsException failure) {
+    return ADDRESS
+        .matcher(String.valueOf(failure.getMessage()))
+        .replaceAll(found -> Matcher.quoteReplacement(lastPathOf(found)));
+  }
+
+  private String lastPathOf(MatchResult address) {
+    FileId id = new FileId(Long.parseLong(address.group(1), 16));
+    String path = find(id).map(inode -> inode.path.text()).orElse("(file " + id + ")");
+    return path.equals("/") ? path : path + address.group(2);
   }
 
   /** Adds a reference to the inode with this status. */

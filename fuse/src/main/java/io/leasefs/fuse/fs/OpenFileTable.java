@@ -34,6 +34,7 @@ final class OpenFileTable implements AutoCloseable {
 
   private final LeaseFs fs;
   private final DelegationClient delegations;
+  private final InodeTable inodes;
   private final Lookups lookups;
   private final PageInvalidator invalidator;
   private final Map<FileId, OpenInode> files = new ConcurrentHashMap<>();
@@ -45,9 +46,14 @@ final class OpenFileTable implements AutoCloseable {
   final OpenFileHolds holds;
 
   OpenFileTable(
-      LeaseFs fs, DelegationClient delegations, Lookups lookups, PageInvalidator invalidator) {
+      LeaseFs fs,
+      DelegationClient delegations,
+      InodeTable inodes,
+      Lookups lookups,
+      PageInvalidator invalidator) {
     this.fs = fs;
     this.delegations = delegations;
+    this.inodes = inodes;
     this.lookups = lookups;
     this.invalidator = invalidator;
     this.holds = new OpenFileHolds(fs, delegations, files);
@@ -188,7 +194,9 @@ final class OpenFileTable implements AutoCloseable {
       }
     } catch (LeaseFsException failure) {
       log.warn(
-          "removed file is kept until unmounting file={}: {}", file.inode.id, failure.getMessage());
+          "removed file is kept until unmounting file={}: {}",
+          file.inode.id,
+          inodes.messageOf(failure));
     }
   }
 
@@ -223,7 +231,7 @@ final class OpenFileTable implements AutoCloseable {
         id,
         file == null ? "unknown" : file.inode.path.text(),
         cause.code(),
-        cause.getMessage());
+        inodes.messageOf(cause));
     if (file != null) {
       file.pages.discard();
     }

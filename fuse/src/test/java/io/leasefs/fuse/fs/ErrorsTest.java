@@ -10,9 +10,12 @@ import org.junit.jupiter.api.Test;
 class ErrorsTest {
   @Test
   void missingServersAreNotReportedAsAFullDisk() {
-    assertThat(Errors.errnoOf(new LeaseFsException(ErrorCode.TOO_FEW_SERVERS, "down")))
+    assertThat(
+            Errors.errnoOf(
+                new LeaseFsException(ErrorCode.TOO_FEW_SERVERS, "down"), Throwable::toString))
         .isEqualTo(Errno.EIO);
-    assertThat(Errors.errnoOf(new LeaseFsException(ErrorCode.NO_SPACE, "full")))
+    assertThat(
+            Errors.errnoOf(new LeaseFsException(ErrorCode.NO_SPACE, "full"), Throwable::toString))
         .isEqualTo(Errno.ENOSPC);
   }
 }

@@ -79,7 +79,7 @@ class InodeEvictorTest implements KernelCache {
   @Override
   public void invalidateContent(long inode, long from, long end) {}
 
-  private static FileStatus status(int id, boolean directory) {
+  static FileStatus status(int id, boolean directory) {
     return new FileStatus(
         new FilePath("/" + id),
         new FileId(id),
