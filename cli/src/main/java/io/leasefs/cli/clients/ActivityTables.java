@@ -1,16 +1,15 @@
 package io.leasefs.cli.clients;
 
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Load;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -31,11 +30,25 @@ final class ActivityTables {
   private static final List<String> LOAD_HEADERS =
       List.of(">OPS/S*", ">READ/S*", ">WRITE/S*", ">LATENCY*");
   private static final String UNKNOWN = "?";
+  private static final List<String> NAME_HEADERS =
+      List.of("USER", "HOST*", "PROGRAM*", "DIRECTORY*", "S3 ACCESS KEY*");
+
+  /** What a narrow window loses first from the table of clients. */
+  private static final List<String> EXPENDABLE_HEADERS = List.of("USER", ">LATENCY*", "HOST*");
+
+  /** Enough for {@code client get}. */
+  private static final int SHORT_ID_DIGITS = 8;
 
   private final Output out;
   private final Activity.Sample sample;
+  private final int width;
 
   ActivityTables(Output out, Activity.Sample sample) {
+    this(out, sample, Integer.MAX_VALUE);
+  }
+
+  ActivityTables(Output out, Activity.Sample sample, int width) {
+    this.width = width;
     this.out = out;
     this.sample = sample;
   }
@@ -57,12 +70,13 @@ final class ActivityTables {
       }
     }
     out.line("");
-    out.line("* As the clients report it. 'leasefs client get ID' shows what a client waits for.");
+    out.line("* As the clients report it. 'leasefs client get ID' shows a client's waits.");
     if (sample.unreportedClients() > 0) {
       out.line(
           "? Unknown: no report from "
               + Quantities.count(sample.unreportedClients(), "client", "clients")
-              + " (new, short-lived, or older than 0.7). The totals have only REQ/S of those.");
+              + " (new, short-lived, or older than 0.7).");
+      out.line("  The totals have only REQ/S of those.");
     }
   }
 
@@ -76,25 +90,27 @@ final class ActivityTables {
   }
 
   void print(Table table) {
-    Listing listing =
+    FittedTable fitted =
         switch (table) {
-          case CLIENT -> clients();
+          case CLIENT -> clients(!clients(false).fits(width));
           case USER -> users();
           case DIRECTORY -> directories();
           case KEY -> accessKeys();
         };
-    listing.finish();
+    fitted.fit(width, table == Table.CLIENT ? EXPENDABLE_HEADERS : List.of());
+    fitted.print(out);
   }
 
-  private Listing clients() {
-    Listing listing =
-        listing("CLIENT", ">REQ/S", "USER", "HOST*", "+>PID*", "PROGRAM*", "DIRECTORY*");
+  private FittedTable clients(boolean brief) {
+    FittedTable table =
+        table("CLIENT", ">REQ/S", "USER", "HOST*", "+>PID*", "PROGRAM*", "DIRECTORY*");
     for (Activity.ClientRow row : sample.clients()) {
       ClientDescription said =
           row.status().map(Clients.Status::description).orElse(ClientDescription.UNKNOWN);
+      String program = row.status().map(ClientText::program).orElse("");
       add(
-          listing,
-          row.client().toString(),
+          table,
+          row.client().toString().substring(0, brief ? SHORT_ID_DIGITS : ClientKey.DIGITS),
           row.reported()
               .map(reported -> cells(reported.load()))
               .orElse(List.of(UNKNOWN, UNKNOWN, UNKNOWN, UNKNOWN)),
@@ -102,47 +118,44 @@ final class ActivityTables {
           user(row.user(), said.user()),
           said.host(),
           said.pid() == 0 ? "" : Long.toString(said.pid()),
-          row.status().map(ClientText::program).orElse(""),
+          brief ? program.replaceFirst("^leasefs ", "") : program,
           row.reported()
               .map(reported -> reported.directory().map(FilePath::text).orElse(""))
               .orElse(UNKNOWN));
     }
-    return listing;
+    return table;
   }
 
-  private Listing users() {
-    Listing listing = listing("USER", ">CLIENTS");
+  private FittedTable users() {
+    FittedTable table = table("USER", ">CLIENTS");
     for (Activity.UserRow row : sample.users()) {
       String name = user(row.user(), row.account());
-      add(listing, name, cells(row.load()), Integer.toString(row.clients()));
+      add(table, name, cells(row.load()), Integer.toString(row.clients()));
     }
-    return listing;
+    return table;
   }
 
-  private Listing directories() {
-    Listing listing = listing("DIRECTORY*");
-    sample.directories().forEach(row -> add(listing, row.directory().text(), cells(row.load())));
-    return listing;
+  private FittedTable directories() {
+    FittedTable table = table("DIRECTORY*");
+    sample.directories().forEach(row -> add(table, row.directory().text(), cells(row.load())));
+    return table;
   }
 
-  private Listing accessKeys() {
-    Listing listing = listing("S3 ACCESS KEY*", "USER");
+  private FittedTable accessKeys() {
+    FittedTable table = table("S3 ACCESS KEY*", "USER");
     for (Activity.AccessKeyRow row : sample.accessKeys()) {
       String name = row.accessKey().isEmpty() ? "(anonymous)" : row.accessKey();
-      add(listing, name, cells(row.load()), row.user());
+      add(table, name, cells(row.load()), row.user());
     }
-    return listing;
+    return table;
   }
 
-  private Listing listing(String first, String... last) {
-    return out.listing(row(first, LOAD_HEADERS, last).toArray(String[]::new));
+  private static FittedTable table(String first, String... last) {
+    return new FittedTable(row(first, LOAD_HEADERS, last).toList(), NAME_HEADERS);
   }
 
-  private static void add(Listing listing, String name, List<String> load, String... last) {
-    listing.add(
-        name,
-        Map.of(),
-        row(name, load, last).map(cell -> cell.isEmpty() ? "-" : cell).toArray(String[]::new));
+  private static void add(FittedTable table, String name, List<String> load, String... last) {
+    table.add(row(name, load, last).map(cell -> cell.isEmpty() ? "-" : cell).toList());
   }
 
   private static Stream<String> row(String first, List<String> load, String... last) {

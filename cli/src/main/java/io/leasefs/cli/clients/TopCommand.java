@@ -27,8 +27,8 @@ import picocli.CommandLine.Option;
         clients report, which nothing verifies. REQ/S counts the changes and cached lookups that the
         master has answered. With TLS, a user sees only that user's clients.
 
-        On a terminal the view is renewed until Ctrl-C, and what does not fit in the window is cut
-        off. Otherwise, and with --json, the command prints one sample and exits.
+        On a terminal the view is renewed until you press q, and a narrow window shows fewer
+        columns. Otherwise, and with --json, the command prints one sample and exits.
 
         Examples:
           leasefs top
@@ -78,14 +78,33 @@ final class TopCommand extends BaseCommand {
       throw usageError("--once and --watch exclude each other");
     }
     Activity.Query query = query();
-    boolean fullScreen = streams().outIsTerminal() && isTable() && !once;
-    while (true) {
-      print(await(client().admin().activity(query)), fullScreen);
-      if (!fullScreen && !watch) {
-        return ExitCode.DONE;
-      }
-      TimeUnit.NANOSECONDS.sleep(ActivityReport.INTERVAL_NANOS);
+    if (streams().outIsTerminal() && isTable() && !once) {
+      showUntilQuit(query);
+      return ExitCode.DONE;
     }
+    print(sample(query));
+    while (watch) {
+      TimeUnit.NANOSECONDS.sleep(ActivityReport.INTERVAL_NANOS);
+      print(sample(query));
+    }
+    return ExitCode.DONE;
+  }
+
+  private void showUntilQuit(Activity.Query query) throws InterruptedException {
+    try (Terminal terminal = new Terminal(streams())) {
+      do {
+        Activity.Sample sample = sample(query);
+        int columns = terminal.columns() - 1; // The screen marks a cut line in the last one.
+        String text =
+            text(sample, out().format() == OutputFormat.WIDE ? Integer.MAX_VALUE : columns);
+        out().bytes(Screen.showing(text).getBytes(UTF_8));
+        out().flush();
+      } while (!terminal.awaitQuit(ActivityReport.INTERVAL_NANOS));
+    }
+  }
+
+  private Activity.Sample sample(Activity.Query query) {
+    return await(client().admin().activity(query));
   }
 
   private Activity.Query query() {
@@ -105,19 +124,24 @@ final class TopCommand extends BaseCommand {
     return out().format() == OutputFormat.TABLE || out().format() == OutputFormat.WIDE;
   }
 
-  private void print(Activity.Sample sample, boolean fullScreen) {
-    Set<ActivityTables.Table> tables =
-        by == null ? EnumSet.allOf(ActivityTables.Table.class) : EnumSet.of(by);
+  private Set<ActivityTables.Table> tables() {
+    return by == null ? EnumSet.allOf(ActivityTables.Table.class) : EnumSet.of(by);
+  }
+
+  /** All tables in one piece, so that the screen does not flicker. */
+  private String text(Activity.Sample sample, int width) {
+    ByteArrayOutputStream frame = new ByteArrayOutputStream();
+    new ActivityTables(new Output(frame, out().format(), false), sample, width).printAll(tables());
+    return frame.toString(UTF_8);
+  }
+
+  private void print(Activity.Sample sample) {
     if (out().isJson()) {
-      out().answer(ActivityJson.of(sample, tables), "");
+      out().answer(ActivityJson.of(sample, tables()), "");
     } else if (!isTable()) {
       new ActivityTables(out(), sample).print(by == null ? ActivityTables.Table.CLIENT : by);
     } else {
-      // One write, so that the screen does not flicker.
-      ByteArrayOutputStream frame = new ByteArrayOutputStream();
-      new ActivityTables(new Output(frame, out().format(), false), sample).printAll(tables);
-      String text = frame.toString(UTF_8);
-      out().bytes((fullScreen ? Screen.showing(text) : text + (watch ? "\n" : "")).getBytes(UTF_8));
+      out().bytes((text(sample, Integer.MAX_VALUE) + (watch ? "\n" : "")).getBytes(UTF_8));
     }
     out().flush();
   }

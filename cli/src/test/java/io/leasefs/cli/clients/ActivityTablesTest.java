@@ -8,7 +8,9 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.common.api.Activity;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Load;
 import io.leasefs.common.model.FilePath;
 import java.io.ByteArrayOutputStream;
@@ -51,6 +53,39 @@ class ActivityTablesTest {
             "carol* 20",
             "(anonymous) 20",
             "? Unknown: no report from 1 client");
+  }
+
+  @Test
+  void aNarrowWindowKeepsTheProgramAndTheEndOfTheDirectory() {
+    var said =
+        new ClientDescription("worker-17.example", 1, "ann", "leasefs mount", "/mnt/a", "0.7.0", 0);
+    ClientKey key = new ClientKey(0x1cda0e417f593aaeL);
+    var status = new Clients.Status(key, Clients.State.ACTIVE, said, "", "", "", 0, 0, 0, 0, 0, 0);
+    FilePath deep = new FilePath("/data" + "/level".repeat(20) + "/train");
+    var row =
+        new Activity.ClientRow(
+            key,
+            "",
+            Optional.of(status),
+            REQUESTS,
+            Optional.of(new Activity.Reported(LOAD, LOAD, Optional.of(deep))));
+    var busy =
+        new Activity.Sample(
+            1,
+            1,
+            LOAD,
+            List.of(row),
+            List.of(),
+            List.of(new Activity.DirectoryRow(deep, LOAD)),
+            List.of(),
+            Optional.empty());
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    new ActivityTables(new Output(text, OutputFormat.TABLE, false), busy, 79)
+        .printAll(EnumSet.allOf(Table.class));
+
+    assertThat(text.toString(UTF_8).lines())
+        .allMatch(line -> line.length() <= 79)
+        .anyMatch(line -> line.matches("1cda0e41 .* 3.0 MiB .* mount /mnt/a  /data.*l/train"));
   }
 
   @Test

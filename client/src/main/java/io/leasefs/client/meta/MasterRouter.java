@@ -210,7 +210,8 @@ public final class MasterRouter {
       asked = new CompletableFuture<>();
       greeting = asked;
     }
-    Futures.pass(ask("the cluster", this::greet), asked);
+    // Its time is mostly that of connecting, which must not make an idle client look active.
+    Futures.pass(poll("the cluster", 0, this::greet), asked);
     return asked;
   }
 

@@ -9,10 +9,12 @@ import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ActivityReport;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
@@ -43,6 +45,12 @@ class ActivityReporterTest {
     final List<ActivityReport> alone = new ArrayList<>();
     final List<ActivityReport> carried = new ArrayList<>();
     @Nullable LeaseFsException refusal;
+
+    @Override
+    public CompletableFuture<Greeting> greet(
+        ClientId client, Locality locality, ClientDescription description) {
+      return new CompletableFuture<>();
+    }
 
     @Override
     public CompletableFuture<Void> reportActivity(ClientId client, ActivityReport report) {
@@ -109,6 +117,15 @@ class ActivityReporterTest {
     assertThat(first.alone)
         .extracting(report -> report.waits().master().nanos())
         .containsExactly(2 * SECOND, 2 * SECOND);
+  }
+
+  @Test
+  void aSlowGreetingIsNoActivity() {
+    CompletableFuture<?> greeting = router.greeting();
+    time.pass(10 * SECOND);
+    assertThat(greeting).isNotCompleted();
+    assertThat(first.alone).isEmpty();
+    assertThat(second.alone).isEmpty();
   }
 
   @Test

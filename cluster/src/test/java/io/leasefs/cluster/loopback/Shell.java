@@ -44,33 +44,42 @@ final class Shell {
   }
 
   CommandLineRun pipe(InputStream in, String... arguments) {
-    return run(in, false, arguments);
+    return run(in, false, false, arguments);
   }
 
   /** Runs with a terminal as its standard input, at which the user types this line. */
   CommandLineRun answer(String line, String... arguments) {
-    return run(new ByteArrayInputStream((line + "\n").getBytes(UTF_8)), true, arguments);
+    return run(new ByteArrayInputStream((line + "\n").getBytes(UTF_8)), true, false, arguments);
   }
 
-  private CommandLineRun run(InputStream in, boolean terminal, String... arguments) {
+  /**
+   * Runs with a terminal as its standard input and output, at which the user presses these keys.
+   */
+  CommandLineRun press(String keys, String... arguments) {
+    return run(new ByteArrayInputStream(keys.getBytes(UTF_8)), true, true, arguments);
+  }
+
+  private CommandLineRun run(
+      InputStream in, boolean terminal, boolean screen, String... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    int exit = cli(in, terminal, out, err).run(arguments);
+    int exit = cli(in, terminal, screen, out, err).run(arguments);
     return new CommandLineRun(List.of(arguments), exit, out.toByteArray(), err.toString(UTF_8));
   }
 
   Cli cli(InputStream in, OutputStream out, OutputStream err) {
-    return cli(in, false, out, err);
+    return cli(in, false, false, out, err);
   }
 
-  private Cli cli(InputStream in, boolean terminal, OutputStream out, OutputStream err) {
+  private Cli cli(
+      InputStream in, boolean terminal, boolean screen, OutputStream out, OutputStream err) {
     return LeaseFsMain.cli(
         new Streams(
             in,
             out,
             new PrintStream(err, true, UTF_8),
             terminal,
-            false,
+            screen,
             false,
             environment,
             directory));

@@ -169,6 +169,12 @@ class TopTest {
   }
 
   @Test
+  @Timeout(30)
+  void theKeyQEndsTheLiveView() {
+    assertThat(shell().press("xq", command("top")).mustBe(0).out()).contains("\033[H", "active");
+  }
+
+  @Test
   void badOptionsAreRefused() {
     shell().run(command("top", "-n", "0")).mustFail(2, "--limit is 1 to 200, not 0");
     shell().run(command("top", "--once", "-w")).mustFail(2, "exclude each other");
