@@ -48,7 +48,8 @@ public final class HolderLines {
 
   /** The sentences about the clients that have the file open. */
   public static List<String> openers(Clients.Holders found) {
-    Set<Clients.Kind> kinds = Set.of(Clients.Kind.WRITER, Clients.Kind.EXCLUSIVE_WRITER, Clients.Kind.REPORTED_OPEN);
+    Set<Clients.Kind> kinds =
+        Set.of(Clients.Kind.WRITER, Clients.Kind.EXCLUSIVE_WRITER, Clients.Kind.REPORTED_OPEN);
     return lines(
         new Clients.Holders(
             found.holders().stream().filter(one -> kinds.contains(one.held().kind())).toList(),

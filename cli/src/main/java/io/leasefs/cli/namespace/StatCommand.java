@@ -79,7 +79,9 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
     if (holders) {
       return Optional.of(await(client().admin().fileHolders(path)));
     }
-    boolean wanted = status.openWriters() > 0 || (!status.isDirectory() && !status.isSymlink() && !out().isJson());
+    boolean wanted =
+        status.openWriters() > 0
+            || (!status.isDirectory() && !status.isSymlink() && !out().isJson());
     return wanted && !acceptsStaleLookups()
         ? HolderLines.fetchIfSupported(this, path)
         : Optional.empty();

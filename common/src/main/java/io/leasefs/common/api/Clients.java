@@ -99,7 +99,10 @@ public final class Clients {
    */
   public record Holding(Kind kind, String name) {}
 
-  /** A client, with at most {@link #MAX_HOLDINGS} each of its written files, delegations, locks and held files. */
+  /**
+   * A client, with at most {@link #MAX_HOLDINGS} each of its written files, delegations, locks and
+   * held files.
+   */
   public record Details(Status status, List<Holding> holdings) {
     public static final int MAX_HOLDINGS = 500;
   }

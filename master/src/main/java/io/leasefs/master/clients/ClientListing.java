@@ -1,7 +1,5 @@
 package io.leasefs.master.clients;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
 import static io.leasefs.common.api.Clients.Details.MAX_HOLDINGS;
 
 import io.leasefs.common.api.ClientDescription;
@@ -32,6 +30,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -159,7 +159,7 @@ public final class ClientListing {
         locks,
         leases(client, true),
         leases(client, false),
- heldFiles(client));
+        heldFiles(client));
   }
 
   private State state(Client client) {

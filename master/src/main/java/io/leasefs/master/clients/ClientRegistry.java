@@ -90,7 +90,8 @@ public final class ClientRegistry {
   public synchronized long announced(Clients.Announcement said, Origin origin, long now) {
     long interval = Math.max(MIN_INTERVAL_NANOS, lasting.size() * INTERVAL_NANOS_PER_CLIENT);
     long due = now + MISSED * interval;
-    record(said.client(), new Entry(said.description(), "", origin, now, due, true, said.closing()));
+    record(
+        said.client(), new Entry(said.description(), "", origin, now, due, true, said.closing()));
     return interval;
   }
 
@@ -105,7 +106,8 @@ public final class ClientRegistry {
     if (sessionName.length() > Caching.MAX_NAME_CHARS) {
       return;
     }
-    record(client, new Entry(ClientDescription.UNKNOWN, sessionName, origin, now, now, false, false));
+    record(
+        client, new Entry(ClientDescription.UNKNOWN, sessionName, origin, now, now, false, false));
     find(client, now)
         .filter(entry -> entry.origin().equals(origin))
         .ifPresent(

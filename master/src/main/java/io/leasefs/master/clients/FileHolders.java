@@ -1,9 +1,5 @@
 package io.leasefs.master.clients;
 
-import io.leasefs.master.state.session.SessionEntry;
-import io.leasefs.master.state.ClientReads;
-import java.util.HashSet;
-import java.util.Set;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Clients.Kind;
@@ -13,16 +9,21 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.lease.CacheLeaseListing;
+import io.leasefs.master.state.ClientReads;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.session.SessionEntry;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
- * Finds who holds one path: its writers, its locks, the mounts that have it open, and the delegation that covers it. It recalls
- * nothing, so it answers while a holder is stuck. Control loop only; use an instance once.
+ * Finds who holds one path: its writers, its locks, the mounts that have it open, and the
+ * delegation that covers it. It recalls nothing, so it answers while a holder is stuck. Control
+ * loop only; use an instance once.
  */
 public final class FileHolders {
   private final StateView view;

@@ -1,6 +1,5 @@
 package io.leasefs.master.service;
 
-import java.util.Optional;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
@@ -12,6 +11,7 @@ import io.leasefs.common.security.CallerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.clients.ClientRegistry;
 import io.leasefs.master.leader.ControlLoop;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -16,14 +16,10 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.RequestHistory;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.SequencedSet;
 import java.util.Set;
-import java.util.TreeMap;
 
 /** The logged state of evictions (protocol, section 20). The public methods only read. */
 public final class EvictedClients {

@@ -1,6 +1,5 @@
 package io.leasefs.master.state;
 
-import io.leasefs.common.model.FileId;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.ClientKey;
@@ -9,6 +8,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;

@@ -1,8 +1,5 @@
 package io.leasefs.master.leader;
 
-import io.leasefs.common.security.CallerAddress;
-import java.util.List;
-import io.leasefs.common.model.Locality;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,14 +18,17 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.CallerAddress;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -201,6 +201,8 @@ class ClientEvictorTest {
   void fileThatWasClosedIsSettledAlsoAfterARestart() throws IOException {
     world = World.at(FeatureLevel.NEWEST, "a");
     var open = world.create("/f", 1);
+    var another = new RequestId(new ClientId(9, 1), 1, 1, 0);
+    world.get(world.client.openForWrite(another, FilePath.parse("/f"), 0));
     world.get(
         world.client.close(
             world.request(),

@@ -1,12 +1,8 @@
 package io.leasefs.master.leader;
 
-import io.leasefs.common.model.Durability;
-import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.api.PathChange;
-import static org.assertj.core.api.Assertions.tuple;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
@@ -19,9 +15,13 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.OpenFile;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.LockRange;
@@ -189,10 +189,21 @@ class ClientListTest {
     world.checksInvariant = false;
     for (int i = 0; i <= Clients.Details.MAX_HOLDINGS; i++) {
       var hold = new PathChange.HoldOpen().at(FilePath.parse("/f" + i));
-      var create = new MasterApi.CreateFile(FilePath.parse("/f" + i), false, 3, 0, Durability.REPLICATED, 0644, false);
+      var create =
+          new MasterApi.CreateFile(
+              FilePath.parse("/f" + i), false, 3, 0, Durability.REPLICATED, 0644, false);
       OpenFile open = world.get(world.client.create(world.request(), create));
-      world.get(world.client.writeFiles(world.request(), new SmallFiles.Batch(List.of(hold), List.of(), false)));
-      world.get(world.client.close(world.request(), open.status().id(), open.openNumber(), Optional.empty(), Optional.empty(), false));
+      world.get(
+          world.client.writeFiles(
+              world.request(), new SmallFiles.Batch(List.of(hold), List.of(), false)));
+      world.get(
+          world.client.close(
+              world.request(),
+              open.status().id(),
+              open.openNumber(),
+              Optional.empty(),
+              Optional.empty(),
+              false));
     }
     world.log.lead();
     world.settle();
@@ -208,7 +219,17 @@ class ClientListTest {
 
   @Test
   void aPutIsNamedByItsTarget() {
-    world.get(world.client.create(world.request(), new MasterApi.CreateFile(new FilePath("/" + FilePath.HIDDEN_PREFIX + "0123456789abcdef-app.log"), false, 3, 0, Durability.REPLICATED, 0644, false)));
+    world.get(
+        world.client.create(
+            world.request(),
+            new MasterApi.CreateFile(
+                new FilePath("/" + FilePath.HIDDEN_PREFIX + "0123456789abcdef-app.log"),
+                false,
+                3,
+                0,
+                Durability.REPLICATED,
+                0644,
+                false)));
     assertThat(world.get(world.operator.getClient(key)).holdings())
         .containsExactly(new Holding(Kind.PUT, "/app.log"));
   }

@@ -67,7 +67,8 @@ final class Victim {
     if (random.nextInt(3) == 0) {
       repeat(() -> stack.openFiles.openForWrite(shared.path(), 0).thenCompose(this::abandonAppend));
     } else {
-      Futures.ignore(stack.openFiles.openForWrite(shared.path(), 0).thenAccept(this::keepAppending));
+      Futures.ignore(
+          stack.openFiles.openForWrite(shared.path(), 0).thenAccept(this::keepAppending));
       maybe(() -> overwrite(shared.path()));
     }
     maybe(() -> repeat(() -> stack.mkdirs(newPath())));

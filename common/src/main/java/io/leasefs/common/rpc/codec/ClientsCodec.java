@@ -156,7 +156,7 @@ public final class ClientsCodec {
         proto.getLocks(),
         proto.getDelegations(),
         proto.getCacheLeases(),
- proto.getHeldFiles());
+        proto.getHeldFiles());
   }
 
   private static HoldingProto toProto(Clients.Holding holding) {

@@ -1,6 +1,5 @@
 package io.leasefs.master.state.namespace;
 
-import java.util.function.BiConsumer;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.error.ErrorCode;
@@ -21,6 +20,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
