@@ -2,7 +2,6 @@ package io.leasefs.client;
 
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.write.StreamWriter;
 import io.leasefs.client.write.WriterFactory;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -69,8 +68,9 @@ public final class AtomicPut implements AutoCloseable {
   /** Like {@link #commit(Optional)}, with a condition and extended attributes. */
   public synchronized FileStatus commit(Optional<Long> modifiedMillis, PublishOptions options) {
     try {
-      ReleasedRpcs.requireSupport(options, masters::greeting);
-      FileStatus status = writer.publish(new Publication(target, replace, modifiedMillis, options));
+      PublishOptions prepared = masters.prepare(options);
+      FileStatus status =
+          writer.publish(new Publication(target, replace, modifiedMillis, prepared));
       ended = true;
       return status;
     } catch (LeaseFsException e) {

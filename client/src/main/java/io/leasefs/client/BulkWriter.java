@@ -6,7 +6,6 @@ import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
-import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.UnclosedWriters;
 import io.leasefs.client.write.small.SmallFileClient;
@@ -121,8 +120,8 @@ public final class BulkWriter implements AutoCloseable {
       CreateOptions options,
       boolean replace,
       Optional<Long> modifiedMillis,
-      PublishOptions publish) {
-    ReleasedRpcs.requireSupport(publish, masters::greeting);
+      PublishOptions wanted) {
+    PublishOptions publish = masters.prepare(wanted);
     if (closed) {
       throw invalid(path + ": the bulk writer is closed");
     }

@@ -175,7 +175,8 @@ public final class LeaseFs implements AutoCloseable {
             .cache()
             .map(cache -> new MetadataCache(edges, router, cache.name(), cache.maxEntries()))
             .orElse(null);
-    this.masters = new MasterCalls(router, smallFiles, config.clusterId(), config.masters().get(0));
+    this.masters =
+        new MasterCalls(clock, router, smallFiles, config.clusterId(), config.masters().get(0));
     this.readers = new ReaderFactory(edges, masters, metadata, config.readMode(), timeoutNanos);
     this.lookups = new Lookups(masters, readers.lengths(), readers.metadata(config.readMode()));
     this.files =
@@ -365,6 +366,11 @@ public final class LeaseFs implements AutoCloseable {
   /** Returns the interface for the versions that the trash and snapshots keep. */
   public History history() {
     return new History(masters);
+  }
+
+  /** Returns the interface for versioned buckets and object lock. */
+  public ObjectVersions versions() {
+    return new ObjectVersions(this, masters);
   }
 
   /** Returns a writer for many small files. Closing this client closes it too. */
@@ -814,11 +820,22 @@ public final class LeaseFs implements AutoCloseable {
    * @return the status after the last change; empty if that is a deletion
    */
   public Optional<FileStatus> apply(List<PathChange.At> changes) {
-    return counted(changes, () -> Waits.change(namespace().apply(changes)));
+    return counted(changes, () -> Waits.change(namespace().apply(prepared(changes))));
   }
 
   private List<FileStatus> atomically(List<PathChange.At> changes) {
-    return counted(changes, () -> Waits.change(namespace().atomically(changes)));
+    return counted(changes, () -> Waits.change(namespace().atomically(prepared(changes))));
+  }
+
+  private List<PathChange.At> prepared(List<PathChange.At> changes) {
+    return changes.stream().map(this::prepared).toList();
+  }
+
+  private PathChange.At prepared(PathChange.At at) {
+    return at.change() instanceof PathChange.Publish c && !c.options().lock().isNone()
+        ? new PathChange.Publish(c.target(), c.replace(), masters.prepare(c.options()))
+            .at(at.path())
+        : at;
   }
 
   private <T> T counted(List<PathChange.At> changes, Supplier<T> call) {

@@ -1,12 +1,15 @@
 package io.leasefs.client.blocking;
 
+import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import java.util.Optional;
@@ -22,6 +25,7 @@ public final class MasterCalls {
     CompletableFuture<T> send(MasterApi master, RequestId id, FilePath path);
   }
 
+  private final Clock clock;
   private final MasterRouter router;
   private final SmallFileClient smallFiles;
   private final Optional<String> clusterId;
@@ -29,10 +33,12 @@ public final class MasterCalls {
   private volatile boolean clusterChecked;
 
   public MasterCalls(
+      Clock clock,
       MasterRouter router,
       SmallFileClient smallFiles,
       Optional<String> clusterId,
       ServerAddress firstMaster) {
+    this.clock = clock;
     this.router = router;
     this.smallFiles = smallFiles;
     this.clusterId = clusterId;
@@ -55,6 +61,19 @@ public final class MasterCalls {
           "check the master address and the configured cluster id");
     }
     return greeting;
+  }
+
+  /** This client's time, in milliseconds since the epoch. */
+  public long wallMillis() {
+    return clock.wallMillis();
+  }
+
+  /** Fails if a master would ignore the options. Adds the time that a retention needs. */
+  public PublishOptions prepare(PublishOptions options) {
+    ReleasedRpcs.requireSupport(options, this::greeting);
+    return options.lock().isNone() || options.clientMillis() != 0
+        ? options
+        : options.withLock(options.lock(), wallMillis());
   }
 
   /** Verifies the configured cluster id, if any, once per client. */

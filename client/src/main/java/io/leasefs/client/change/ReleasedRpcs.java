@@ -50,6 +50,22 @@ public final class ReleasedRpcs {
           PathChange.Hold.class,
           PathChange.Require.class);
 
+  /** The features that explain why a master has refused a batch with such a change. */
+  private static final Map<Class<?>, Feature> FEATURES =
+      Map.of(
+          PathChange.SetAcl.class,
+          Feature.ACLS,
+          PathChange.SetFileDefaults.class,
+          Feature.FILE_DEFAULTS,
+          PathChange.SetVersioning.class,
+          Feature.OBJECT_VERSIONS,
+          PathChange.DeleteVersion.class,
+          Feature.OBJECT_VERSIONS,
+          PathChange.SetRetention.class,
+          Feature.OBJECT_VERSIONS,
+          PathChange.SetLegalHold.class,
+          Feature.OBJECT_VERSIONS);
+
   private static final PathChange EXPENDABLE = new PathChange.Delete(false, false, true);
 
   private final MasterRouter router;
@@ -64,6 +80,9 @@ public final class ReleasedRpcs {
   public static void requireSupport(PublishOptions options, Supplier<MasterApi.Greeting> master) {
     if (!options.isNone()) {
       requireFileDetails(master.get());
+    }
+    if (!options.lock().isNone()) {
+      master.get().featureLevel().require(Feature.OBJECT_VERSIONS);
     }
   }
 
@@ -95,10 +114,8 @@ public final class ReleasedRpcs {
   /** Stops at the first failure. */
   CompletableFuture<Optional<FileStatus>> send(List<PathChange.At> changes) {
     for (PathChange.At at : changes) {
-      if (at.change() instanceof PathChange.SetAcl
-          || at.change() instanceof PathChange.SetFileDefaults) {
-        Feature needed =
-            at.change() instanceof PathChange.SetAcl ? Feature.ACLS : Feature.FILE_DEFAULTS;
+      Feature needed = FEATURES.get(at.change().getClass());
+      if (needed != null) {
         return router
             .greeting()
             .thenApply(

@@ -233,6 +233,7 @@ final class Node {
             sparse ? OptionalLong.of(0) : fetched.details().holeBytes(),
             false,
             false,
-            acl));
+            acl,
+            fetched.details().versions()));
   }
 }

@@ -85,7 +85,7 @@ class OwnershipTest {
    */
   private static final String NAME_NO_OWNED_OBJECT =
       """
-      ListMirrors OfferCalls CountSpace GetChecksums
+      ListMirrors OfferCalls CountSpace GetChecksums ListKeyVersions
       Announce ReportActivity GetActivity ListClients GetClient FileHolders
       Greet Stat List Usage Trash ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots

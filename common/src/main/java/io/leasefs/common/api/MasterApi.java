@@ -417,6 +417,12 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
     return unsupported("listVersions");
   }
 
+  /** One version of a key, or one page of a bucket's old versions, as the caller may see them. */
+  @Internal
+  default CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query) {
+    return unsupported("listKeyVersions");
+  }
+
   /** The CRC32C of files, which depends only on their content. It needs feature level 4. */
   @Internal
   default CompletableFuture<Checksums.Page> checksums(Checksums.Request request) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
@@ -13,8 +14,11 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
+import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.SpecialFile;
+import io.leasefs.common.model.VersionId;
+import io.leasefs.common.model.Versioning;
 import io.leasefs.common.model.Xattrs;
 import java.util.List;
 import java.util.Optional;
@@ -314,6 +318,49 @@ public sealed interface PathChange {
       return target.text().length() + options.xattrs().sizeBytes();
     }
   }
+
+  /**
+   * Changes the settings of a bucket that are present. Fails with INVALID_ARGUMENT and the reason
+   * VERSIONING_STATE for a forbidden combination. Needs feature level 4.
+   *
+   * @param enableLock false leaves object lock as it is, because it cannot be turned off
+   * @param defaultRetention if present, the new default or none
+   */
+  record SetVersioning(
+      Optional<Versioning.State> state,
+      boolean enableLock,
+      Optional<Optional<DefaultRetention>> defaultRetention)
+      implements PathChange {}
+
+  /**
+   * Permanently deletes a version of a key, or fails with NOT_FOUND and the reason NO_SUCH_VERSION.
+   * Needs feature level 4.
+   *
+   * @param version if empty, the change keeps the live file, if any, as an old version and adds a
+   *     delete marker, whose status is the result
+   */
+  record DeleteVersion(Optional<VersionId> version, boolean bypassGovernance)
+      implements PathChange {}
+
+  /**
+   * Sets or removes the retention of a version of a key. Needs feature level 4.
+   *
+   * @param version empty for the latest
+   * @param clientMillis the client's time, so that a leader with a fast clock cannot shorten it
+   */
+  record SetRetention(
+      Optional<VersionId> version,
+      Optional<Retention> retention,
+      long clientMillis,
+      boolean bypassGovernance)
+      implements PathChange {}
+
+  /**
+   * Places or releases the legal hold on a version of a key. Needs feature level 4.
+   *
+   * @param version empty for the latest
+   */
+  record SetLegalHold(Optional<VersionId> version, boolean on) implements PathChange {}
 
   /**
    * The reply to a change.

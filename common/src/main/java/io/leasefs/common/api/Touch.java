@@ -85,12 +85,19 @@ public sealed interface Touch {
       return List.of(new Removes(path), new Replaces(c.target()));
     } else if (change instanceof PathChange.Delete) {
       return List.of(new Removes(path));
+    } else if (change instanceof PathChange.DeleteVersion) {
+      // An old version may take the place of the live file.
+      return List.of(new Replaces(path));
     } else if (change instanceof PathChange.SetAttributes c) {
       return List.of(c.mode().isPresent() ? new ChangesAccess(path) : new Modifies(path));
-    } else if (change instanceof PathChange.SetOwner || change instanceof PathChange.SetAcl) {
+    } else if (change instanceof PathChange.SetOwner
+        || change instanceof PathChange.SetAcl
+        || change instanceof PathChange.SetVersioning) {
       return List.of(new ChangesAccess(path));
     } else if (change instanceof PathChange.SetTimes
         || change instanceof PathChange.SetFileDefaults
+        || change instanceof PathChange.SetRetention
+        || change instanceof PathChange.SetLegalHold
         || change instanceof PathChange.SetXattr
         || change instanceof PathChange.RemoveXattr) {
       return List.of(new Modifies(path));

@@ -44,11 +44,16 @@ public final class Versions {
    * @param root the path of the snapshot, or that from which the trash entry was removed
    * @param untilMillis the time of the removal or of the snapshot
    * @param own whether the caller made the removal, or is an administrator
+   * @param kept whether the entry is an old version in a versioned bucket, which never expires
    */
   @Internal
   public record Store(
-      long entry, FilePath root, long untilMillis, boolean expendable, boolean own) {
+      long entry, FilePath root, long untilMillis, boolean expendable, boolean own, boolean kept) {
     public static final Store LIVE = new Store(0, FilePath.ROOT, Long.MAX_VALUE, false, false);
+
+    public Store(long entry, FilePath root, long untilMillis, boolean expendable, boolean own) {
+      this(entry, root, untilMillis, expendable, own, false);
+    }
 
     public boolean isTrash() {
       return entry != 0;

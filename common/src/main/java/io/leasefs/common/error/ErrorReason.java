@@ -91,6 +91,33 @@ public enum ErrorReason {
    */
   SNAPSHOT_LOCKED,
 
+  /** A retention or a legal hold forbids the change. The code is PERMISSION. */
+  OBJECT_LOCKED,
+
+  /** The leader's settings do not allow this user, or this lock. The code is PERMISSION. */
+  LOCK_NOT_ALLOWED,
+
+  /** A bucket without object lock has no locks. The code is INVALID_ARGUMENT. */
+  NO_OBJECT_LOCK,
+
+  /** A bucket cannot have this combination of settings. The code is INVALID_ARGUMENT. */
+  VERSIONING_STATE,
+
+  /**
+   * A move would lose versions or avoid a lock, so the caller must copy and then delete the
+   * original. The code is INVALID_ARGUMENT.
+   */
+  MUST_COPY,
+
+  /** A tree in a versioned bucket is too large for one step. The client deletes it in parts. */
+  TREE_TOO_LARGE,
+
+  /** A versioned bucket still has a file, an old version or a marker. The code is NOT_EMPTY. */
+  HAS_VERSIONS,
+
+  /** The key has no version with that id. The code is NOT_FOUND. */
+  NO_SUCH_VERSION,
+
   /** The file has as many names as it may have. */
   LINK_LIMIT(ErrorCode.QUOTA_EXCEEDED, ": has too many hard links", String::endsWith),
   /**

@@ -46,7 +46,8 @@ public enum Feature {
   WHITEOUTS(4, "renames that leave a whiteout"),
   MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files"),
   CLIENTS_OF_LOCKS(4, "recording which client has a lock session"),
-  CLIENT_EVICTION(4, "evicting clients");
+  CLIENT_EVICTION(4, "evicting clients"),
+  OBJECT_VERSIONS(4, "versioned buckets and object lock");
 
   private final int level;
   private final String description;

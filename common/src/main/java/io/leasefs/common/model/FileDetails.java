@@ -25,6 +25,7 @@ import java.util.OptionalLong;
  *     modification time since the last acknowledged write; false in the reply to a change, and from
  *     an older master
  * @param acl see {@link FileStatus#acl}
+ * @param versions its version id and lock, or the settings of a versioned bucket
  */
 public record FileDetails(
     long changedMillis,
@@ -36,7 +37,8 @@ public record FileDetails(
     OptionalLong holeBytes,
     boolean xattrsHidden,
     boolean timeSetSinceWrite,
-    Acl acl) {
+    Acl acl,
+    VersionDetails versions) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -93,6 +95,49 @@ public record FileDetails(
         Acl.NONE);
   }
 
+  /** The details of something outside a versioned bucket. */
+  public FileDetails(
+      long changedMillis,
+      long contentVersion,
+      Optional<String> linkTarget,
+      Xattrs xattrs,
+      int links,
+      ExactTimes times,
+      OptionalLong holeBytes,
+      boolean xattrsHidden,
+      boolean timeSetSinceWrite,
+      Acl acl) {
+    this(
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        xattrs,
+        links,
+        times,
+        holeBytes,
+        xattrsHidden,
+        timeSetSinceWrite,
+        acl,
+        VersionDetails.NONE);
+  }
+
+  public FileDetails withVersions(VersionDetails other) {
+    return other.equals(versions)
+        ? this
+        : new FileDetails(
+            changedMillis,
+            contentVersion,
+            linkTarget,
+            xattrs,
+            links,
+            times,
+            holeBytes,
+            xattrsHidden,
+            timeSetSinceWrite,
+            acl,
+            other);
+  }
+
   public FileDetails withAcl(Acl other) {
     return other.equals(acl)
         ? this
@@ -106,7 +151,8 @@ public record FileDetails(
             holeBytes,
             xattrsHidden,
             timeSetSinceWrite,
-            other);
+            other,
+            versions);
   }
 
   /** These details for a caller who may not read the extended attributes. */
@@ -121,7 +167,8 @@ public record FileDetails(
         holeBytes,
         true,
         timeSetSinceWrite,
-        acl);
+        acl,
+        versions);
   }
 
   public FileDetails withXattrs(Xattrs all) {
@@ -135,7 +182,8 @@ public record FileDetails(
         holeBytes,
         false,
         timeSetSinceWrite,
-        acl);
+        acl,
+        versions);
   }
 
   /** These details as the master stores them in the reply to a change. */
@@ -150,6 +198,7 @@ public record FileDetails(
         holeBytes,
         false,
         false,
-        acl);
+        acl,
+        versions);
   }
 }

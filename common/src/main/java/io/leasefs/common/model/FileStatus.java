@@ -165,6 +165,21 @@ public record FileStatus(
     return details.acl();
   }
 
+  /** The id of this version of a file; {@link VersionId#NULL} unless versioning was enabled. */
+  public VersionId versionId() {
+    return details.versions().id();
+  }
+
+  /** The retention and legal hold of a file. A retention is still shown after it has ended. */
+  public ObjectLock objectLock() {
+    return details.versions().lock();
+  }
+
+  /** {@link Versioning#OFF} unless this is the directory of a versioned bucket. */
+  public Versioning versioning() {
+    return details.versions().versioning();
+  }
+
   /** What a directory gives to its new files. A file has none. */
   public FileDefaults fileDefaults() {
     return folder ? new FileDefaults(replication, chunkBytes, durability) : FileDefaults.NONE;

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
@@ -140,6 +141,15 @@ public final class ChangeRules {
           rule(
               may -> may.checkCreate(path, false),
               (to, in) -> to.paths.recoveries(in).restore(path, c, in.wallMillis()));
+      case PathChange.SetVersioning _,
+          PathChange.DeleteVersion _,
+          PathChange.SetRetention _,
+          PathChange.SetLegalHold _ ->
+          rule(
+              _ -> {},
+              (_, _) -> {
+                throw LeaseFsException.invalid("this master has no versioned buckets");
+              });
       case PathChange.PurgeEntry c ->
           rule(_ -> {}, (to, in) -> to.paths.recoveries(in).purge(path, c));
       case PathChange.CopyVersion c ->

@@ -6,7 +6,11 @@ import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.VersionDetails;
+import io.leasefs.common.model.VersionId;
+import io.leasefs.common.model.Versioning;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.proto.v1.ExactTimesProto;
 import io.leasefs.proto.v1.FileDetailsProto;
@@ -44,6 +48,16 @@ public final class DetailsCodec {
     if (!value.times().isEmpty()) {
       to.setTimes(toProto(value.times()));
     }
+    VersionDetails versions = value.versions();
+    if (!versions.id().isNull()) {
+      to.setVersionId(versions.id().text());
+    }
+    if (!versions.lock().isNone()) {
+      to.setObjectLock(VersioningCodec.toProto(versions.lock()));
+    }
+    if (!versions.versioning().isOff()) {
+      to.setVersioning(VersioningCodec.toProto(versions.versioning()));
+    }
     return to.build();
   }
 
@@ -60,7 +74,18 @@ public final class DetailsCodec {
         from.getTimeSetSinceWrite(),
         from.hasAccessAcl() || from.hasDefaultAcl()
             ? new Acl(AclCodec.toModel(from.getAccessAcl()), AclCodec.toModel(from.getDefaultAcl()))
-            : Acl.NONE);
+            : Acl.NONE,
+        versionsOf(from));
+  }
+
+  private static VersionDetails versionsOf(FileDetailsProto from) {
+    if (!from.hasVersionId() && !from.hasObjectLock() && !from.hasVersioning()) {
+      return VersionDetails.NONE;
+    }
+    return new VersionDetails(
+        from.hasVersionId() ? VersionId.parse(from.getVersionId()) : VersionId.NULL,
+        from.hasObjectLock() ? VersioningCodec.toModel(from.getObjectLock()) : ObjectLock.NONE,
+        from.hasVersioning() ? VersioningCodec.toModel(from.getVersioning()) : Versioning.OFF);
   }
 
   static ExactTimesProto toProto(ExactTimes value) {
@@ -93,6 +118,9 @@ public final class DetailsCodec {
             .setSkipTrash(value.skipTrash())
             .setExpendable(value.expendable())
             .addAllXattrs(toProto(value.xattrs()));
+    if (!value.lock().isNone()) {
+      to.setLock(VersioningCodec.toProto(value.lock())).setClientMillis(value.clientMillis());
+    }
     value
         .expected()
         .ifPresent(
@@ -109,7 +137,9 @@ public final class DetailsCodec {
             : Optional.empty(),
         from.getSkipTrash(),
         toModel(from.getXattrsList()),
-        from.getExpendable());
+        from.getExpendable(),
+        from.hasLock() ? VersioningCodec.toModel(from.getLock()) : ObjectLock.NONE,
+        from.getClientMillis());
   }
 
   static List<XattrProto> toProto(Xattrs value) {

@@ -87,6 +87,14 @@ public final class PathChangeCodec {
       var proto = to.getSetOwnerBuilder();
       set.owner().ifPresent(proto::setOwner);
       set.group().ifPresent(proto::setGroup);
+    } else if (value instanceof PathChange.SetVersioning change) {
+      to.setSetVersioning(VersioningCodec.toProto(change));
+    } else if (value instanceof PathChange.DeleteVersion change) {
+      to.setDeleteVersion(VersioningCodec.toProto(change));
+    } else if (value instanceof PathChange.SetRetention change) {
+      to.setSetRetention(VersioningCodec.toProto(change));
+    } else if (value instanceof PathChange.SetLegalHold change) {
+      to.setSetLegalHold(VersioningCodec.toProto(change));
     } else {
       to.setSetQuota(ProtoCodec.toProto(((PathChange.SetQuota) value).quota()));
     }
@@ -139,6 +147,10 @@ public final class PathChangeCodec {
       case SET_ACL -> toModel(from.getSetAcl());
       case SET_OWNER -> toModel(from.getSetOwner());
       case SET_QUOTA -> new PathChange.SetQuota(ProtoCodec.toModel(from.getSetQuota()));
+      case SET_VERSIONING -> VersioningCodec.toModel(from.getSetVersioning());
+      case DELETE_VERSION -> VersioningCodec.toModel(from.getDeleteVersion());
+      case SET_RETENTION -> VersioningCodec.toModel(from.getSetRetention());
+      case SET_LEGAL_HOLD -> VersioningCodec.toModel(from.getSetLegalHold());
       case CHANGE_NOT_SET -> throw new IllegalArgumentException("unknown kind of change");
     };
   }

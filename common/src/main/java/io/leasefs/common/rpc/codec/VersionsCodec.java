@@ -37,7 +37,8 @@ public final class VersionsCodec {
             .setRoot(store.root().text())
             .setUntilMillis(store.untilMillis())
             .setExpendable(store.expendable())
-            .setOwn(store.own());
+            .setOwn(store.own())
+            .setKept(store.kept());
     value.node().ifPresent(node -> to.setNode(toProto(node)));
     return to;
   }
@@ -76,7 +77,8 @@ public final class VersionsCodec {
             new FilePath(from.getRoot()),
             from.getUntilMillis(),
             from.getExpendable(),
-            from.getOwn()),
+            from.getOwn(),
+            from.getKept()),
         from.hasNode() ? Optional.of(toModel(from.getNode())) : Optional.empty());
   }
 

@@ -10,6 +10,7 @@ import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -38,6 +39,7 @@ import io.leasefs.common.rpc.codec.CachingCodec;
 import io.leasefs.common.rpc.codec.ChecksumsCodec;
 import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.DetailsCodec;
+import io.leasefs.common.rpc.codec.KeyVersionsCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.PathChangeCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
@@ -75,6 +77,7 @@ import io.leasefs.proto.v1.GetOpeningRequest;
 import io.leasefs.proto.v1.GetQuotaRequest;
 import io.leasefs.proto.v1.GreetRequest;
 import io.leasefs.proto.v1.LayoutRequest;
+import io.leasefs.proto.v1.ListKeyVersionsRequest;
 import io.leasefs.proto.v1.ListRequest;
 import io.leasefs.proto.v1.ListResponse;
 import io.leasefs.proto.v1.ListTrashRequest;
@@ -990,6 +993,19 @@ public interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     return LIST_VERSIONS.call(calls(), VersionsCodec.toProto(query));
+  }
+
+  Rpc<ListKeyVersionsRequest, KeyVersions.Page> LIST_KEY_VERSIONS =
+      TABLE.add(
+          MasterServiceGrpc.getListKeyVersionsMethod(),
+          Access.CLIENTS,
+          (master, request) -> master.listKeyVersions(KeyVersionsCodec.toModel(request)),
+          KeyVersionsCodec::toProto,
+          KeyVersionsCodec::toModel);
+
+  @Override
+  default CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query) {
+    return LIST_KEY_VERSIONS.call(calls(), KeyVersionsCodec.toProto(query));
   }
 
   Rpc<GetChecksumsRequest, Checksums.Page> GET_CHECKSUMS =

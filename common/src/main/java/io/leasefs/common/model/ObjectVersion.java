@@ -1,0 +1,11 @@
+package io.leasefs.common.model;
+
+/**
+ * One version of a key in a versioned bucket. {@link FilePath#ofId} reads its content.
+ *
+ * @param status has the key's path
+ * @param marker whether it is a delete marker, which has no content
+ * @param replacedMillis when it ceased to be the latest; 0 if it is the latest
+ */
+public record ObjectVersion(
+    FileStatus status, VersionId id, boolean marker, boolean latest, long replacedMillis) {}

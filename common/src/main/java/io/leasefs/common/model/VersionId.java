@@ -1,0 +1,59 @@
+package io.leasefs.common.model;
+
+import io.leasefs.common.error.LeaseFsException;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Names one version of a key in a versioned bucket.
+ *
+ * @param text "null" for the version that was written while versioning was not enabled; otherwise
+ *     the file's id in 16 hexadecimal digits, after an "m" for the implied marker above that file
+ */
+public record VersionId(String text) {
+  private static final Pattern SYNTAX = Pattern.compile("null|m?[0-7][0-9a-f]{15}");
+
+  public static final VersionId NULL = new VersionId("null");
+
+  public VersionId {
+    if (!SYNTAX.matcher(text).matches()) {
+      throw LeaseFsException.invalid(
+          "not a version id", "a version id is 'null', or 16 hexadecimal digits as listed");
+    }
+  }
+
+  public static VersionId of(FileId id) {
+    return new VersionId(HexFormat.of().toHexDigits(id.value()));
+  }
+
+  /** The id of the marker that the master reports above a key's newest old version. */
+  public static VersionId impliedAbove(FileId below) {
+    return new VersionId("m" + of(below).text);
+  }
+
+  /** Fails with INVALID_ARGUMENT unless the text is a version id. */
+  public static VersionId parse(String text) {
+    return new VersionId(text);
+  }
+
+  public boolean isNull() {
+    return equals(NULL);
+  }
+
+  public boolean isImplied() {
+    return text.startsWith("m");
+  }
+
+  /** The file that this id names, or the one below an implied marker; empty for {@link #NULL}. */
+  public Optional<FileId> file() {
+    return isNull()
+        ? Optional.empty()
+        : Optional.of(new FileId(Long.parseLong(text.substring(isImplied() ? 1 : 0), 16)));
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}
