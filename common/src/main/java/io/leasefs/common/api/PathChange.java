@@ -338,9 +338,20 @@ public sealed interface PathChange {
    *
    * @param version if empty, the change keeps the live file, if any, as an old version and adds a
    *     delete marker, whose status is the result
+   * @param onlyIfOld fails like {@link Require} if the version is the live file, or if an old file
+   *     would become the latest
    */
-  record DeleteVersion(Optional<VersionId> version, boolean bypassGovernance)
-      implements PathChange {}
+  record DeleteVersion(Optional<VersionId> version, boolean bypassGovernance, boolean onlyIfOld)
+      implements PathChange {
+    public DeleteVersion(Optional<VersionId> version, boolean bypassGovernance) {
+      this(version, bypassGovernance, false);
+    }
+
+    /** Deletes a version only if that leaves the live tree as it is. */
+    public static DeleteVersion ifOld(VersionId version) {
+      return new DeleteVersion(Optional.of(version), false, true);
+    }
+  }
 
   /**
    * Sets or removes the retention of a version of a key. Needs feature level 4.

@@ -69,7 +69,9 @@ public final class VersioningCodec {
 
   static PathChangeProto.DeleteVersion toProto(PathChange.DeleteVersion value) {
     var to =
-        PathChangeProto.DeleteVersion.newBuilder().setBypassGovernance(value.bypassGovernance());
+        PathChangeProto.DeleteVersion.newBuilder()
+            .setBypassGovernance(value.bypassGovernance())
+            .setOnlyIfOld(value.onlyIfOld());
     value.version().map(VersionId::text).ifPresent(to::setVersion);
     return to.build();
   }
@@ -127,7 +129,9 @@ public final class VersioningCodec {
 
   static PathChange toModel(PathChangeProto.DeleteVersion from) {
     return new PathChange.DeleteVersion(
-        version(from.hasVersion(), from.getVersion()), from.getBypassGovernance());
+        version(from.hasVersion(), from.getVersion()),
+        from.getBypassGovernance(),
+        from.getOnlyIfOld());
   }
 
   static PathChange toModel(PathChangeProto.SetRetention from) {
