@@ -319,7 +319,13 @@ public final class MasterMain {
     process.onStop("control", control);
     HeapLimit heap =
         HeapLimit.ofThisJvm(
-            () -> state.read(view -> view.inodeCount() + view.chunkCount() + view.trashCount()));
+            () ->
+                state.read(
+                    view ->
+                        view.inodeCount()
+                            + view.chunkCount()
+                            + view.trashCount()
+                            + view.oldVersionCount()));
     return new Master(
         settings,
         clock,

@@ -147,7 +147,9 @@ final class ChangeService {
   }
 
   private static boolean deletesPermanently(SmallFiles.Change change) {
-    return change instanceof PathChange.At(_, PathChange.Delete delete) && delete.skipTrash();
+    return (change instanceof PathChange.At(_, PathChange.Delete delete) && delete.skipTrash())
+        || (change instanceof PathChange.At(_, PathChange.DeleteVersion old)
+            && old.version().isPresent());
   }
 
   /** Checks the limits that are not part of the log. Returns the open chunks that it may delete. */
@@ -159,6 +161,16 @@ final class ChangeService {
           PathChange.CreateLink _,
           PathChange.SetTimes _ ->
           leader.heap.requireRoom();
+      case PathChange.SetVersioning _ -> leader.features.require(Feature.OBJECT_VERSIONS);
+      case PathChange.DeleteVersion delete -> {
+        leader.features.require(Feature.OBJECT_VERSIONS);
+        if (delete.version().isPresent()) {
+          return leader.metadata.read(view -> openChunks(view, at.path()));
+        }
+        leader.heap.requireRoomForVersions();
+      }
+      case PathChange.Delete _ when leader.metadata.read(view -> view.keepsVersions(at.path())) ->
+          leader.heap.requireRoomForVersions();
       case PathChange.Delete delete when delete.skipTrash() -> {
         return leader.metadata.read(view -> openChunks(view, at.path()));
       }

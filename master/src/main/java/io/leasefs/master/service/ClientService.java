@@ -10,6 +10,7 @@ import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.PathChange;
@@ -643,6 +644,13 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(new Scope(query.path(), true), view -> view.versions(query, caller));
+  }
+
+  @Override
+  public CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(
+        new Scope(query.path(), !query.find()), view -> view.keyVersions(query, caller));
   }
 
   @Override

@@ -141,14 +141,15 @@ public final class ChangeRules {
           rule(
               may -> may.checkCreate(path, false),
               (to, in) -> to.paths.recoveries(in).restore(path, c, in.wallMillis()));
-      case PathChange.SetVersioning _,
-          PathChange.DeleteVersion _,
-          PathChange.SetRetention _,
-          PathChange.SetLegalHold _ ->
+      case PathChange.DeleteVersion c ->
+          rule(_ -> {}, (to, in) -> to.paths.deleteVersion(path, c, in));
+      case PathChange.SetVersioning c ->
+          rule(may -> may.checkOwns(path), (to, in) -> to.paths.setVersioning(path, c, in));
+      case PathChange.SetRetention _, PathChange.SetLegalHold _ ->
           rule(
               _ -> {},
               (_, _) -> {
-                throw LeaseFsException.invalid("this master has no versioned buckets");
+                throw LeaseFsException.invalid("this master has no object lock");
               });
       case PathChange.PurgeEntry c ->
           rule(_ -> {}, (to, in) -> to.paths.recoveries(in).purge(path, c));

@@ -96,6 +96,7 @@ public final class Concatenation {
       if (source == target || !sources.add(source)) {
         throw invalid(path + ": is named twice in one concat");
       }
+      namespace.versions().checkMove(namespace.requireEntry(path), path, operation.target());
       if (namespace.links().hasSeveralKeptNames(source)) {
         throw invalid(path + ": has hard links, which would lose their content");
       }

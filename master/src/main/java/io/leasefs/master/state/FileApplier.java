@@ -121,7 +121,9 @@ final class FileApplier {
     checkNewFile(create, maxReplication, in);
     boolean replaces = create.overwrite() && namespace.findOrNull(create.path()) != null;
     if (replaces) {
-      namespace.removals().deleteForOverwrite(create.path(), in.wallMillis());
+      namespace
+          .removals()
+          .deleteForOverwrite(create.path(), in.user(), in.ordinal(), in.wallMillis());
     }
     Namespace.Slot slot = namespace.slotFor(create.path(), create.parents());
     chunkApplier.checkPlacements(firstChunk);
@@ -175,6 +177,7 @@ final class FileApplier {
     if (namespace.writers().exclusiveOpening(id).isPresent()) {
       namespace.writers().checkNoWriter(operation.path(), id);
     }
+    namespace.versions().checkWritable(file, session);
     checkToken(file, operation.token());
     if (operation.token() > namespace.writers().fenceFloor(id)) {
       chunks.inUse(id).forEach(chunks.effects()::changed);
@@ -188,6 +191,7 @@ final class FileApplier {
   Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
     Inode.File file = namespace.requireRegularFile(operation.path());
     FileId id = new FileId(file.id);
+    namespace.versions().checkWritable(file, session);
     checkToken(file, 0);
     namespace.writers().checkNoWriter(operation.path(), id);
     // Until the seal, the previous writer can still append in the version that it knows.
@@ -404,7 +408,7 @@ final class FileApplier {
   }
 
   void checkNotDeleted(Inode.File file) {
-    if (namespace.placeOf(file) == Place.DELETING) {
+    if (namespace.placeOf(file) == Place.DELETING || namespace.isMarker(file)) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, "file " + new FileId(file.id) + ": has been deleted");
     }

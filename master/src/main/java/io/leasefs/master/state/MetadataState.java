@@ -105,6 +105,7 @@ public final class MetadataState extends StateView {
     sessions.reservations().onCopyEnded(chunks.effects()::changed);
     sessionApplier =
         new SessionApplier(sessions, history, identities, evicted, namespace, chunks, chunkApplier);
+    namespace.versions().takeOrdinalsFrom(() -> reserveOrdinals(1));
     namespace.writers().onClose(sessionApplier::closed);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
     fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier, mirrorGuard);

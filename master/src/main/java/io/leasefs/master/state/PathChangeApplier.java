@@ -159,16 +159,27 @@ final class PathChangeApplier {
         .delete(path, delete.recursive(), removal, in.user(), in.trashOrdinal(), in.wallMillis());
   }
 
+  Inode setVersioning(FilePath path, PathChange.SetVersioning set, ChangeContext in) {
+    return namespace.buckets().set(path, set, in.wallMillis());
+  }
+
+  Inode deleteVersion(FilePath path, PathChange.DeleteVersion delete, ChangeContext in) {
+    return namespace.versions().delete(path, delete, accessByName(in), in.user(), in.wallMillis());
+  }
+
   Inode restore(FilePath path, ChangeContext in) {
     return namespace
         .removals()
         .restore(path, FileAccess.trashOwner(in.call().caller()), in.wallMillis());
   }
 
-  /** Holding a deleted file gives no right to its name, so no session counts as the caller's. */
   Recoveries recoveries(ChangeContext in) {
-    return new Recoveries(
-        namespace, chunks, new FileAccess(namespace, in.call().caller(), _ -> Optional.empty()));
+    return new Recoveries(namespace, chunks, accessByName(in));
+  }
+
+  /** Holding a deleted file gives no right to its name, so no session counts as the caller's. */
+  FileAccess accessByName(ChangeContext in) {
+    return new FileAccess(namespace, in.call().caller(), _ -> Optional.empty());
   }
 
   Inode copy(FilePath path, PathChange.CopyVersion copy, ChangeContext in) {

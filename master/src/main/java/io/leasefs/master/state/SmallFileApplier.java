@@ -209,6 +209,7 @@ final class SmallFileApplier {
 
   Inode.File rewrite(Delegating.Rewrite rewrite, ChangeContext in) {
     Inode.File file = namespace.requireRegularFile(FilePath.ofId(rewrite.file()));
+    namespace.versions().checkWritable(file, in.session());
     if (file.chunks.size() > 1
         || namespace.writers().fenceFloor(rewrite.file()) > 0
         || !namespace.writers().openings(rewrite.file()).isEmpty()) {

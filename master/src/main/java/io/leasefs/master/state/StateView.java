@@ -5,6 +5,7 @@ import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
@@ -40,6 +41,7 @@ import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.KeyVersionReads;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Recoveries;
 import io.leasefs.master.state.namespace.Trash;
@@ -551,6 +553,21 @@ public abstract sealed class StateView permits MetadataState {
     // Holding a deleted file gives no right to its names.
     FileAccess access = new FileAccess(namespace, caller, _ -> Optional.empty());
     return new VersionReads(namespace, files, access).page(query);
+  }
+
+  public KeyVersions.Page keyVersions(KeyVersions.Query query, Optional<Identity> caller) {
+    FileAccess access = new FileAccess(namespace, caller, _ -> Optional.empty());
+    return new KeyVersionReads(namespace, files, access).page(query);
+  }
+
+  /** Whether a removal at this path keeps versions. */
+  public boolean keepsVersions(FilePath path) {
+    return namespace.buckets().bucketOf(path) != null;
+  }
+
+  /** The number of old versions and delete markers in all buckets. */
+  public int oldVersionCount() {
+    return namespace.trash().keptCount();
   }
 
   public Checksums.Page checksums(Checksums.Request request, Optional<Identity> caller) {

@@ -27,6 +27,16 @@ public final class HeapGuard {
     }
   }
 
+  /** A removal in a versioned bucket frees nothing, and adds a delete marker. */
+  public void requireRoomForVersions() {
+    if (isNearlyFull()) {
+      throw new LeaseFsException(
+          ErrorCode.NO_SPACE,
+          "the master's heap is nearly full, so it accepts no more old versions or delete markers",
+          "delete versions by their ids, or restart the master with a larger heap (-Xmx)");
+    }
+  }
+
   /** Throws NO_SPACE if the heap is too full for another ACL. */
   public void requireRoomForAcl() {
     if (isNearlyFull()) {

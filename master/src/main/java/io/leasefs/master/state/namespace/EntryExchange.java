@@ -25,12 +25,15 @@ public final class EntryExchange {
           ErrorCode.INVALID_ARGUMENT,
           "cannot be exchanged with " + there + ", because one contains the other");
     }
+    namespace.versions().checkMove(one, here, there);
+    namespace.versions().checkMove(other, there, here);
     checkMove(namespace, one, other, there);
     checkMove(namespace, other, one, here);
     Inode.Directory parent = namespace.tree.unlink(one);
     Inode.Directory otherParent = namespace.tree.unlink(other);
     place(namespace, one, otherParent, there, wallMillis);
     place(namespace, other, parent, here, wallMillis);
+    namespace.versions().exchanged(one, here, other, there, wallMillis);
     return other;
   }
 

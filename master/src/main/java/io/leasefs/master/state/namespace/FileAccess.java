@@ -265,14 +265,53 @@ public final class FileAccess {
       return top != null;
     }
     Trash.Entry deletion = namespace.trash().ofInode(top.id);
-    boolean deletedOrHeld =
-        (deletion != null && deletion.user().equals(user))
-            || namespace.removals().holders(inode).stream().anyMatch(this::isCallers);
+    if (deletion != null && deletion.isKept() && maySee(deletion)) {
+      return true;
+    }
+    boolean held = namespace.removals().holders(inode).stream().anyMatch(this::isCallers);
+    if (deletion != null && deletion.isKept() && !held) {
+      return false;
+    }
+    boolean deletedOrHeld = held || (deletion != null && deletion.user().equals(user));
     if (!namespace.has(Feature.REVISED_RULES)) {
       return deletedOrHeld || owns(inode);
     }
     FormerAncestors.Entry former = namespace.formerAncestors.of(top);
     return former == null ? deletedOrHeld : (deletedOrHeld || owns(inode)) && maySearch(former);
+  }
+
+  /**
+   * Whether the caller could list the directory of an old version or a marker at its removal, and
+   * is not kept out by the directories that are left of that time or have that path now.
+   */
+  boolean maySee(Trash.Entry old) {
+    if (unrestricted) {
+      return true;
+    }
+    FormerAncestors.Entry former = namespace.formerAncestors.of(namespace.known(old.inode()));
+    Inode directory = former == null ? null : namespace.find(new FileId(former.parent()));
+    int depth = old.path().names().size() - 1;
+    return former != null
+        && permits(old.requireKept().directory(), LIST)
+        && (directory == null || permits(directory, LIST))
+        && maySearch(former)
+        && mayListAlong(old.path(), depth, depth);
+  }
+
+  /**
+   * Whether the caller may search the directories above a path, as far as they exist, and list
+   * those of them that have these depths. The root has depth 0.
+   */
+  boolean mayListAlong(FilePath path, int fromDepth, int toDepth) {
+    List<String> names = unrestricted ? List.of() : path.names();
+    Inode at = namespace.root();
+    for (int depth = 0; depth < names.size() && at instanceof Inode.Directory; depth++) {
+      if (!permits(at, depth >= fromDepth && depth <= toDepth ? LIST : FileMode.EXECUTE)) {
+        return false;
+      }
+      at = TrashAccess.child(at, names.get(depth));
+    }
+    return true;
   }
 
   /** The root of the inode's tree, or null if the caller may not search a directory on the way. */
@@ -348,7 +387,7 @@ public final class FileAccess {
     return permits(inode.attributes, bits);
   }
 
-  private boolean permits(InodeAttributes attributes, int bits) {
+  boolean permits(InodeAttributes attributes, int bits) {
     return unrestricted
         || attributes
             .acl()

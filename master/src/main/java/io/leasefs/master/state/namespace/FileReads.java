@@ -14,7 +14,11 @@ import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.VersionDetails;
+import io.leasefs.common.model.VersionId;
+import io.leasefs.common.model.Versioning;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
@@ -83,7 +87,8 @@ public final class FileReads {
                   OptionalLong.empty(),
                   false,
                   false,
-                  inode.attributes.acl()));
+                  inode.attributes.acl(),
+                  versions(directory)));
       case Inode.File file -> {
         FileIndex index = namespace.tree.index(file);
         long length = index.lengthBytes();
@@ -119,9 +124,24 @@ public final class FileReads {
                     : OptionalLong.empty(),
                 false,
                 namespace.writers().isTimeSetSinceWrite(id),
-                inode.attributes.acl()));
+                inode.attributes.acl(),
+                versions(file)));
       }
     };
+  }
+
+  private VersionDetails versions(Inode.Directory directory) {
+    Versioning versioning = namespace.buckets().of(directory);
+    return versioning.isOff()
+        ? VersionDetails.NONE
+        : new VersionDetails(VersionId.NULL, ObjectLock.NONE, versioning);
+  }
+
+  /** A file in a snapshot has another file id, which names no version. */
+  private VersionDetails versions(Inode.File file) {
+    return file.attributes.named() && !namespace.snapshots().isReadOnly(file)
+        ? new VersionDetails(file.versionId(), ObjectLock.NONE, Versioning.OFF)
+        : VersionDetails.NONE;
   }
 
   /** See {@link FileDetails#contentVersion}. Conditions in the log depend on this formula. */

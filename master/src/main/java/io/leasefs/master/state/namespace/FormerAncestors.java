@@ -5,6 +5,7 @@ import com.google.common.collect.Interners;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.master.state.format.ModeCodec;
+import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
@@ -111,12 +112,23 @@ public final class FormerAncestors {
           sink.number(entry.inode);
           sink.number(entry.parent);
           sink.number(entry.restricted.size());
-          for (InodeAttributes directory : entry.restricted) {
-            ModeCodec.write(sink, directory.mode(), directory.acl());
-            sink.text(directory.owner());
-            sink.text(directory.group());
-          }
+          entry.restricted.forEach(directory -> writeDirectory(sink, directory));
         });
+  }
+
+  /** Writes only the attributes that decide about access. */
+  static void writeDirectory(StateSink sink, InodeAttributes directory) {
+    ModeCodec.write(sink, directory.mode(), directory.acl());
+    sink.text(directory.owner());
+    sink.text(directory.group());
+  }
+
+  static InodeAttributes readDirectory(StateSource source, InodeTable inodes) {
+    ModeCodec.Permissions permissions = ModeCodec.read(source);
+    return inodes.share(
+        InodeAttributes.ofDirectory(0)
+            .withPermissions(permissions.mode(), permissions.acl())
+            .withOwner(source.text(), source.text()));
   }
 
   void read(StateSource source, InodeTable inodes) {
@@ -125,12 +137,7 @@ public final class FormerAncestors {
       long parent = source.number();
       List<InodeAttributes> restricted = new ArrayList<>();
       for (long more = source.number(); more > 0; more--) {
-        ModeCodec.Permissions permissions = ModeCodec.read(source);
-        restricted.add(
-            inodes.share(
-                InodeAttributes.ofDirectory(0)
-                    .withPermissions(permissions.mode(), permissions.acl())
-                    .withOwner(source.text(), source.text())));
+        restricted.add(readDirectory(source, inodes));
       }
       put(inode, parent, List.copyOf(restricted));
     }

@@ -112,6 +112,7 @@ public final class HardLinks {
     Inode entry = nameless ? undelete(file, name) : addName(file, name, ordinal);
     namespace.attach(slot.existing(), entry, wallMillis);
     namespace.edit(file).changedMillis = wallMillis;
+    namespace.versions().placed(entry, BucketVersions.Arrival.WHOLE, wallMillis);
     return entry;
   }
 

@@ -3,7 +3,9 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Xattrs;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -58,6 +60,15 @@ public abstract sealed class Inode {
   /** The file or directory that this entry names. */
   public Inode named() {
     return this instanceof Link link ? link.file : this;
+  }
+
+  /** Whether this entry names a file that is not a symbolic link. */
+  public boolean isRegularFile() {
+    return named() instanceof File file && file.linkTarget().isEmpty();
+  }
+
+  VersionId versionId() {
+    return attributes.named() ? VersionId.of(new FileId(id)) : VersionId.NULL;
   }
 
   public String nameText() {

@@ -14,6 +14,7 @@ import io.leasefs.master.state.format.SharedAcls;
  * @param group empty if not set
  * @param replication for a directory, this and the next two are its {@link #fileDefaults}
  * @param sparse whether the file has ever had a hole
+ * @param named whether the file has its file id as its version id, instead of "null"
  */
 public record InodeAttributes(
     int mode,
@@ -23,18 +24,20 @@ public record InodeAttributes(
     int replication,
     Durability durability,
     long chunkBytes,
-    boolean sparse) {
+    boolean sparse,
+    boolean named) {
   public InodeAttributes {
     mode &= 0xffff;
     acl = SharedAcls.share(acl);
   }
 
   static InodeAttributes ofDirectory(int mode) {
-    return new InodeAttributes(mode, Acl.NONE, "", "", 0, Durability.REPLICATED, 0, false);
+    return new InodeAttributes(mode, Acl.NONE, "", "", 0, Durability.REPLICATED, 0, false, false);
   }
 
   static InodeAttributes ofFile(int mode, int replication, Durability durability, long chunkBytes) {
-    return new InodeAttributes(mode, Acl.NONE, "", "", replication, durability, chunkBytes, false);
+    return new InodeAttributes(
+        mode, Acl.NONE, "", "", replication, durability, chunkBytes, false, false);
   }
 
   static InodeAttributes ofDirectory(int creationMode, Inode.Directory parent) {
@@ -55,7 +58,7 @@ public record InodeAttributes(
 
   public InodeAttributes withPermissions(int newMode, Acl newAcl) {
     return new InodeAttributes(
-        newMode, newAcl, owner, group, replication, durability, chunkBytes, sparse);
+        newMode, newAcl, owner, group, replication, durability, chunkBytes, sparse, named);
   }
 
   /** These attributes for a new entry of a directory with this ACL. */
@@ -84,20 +87,27 @@ public record InodeAttributes(
         files.replication(),
         files.durability(),
         files.chunkBytes(),
-        sparse);
+        sparse,
+        named);
   }
 
   InodeAttributes withReplication(int newReplication) {
     return new InodeAttributes(
-        mode, acl, owner, group, newReplication, durability, chunkBytes, sparse);
+        mode, acl, owner, group, newReplication, durability, chunkBytes, sparse, named);
   }
 
   public InodeAttributes withOwner(String newOwner, String newGroup) {
     return new InodeAttributes(
-        mode, acl, newOwner, newGroup, replication, durability, chunkBytes, sparse);
+        mode, acl, newOwner, newGroup, replication, durability, chunkBytes, sparse, named);
   }
 
   InodeAttributes asSparse() {
-    return new InodeAttributes(mode, acl, owner, group, replication, durability, chunkBytes, true);
+    return new InodeAttributes(
+        mode, acl, owner, group, replication, durability, chunkBytes, true, named);
+  }
+
+  public InodeAttributes withNamed(boolean isNamed) {
+    return new InodeAttributes(
+        mode, acl, owner, group, replication, durability, chunkBytes, sparse, isNamed);
   }
 }

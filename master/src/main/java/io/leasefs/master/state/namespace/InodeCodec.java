@@ -21,6 +21,9 @@ final class InodeCodec {
   /** In the place of the number of chunks. */
   private static final long HARD_LINK = -1;
 
+  /** In the number of a mode: the file has a version id. */
+  private static final int NAMED = 1 << 17;
+
   private long id;
   private long parentId;
   private long createdMillis;
@@ -40,7 +43,7 @@ final class InodeCodec {
     attributes = inode.attributes;
     sink.flag(newAttributes);
     if (newAttributes) {
-      ModeCodec.write(sink, attributes.mode(), attributes.acl());
+      ModeCodec.write(sink, attributes.mode() | (attributes.named() ? NAMED : 0), attributes.acl());
       sink.text(attributes.owner());
       sink.text(attributes.group());
       sink.number(attributes.replication());
@@ -146,7 +149,8 @@ final class InodeCodec {
                   (int) source.number(),
                   readDurability(source),
                   source.number(),
-                  source.format() >= 8 && source.flag()));
+                  source.format() >= 8 && source.flag(),
+                  (permissions.mode() & NAMED) != 0));
     }
     Inode inode;
     if (source.flag()) {

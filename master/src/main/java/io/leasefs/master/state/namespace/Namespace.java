@@ -27,6 +27,7 @@ import io.leasefs.master.state.chunk.EffectsRecorder;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.BucketVersions.Arrival;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -67,6 +68,8 @@ public final class Namespace {
   private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
   private final ScheduleTable schedules = new ScheduleTable(this);
   private final SnapshotLocks snapshotLocks = new SnapshotLocks(this);
+  private final BucketTable buckets = new BucketTable(this);
+  private final BucketVersions versions = new BucketVersions(this);
   public final InodeTree tree;
   private final SnapshotTable snapshots;
   private final HardLinks links;
@@ -122,6 +125,10 @@ public final class Namespace {
     schedules.read(source);
     snapshotLocks.read(source);
     evicted.read(source);
+    if (source.format() >= 13) {
+      buckets.read(source);
+      trash.readKept(source, inodes);
+    }
   }
 
   // ---------------------------------------------------------------- feature level
@@ -246,8 +253,15 @@ public final class Namespace {
     return byId.parent().isRoot()
             && find(byId.anchor().orElseThrow()) instanceof Inode.File file
             && placeOf(file) == Place.TRASH
+            && !isMarker(file)
         ? file
         : null;
+  }
+
+  /** Whether this is a delete marker, which is stored as an empty file. */
+  public boolean isMarker(Inode.File file) {
+    Trash.Entry entry = file.parent == null ? trash.ofInode(file.id) : null;
+    return entry != null && entry.isMarker();
   }
 
   /** The canonical path of a directory entry, which a deleted inode no longer has. */
@@ -361,6 +375,14 @@ public final class Namespace {
 
   public SnapshotLocks snapshotLocks() {
     return snapshotLocks;
+  }
+
+  public BucketTable buckets() {
+    return buckets;
+  }
+
+  public BucketVersions versions() {
+    return versions;
   }
 
   public HardLinks links() {
@@ -500,9 +522,11 @@ public final class Namespace {
     Inode saved = inode.copy();
     boolean finalTime = writers.hasFinalTime(new FileId(inode.id));
     boolean timeSet = writers.isTimeSetSinceWrite(new FileId(inode.id));
+    Runnable nullVersion = versions.undoAt(path);
     return () -> {
       if (existing == null) {
         removals.purge(require(path));
+        nullVersion.run();
       }
       edit(inode).attributes = saved.attributes;
       inode.extras = saved.extras;
@@ -633,6 +657,7 @@ public final class Namespace {
     if (startsHidden(file.name)) {
       writers.beginPut(file.id, session);
     }
+    versions.placed(file, Arrival.CREATED, wallMillis);
     return file;
   }
 
@@ -665,7 +690,7 @@ public final class Namespace {
     if (existing != null && ifExists != IfExists.FAIL) {
       writers.checkReplace(path, existing.named().id, id);
       quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
-      removals.remove(existing, path, ifExists, user, ordinal, wallMillis);
+      removals.remove(existing, path, ifExists, true, user, ordinal, wallMillis);
     }
     Slot slot = slotFor(path, create.parents());
     if (existing == null) {
@@ -673,7 +698,9 @@ public final class Namespace {
     }
     Inode.Directory parent = make(slot, user, () -> reserveIds(1, ordinal), wallMillis);
     InodeAttributes attributes = owned(InodeAttributes.ofFile(create, parent), user, parent);
-    return addFile(parent, id, path.name(), attributes, wallMillis);
+    Inode.File file = addFile(parent, id, path.name(), attributes, wallMillis);
+    versions.placed(file, Arrival.WHOLE, wallMillis);
+    return file;
   }
 
   private Inode.File addFile(
@@ -727,16 +754,18 @@ public final class Namespace {
       throw LeaseFsException.at(
           to.text(), ErrorCode.INVALID_PATH, "a path below it would exceed 4096 bytes");
     }
+    versions.checkRename(moved, from, to, existing);
     quotas.checkMove(moved, 0, target, existing);
     if (existing != null) {
       writers.checkReplace(to, existing.named().id, moved.named().id);
-      removals.remove(existing, to, ifExists, user, ordinal, wallMillis);
+      removals.remove(existing, to, ifExists, moved.isRegularFile(), user, ordinal, wallMillis);
     }
     detach(moved, wallMillis);
     edit(moved).name = bytes(to.name());
     moved.changedMillis = wallMillis;
     attach(target, moved, wallMillis);
     writers.finishPut(moved.id);
+    versions.renamed(moved, from, user, wallMillis);
     return moved;
   }
 
@@ -788,6 +817,7 @@ public final class Namespace {
   /** Returns the former parent. */
   Inode.Directory detach(Inode child, long wallMillis) {
     Inode.Directory parent = tree.unlink(child);
+    buckets.remove(child);
     if (child instanceof Inode.Link link) {
       edit(link.file).changedMillis = wallMillis;
     }
@@ -838,6 +868,10 @@ public final class Namespace {
     schedules.capture(snapshot);
     snapshotLocks.capture(snapshot);
     evicted.capture(snapshot);
+    if (has(Feature.OBJECT_VERSIONS)) {
+      buckets.capture(snapshot);
+      trash.captureKept(snapshot);
+    }
   }
 
   /** Follows the chunks in a checkpoint, because charges are computed from their lengths. */
@@ -869,7 +903,7 @@ public final class Namespace {
   /** Walks everything and throws if a table disagrees with the tree. */
   public void invariant(Consumer<Inode.File> eachFile) {
     long found = check(root, Place.VISIBLE, eachFile);
-    for (Trash.Entry entry : trash.before(Long.MAX_VALUE, Optional.empty())) {
+    for (Trash.Entry entry : trash.all()) {
       found += check(known(entry.inode()), Place.TRASH, eachFile);
     }
     for (Inode inode : removals.pendingDeletion) {
@@ -889,6 +923,7 @@ public final class Namespace {
     writers.invariant(inodes);
     holds.invariant(this);
     snapshotLocks.invariant();
+    buckets.invariant();
     tree.links.invariant(inodes);
     tree.retained.invariant(
         inodes,

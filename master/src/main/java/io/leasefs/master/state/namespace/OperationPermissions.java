@@ -13,6 +13,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The permission checks for a caller who is not a superuser, following HDFS. They run when a change
@@ -195,6 +196,33 @@ public final class OperationPermissions {
     }
     if (recursive && inode instanceof Inode.Directory top) {
       FileAccess.forEachDirectory(top, directory -> checkDeleteEntries(path, directory));
+    }
+  }
+
+  /**
+   * An old version whose directory has been moved or deleted also needs the permissions that it
+   * had, or else a new directory at that path would give them.
+   *
+   * @param directory the last one on the way to the key that exists
+   */
+  void checkDeleteVersion(FilePath key, Inode.Directory directory, @Nullable Inode version) {
+    checkChangeEntries(key, directory);
+    if (version == null) {
+      return;
+    }
+    if (isStickyForCaller(directory)) {
+      checkStickyEntry(key, version);
+    }
+    Trash.Entry old = namespace.trash().ofInode(version.id);
+    FormerAncestors.Entry former = namespace.formerAncestors.of(version);
+    if (old != null && former != null && former.parent() != directory.id) {
+      InodeAttributes then = old.requireKept().directory();
+      boolean sticky = (then.mode() & FileMode.STICKY) != 0;
+      if (!access.is(then.owner())
+          && (!access.permits(then, FileMode.WRITE | FileMode.EXECUTE)
+              || (sticky && !access.owns(version)))) {
+        throw access.denied(key, "could not delete this version in the directory that it was in");
+      }
     }
   }
 

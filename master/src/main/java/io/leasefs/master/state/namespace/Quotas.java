@@ -38,6 +38,8 @@ public final class Quotas {
   private static final String RETAINED = "retained bytes";
   private static final String TO_FREE_RETAINED =
       "; bypass or empty the trash, delete snapshots, or close deleted files";
+  private static final String TO_FREE_VERSIONS =
+      "; delete old versions or snapshots, empty the trash, or close deleted files";
 
   private final Namespace namespace;
   private final InodeTree tree;
@@ -342,6 +344,17 @@ public final class Quotas {
     checkRetain(retained.above(inode), inode);
   }
 
+  /** A bucket's quota of files also limits its old versions and markers, which count apart. */
+  void checkVersions(Inode.Directory bucket, long kept, long added) {
+    checkLimit(
+        bucket,
+        "old versions and delete markers",
+        bucket.quota.maxFiles(),
+        kept,
+        added,
+        ErrorReason.UNSPECIFIED);
+  }
+
   /** Checks moving all entries of a directory to the trash. */
   public void checkRetainEntries(Inode.Directory directory) {
     checkRetain(directory, directory);
@@ -410,7 +423,11 @@ public final class Quotas {
       // The master sees only the next part of an upload, and the earlier parts count as used.
       String between = unit.equals("bytes") ? ", counting unfinished writes, and at least " : ", ";
       String use = used + " of " + limit + " " + unit + " used" + between + added + " more needed";
-      String note = unit.equals(RETAINED) ? TO_FREE_RETAINED : reason.text();
+      String toFree =
+          namespace.buckets().isBucket(directory) || namespace.buckets().bucketOf(directory) != null
+              ? TO_FREE_VERSIONS
+              : TO_FREE_RETAINED;
+      String note = unit.equals(RETAINED) ? toFree : reason.text();
       throw LeaseFsException.at(
           namespace.pathOf(directory).text(),
           ErrorCode.QUOTA_EXCEEDED,

@@ -55,6 +55,12 @@ public final class Recoveries {
 
   public Inode purge(FilePath path, PathChange.PurgeEntry purge) {
     Trash.Entry entry = trash.requireEntry(purge.entry(), path);
+    if (entry.isKept()) {
+      throw LeaseFsException.at(
+          path.text(),
+          ErrorCode.INVALID_ARGUMENT,
+          "is an old version; delete it by its version id");
+    }
     if (!trash.isOwn(entry)) {
       throw access.denied(path, "did not remove it, and so may not purge it");
     }
@@ -87,7 +93,7 @@ public final class Recoveries {
       bytes = namespace.usage(file).lengthBytes();
     }
     namespace.quotas().checkAdd(parent, bytes, 1, existing);
-    InodeAttributes attributes = attributesOfCopy(source, user, parent);
+    InodeAttributes attributes = attributesOfCopy(source, user, parent).withNamed(false);
     if (!FormerAncestors.keepsOut(parent, above(copy, entry), attributes.owner())) {
       attributes = attributes.withMode(attributes.mode() & ~GROUP_AND_OTHERS);
     }
@@ -95,7 +101,14 @@ public final class Recoveries {
     if (existing != null) {
       namespace
           .removals()
-          .delete(path, false, IfExists.TRASH, user, trashOrdinals.getAsLong(), wallMillis);
+          .remove(
+              existing,
+              path,
+              IfExists.TRASH,
+              source.isRegularFile(),
+              user,
+              trashOrdinals.getAsLong(),
+              wallMillis);
     }
 
     Inode made = source.duplicate(ids.getAsLong(), wallMillis);
@@ -110,6 +123,7 @@ public final class Recoveries {
       namespace.references().share(file);
     }
     namespace.attach(parent, made, wallMillis);
+    namespace.versions().placed(made, BucketVersions.Arrival.WHOLE, wallMillis);
     parent.modifiedMillis = modifiedMillis;
     return made;
   }

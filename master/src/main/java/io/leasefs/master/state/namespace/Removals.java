@@ -65,7 +65,7 @@ public final class Removals {
       long wallMillis) {
     FilePath path = namespace.entryPath(requested);
     Inode inode = requireRemovable(path, recursive);
-    remove(inode, path, removal, user, ordinal, wallMillis);
+    remove(inode, path, removal, false, user, ordinal, wallMillis);
     return inode;
   }
 
@@ -76,6 +76,9 @@ public final class Removals {
   public Inode unlink(FilePath requested, String user, long ordinal, long wallMillis) {
     FilePath path = namespace.entryPath(requested);
     Inode inode = requireRemovable(path, false);
+    if (namespace.versions().remove(inode, path, false, user, wallMillis)) {
+      return inode;
+    }
     checkRetention(inode, IfExists.DELETE);
     if (namespace.has(Feature.UNDOABLE_REMOVAL) && inode.isListed()) {
       moveToTrash(inode, new Trash.Entry(ordinal, inode.id, path, wallMillis, user, true));
@@ -105,19 +108,17 @@ public final class Removals {
     return inode;
   }
 
-  /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
-  public void deleteForOverwrite(FilePath requested, long wallMillis) {
+  /** Deletes the file at this path, if any, without a trash entry. A new one then has room. */
+  public void deleteForOverwrite(FilePath requested, String user, long ordinal, long wallMillis) {
     FilePath path = namespace.entryPath(requested);
     if (namespace.findOrNull(path) != null) {
       Namespace.checkNotReserved(path.name());
       namespace.writers().checkReplaceWithToken(path, namespace.requireFile(path).id, 0);
-      Inode existing = namespace.requireEntry(path);
-      checkRetention(existing, IfExists.DELETE);
-      deletePermanently(existing, wallMillis);
+      remove(namespace.requireEntry(path), path, IfExists.DELETE, true, user, ordinal, wallMillis);
     }
   }
 
-  public void moveToTrash(Inode inode, Trash.Entry entry) {
+  void moveToTrash(Inode inode, Trash.Entry entry) {
     namespace.formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
     Inode.Directory origin = namespace.detach(inode, entry.deletedMillis());
     trash.add(entry);
@@ -157,7 +158,7 @@ public final class Removals {
   }
 
   /** Called when the reason for which an inode is kept may have changed. */
-  private void recharge(Inode inode) {
+  void recharge(Inode inode) {
     Charge old = tree.retained.of(inode);
     if (old != null) {
       charge(inode, old.origin());
@@ -205,6 +206,12 @@ public final class Removals {
   /** Marks an inode without a parent for purging. */
   public void discard(Inode inode) {
     pendingDeletion.add(inode);
+  }
+
+  /** Permanently deletes a trash entry of any kind. */
+  void discard(Trash.Entry entry) {
+    trash.remove(entry);
+    deleteUnlessHeld(namespace.known(entry.inode()));
   }
 
   private void deleteUnlessHeld(Inode inode) {
@@ -308,6 +315,9 @@ public final class Removals {
       namespace.setMode(named, named.attributes.mode() & ~FormerAncestors.GROUP_AND_OTHERS);
       namespace.edit(named).changedMillis = wallMillis;
     }
+    if (!entry.isKept()) {
+      namespace.versions().placed(inode, BucketVersions.Arrival.WHOLE, wallMillis);
+    }
     return inode;
   }
 
@@ -332,12 +342,13 @@ public final class Removals {
     long evicted = 0;
     for (long ordinal : ordinals) {
       Trash.Entry entry = trash.withOrdinal(ordinal);
-      if (entry != null && (anyKind || isEvictable(namespace.known(entry.inode())))) {
+      if (entry != null
+          && !entry.isKept()
+          && (anyKind || isEvictable(namespace.known(entry.inode())))) {
         if (!anyKind) {
           namespace.evicted.add(entry);
         }
-        trash.remove(entry);
-        deleteUnlessHeld(namespace.known(entry.inode()));
+        discard(entry);
         evicted++;
       }
     }
@@ -493,13 +504,22 @@ public final class Removals {
     }
   }
 
-  void remove(
+  /**
+   * Takes an entry out of the tree. A versioned bucket keeps its files, whatever the caller asks.
+   *
+   * @param replaced whether a regular file takes its place
+   */
+  public void remove(
       Inode existing,
       FilePath path,
       IfExists ifExists,
+      boolean replaced,
       String user,
       long ordinal,
       long wallMillis) {
+    if (namespace.versions().remove(existing, path, replaced, user, wallMillis)) {
+      return;
+    }
     checkRetention(existing, ifExists);
     if (ifExists == IfExists.DELETE
         || (ifExists == IfExists.TRASH_EXPENDABLE && namespace.links().isSpare(existing))) {
@@ -512,7 +532,7 @@ public final class Removals {
   }
 
   /** Checks that an inode fits the limits on retained bytes, if removing it leaves it stored. */
-  private void checkRetention(Inode inode, IfExists removal) {
+  void checkRetention(Inode inode, IfExists removal) {
     if (removal == IfExists.TRASH
         || (!holders(inode.named()).isEmpty() && !namespace.links().isSpare(inode))) {
       namespace.quotas().checkRetain(inode);

@@ -8,16 +8,21 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Deleted files and directories that can be restored, indexed by order, path, time and inode. */
+/**
+ * Deleted files and directories that can be restored, indexed by order, path, time and inode. The
+ * kept entries of versioned buckets are found only by inode, by ordinal, and in {@link #kept}.
+ */
 public final class Trash {
   /**
    * One deletion, identified by its ordinal. {@code user} made it, and is empty without TLS. An
-   * {@code expendable} entry may be evicted before it expires.
+   * {@code expendable} entry may be evicted before it expires. One that is {@code kept} never
+   * expires.
    */
   public record Entry(
       long ordinal,
@@ -25,11 +30,49 @@ public final class Trash {
       FilePath path,
       long deletedMillis,
       String user,
-      boolean expendable) {
+      boolean expendable,
+      @Nullable Kept kept) {
+    public Entry(
+        long ordinal,
+        long inode,
+        FilePath path,
+        long deletedMillis,
+        String user,
+        boolean expendable) {
+      this(ordinal, inode, path, deletedMillis, user, expendable, null);
+    }
+
     private Entry(long ordinal, long inode, FilePath path, long deletedMillis) {
       this(ordinal, inode, path, deletedMillis, "", false);
     }
+
+    boolean isKept() {
+      return kept != null;
+    }
+
+    boolean isMarker() {
+      return kept != null && kept.marker;
+    }
+
+    Kept requireKept() {
+      return Objects.requireNonNull(kept);
+    }
+
+    Entry asNamed() {
+      Kept named = new Kept(isMarker(), true, requireKept().directory);
+      return new Entry(ordinal, inode, path, deletedMillis, user, false, named);
+    }
   }
+
+  /**
+   * What only an old version or a delete marker has.
+   *
+   * @param named false for its key's null version
+   * @param directory the attributes of its directory at the removal
+   */
+  public record Kept(boolean marker, boolean named, InodeAttributes directory) {}
+
+  final KeptEntries kept = new KeptEntries();
 
   private final NavigableSet<Entry> byOrdinal =
       new TreeSet<>(Comparator.comparingLong(Entry::ordinal));
@@ -46,10 +89,12 @@ public final class Trash {
       new TreeSet<>(Comparator.comparing(Entry::user).thenComparingLong(Entry::ordinal));
 
   public void add(Entry entry) {
-    if (!entry.user.isEmpty()) {
+    if (entry.isKept()) {
+      kept.add(entry);
+    } else if (!entry.user.isEmpty()) {
       byUser.add(entry);
     }
-    for (NavigableSet<Entry> index : indexes) {
+    for (NavigableSet<Entry> index : entry.isKept() ? List.of(byInode) : indexes) {
       if (!index.add(entry)) {
         throw new IllegalStateException("duplicate trash entry " + entry);
       }
@@ -57,12 +102,31 @@ public final class Trash {
   }
 
   void remove(Entry entry) {
+    if (entry.isKept()) {
+      kept.remove(entry);
+    }
     indexes.forEach(index -> index.remove(entry));
     byUser.remove(entry);
   }
 
+  /** Without the kept entries. */
   public int size() {
     return byOrdinal.size();
+  }
+
+  /** The number of old versions and delete markers. */
+  public int keptCount() {
+    return kept.size();
+  }
+
+  /** All entries, including the kept ones. */
+  Iterable<Entry> all() {
+    return byInode;
+  }
+
+  /** Merges lists that are each in this order. */
+  static Iterable<Entry> newestFirst(List<? extends Iterable<Entry>> lists) {
+    return Iterables.mergeSorted(lists, Comparator.comparingLong(Entry::ordinal).reversed());
   }
 
   @Nullable Entry ofInode(long inode) {
@@ -72,7 +136,7 @@ public final class Trash {
 
   @Nullable Entry withOrdinal(long ordinal) {
     Entry entry = byOrdinal.floor(new Entry(ordinal, 0, FilePath.ROOT, 0));
-    return entry != null && entry.ordinal == ordinal ? entry : null;
+    return entry != null && entry.ordinal == ordinal ? entry : kept.withOrdinal(ordinal);
   }
 
   /** A view of the entries of one path below this ordinal, newest first. */
@@ -84,8 +148,9 @@ public final class Trash {
 
   /** Here and below, {@code user} selects one user's entries, or all if it is empty. */
   @Nullable Entry newestAt(FilePath path, Optional<String> user) {
-    for (Entry entry : at(path, Long.MAX_VALUE)) {
-      if (user.map(entry.user::equals).orElse(true)) {
+    Iterable<Entry> versions = Iterables.limit(kept.at(path, Long.MAX_VALUE), Removals.STEP);
+    for (Entry entry : newestFirst(List.of(at(path, Long.MAX_VALUE), versions))) {
+      if (!entry.isMarker() && user.map(entry.user::equals).orElse(true)) {
         return entry;
       }
     }
@@ -115,7 +180,7 @@ public final class Trash {
                 .filter(entry -> entry.deletedMillis < wallMillis)
                 .toList()
             : new ArrayList<>(byTime.headSet(new Entry(0, 0, FilePath.ROOT, wallMillis)));
-    if (old.size() == size()) {
+    if (old.size() == byInode.size()) {
       indexes.forEach(NavigableSet::clear);
       byUser.clear();
     } else {
@@ -145,6 +210,36 @@ public final class Trash {
           sink.text(entry.user);
           sink.flag(entry.expendable);
         });
+  }
+
+  void captureKept(StateSnapshot snapshot) {
+    snapshot.addList(
+        new ArrayList<>(kept.before(Long.MAX_VALUE)),
+        (sink, entry) -> {
+          sink.number(entry.ordinal);
+          sink.number(entry.inode);
+          sink.text(entry.path.text());
+          sink.number(entry.deletedMillis);
+          sink.text(entry.user);
+          sink.flag(entry.isMarker());
+          sink.flag(entry.requireKept().named);
+          FormerAncestors.writeDirectory(sink, entry.requireKept().directory);
+        });
+  }
+
+  void readKept(StateSource source, InodeTable inodes) {
+    for (long left = source.number(); left > 0; left--) {
+      add(
+          new Entry(
+              source.number(),
+              source.number(),
+              new FilePath(source.text()),
+              source.number(),
+              source.text().intern(),
+              false,
+              new Kept(
+                  source.flag(), source.flag(), FormerAncestors.readDirectory(source, inodes))));
+    }
   }
 
   void read(StateSource source) {

@@ -30,6 +30,9 @@ final class TrashAccess {
       return null;
     }
     Inode at = namespace.known(entry.inode());
+    if (entry.isKept()) {
+      return path.equals(entry.path()) && !entry.isMarker() && access.maySee(entry) ? at : null;
+    }
     if (path.equals(entry.path())) {
       return isOwn(entry) || access.mayReach(at, at.named()) ? at : null;
     }

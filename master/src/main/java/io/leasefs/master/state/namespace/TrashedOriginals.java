@@ -29,7 +29,7 @@ final class TrashedOriginals {
 
   /** Returns 0 for a tree that is too large to search in one request. */
   long storedBytes(Inode top) {
-    if (namespace.trash().size() == 0
+    if (namespace.trash().size() + namespace.trash().keptCount() == 0
         || !SpaceUsage.isSearched(namespace.usage(top))
         || namespace.snapshots().isReadOnly(top)) {
       return 0;

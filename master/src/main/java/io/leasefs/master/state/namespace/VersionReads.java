@@ -2,7 +2,6 @@ package io.leasefs.master.state.namespace;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import com.google.common.collect.Iterables;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
@@ -18,7 +17,6 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -116,9 +114,9 @@ public final class VersionReads {
     List<Iterable<Trash.Entry>> byPath = new ArrayList<>();
     for (FilePath at = path; !at.isRoot(); at = at.parent()) {
       byPath.add(namespace.trash().at(at, before));
+      byPath.add(namespace.trash().kept.at(at, before));
     }
-    for (Trash.Entry entry :
-        Iterables.mergeSorted(byPath, Comparator.comparingLong(Trash.Entry::ordinal).reversed())) {
+    for (Trash.Entry entry : Trash.newestFirst(byPath)) {
       work += VISIT_WORK + path.text().length() - entry.path().text().length();
       Inode inode = trash.find(entry, path);
       if (inode != null || trash.find(entry, entry.path()) != null) {
@@ -137,7 +135,10 @@ public final class VersionReads {
    */
   private Optional<String> trashBelow(FilePath path, long before) {
     String prefix = path.isRoot() ? "/" : path + "/";
-    for (Trash.Entry entry : namespace.trash().before(before, Optional.empty())) {
+    Iterable<Trash.Entry> kept =
+        namespace.buckets().overlaps(path) ? namespace.trash().kept.before(before) : List.of();
+    for (Trash.Entry entry :
+        Trash.newestFirst(List.of(namespace.trash().before(before, Optional.empty()), kept))) {
       work += VISIT_WORK;
       Inode inode = entry.path().text().startsWith(prefix) ? trash.find(entry, entry.path()) : null;
       if (inode != null) {
@@ -178,7 +179,8 @@ public final class VersionReads {
         entry.path(),
         entry.deletedMillis(),
         entry.expendable(),
-        trash.isOwn(entry));
+        trash.isOwn(entry),
+        entry.isKept());
   }
 
   private void add(Store store, FilePath path, @Nullable Inode entry) {

@@ -8,8 +8,11 @@ import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.VersionDetails;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Added;
@@ -29,11 +32,15 @@ import io.leasefs.master.state.format.ModeCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.format.TimesCodec;
+import io.leasefs.master.state.format.VersioningCodec;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Writes and reads the stored results of requests in a checkpoint. */
 final class ResultCodec {
+  /** Before the number of links: the version id and the settings of a bucket come first. */
+  private static final int HAS_VERSIONS = -1;
+
   private ResultCodec() {}
 
   static void write(StateSink sink, OperationResult result) {
@@ -173,6 +180,10 @@ final class ResultCodec {
           sink.number(status.details().changedMillis());
           sink.number(status.details().contentVersion());
           sink.text(status.details().linkTarget().orElse(""));
+          if (!status.details().versions().isNone()) {
+            sink.number(HAS_VERSIONS);
+            writeVersions(sink, status.details().versions());
+          }
           sink.number(status.details().links());
           TimesCodec.write(sink, status.details().times());
           sink.number(status.details().holeBytes().orElse(-1));
@@ -208,15 +219,38 @@ final class ResultCodec {
             source.text(),
             source.text(),
             source.flag(),
-            new FileDetails(
-                    source.number(),
-                    source.number(),
-                    Optional.of(source.text()).filter(target -> !target.isEmpty()),
-                    Xattrs.NONE,
-                    source.format() >= 8 ? (int) source.number() : 1,
-                    TimesCodec.read(source),
-                    readHoleBytes(source))
-                .withAcl(permissions.acl())));
+            readDetails(source).withAcl(permissions.acl())));
+  }
+
+  private static FileDetails readDetails(StateSource source) {
+    long changedMillis = source.number();
+    long contentVersion = source.number();
+    Optional<String> linkTarget = Optional.of(source.text()).filter(target -> !target.isEmpty());
+    int links = source.format() >= 8 ? (int) source.number() : 1;
+    VersionDetails versions = VersionDetails.NONE;
+    if (links == HAS_VERSIONS && source.format() >= 13) {
+      versions = readVersions(source);
+      links = (int) source.number();
+    }
+    return new FileDetails(
+            changedMillis,
+            contentVersion,
+            linkTarget,
+            Xattrs.NONE,
+            links,
+            TimesCodec.read(source),
+            readHoleBytes(source))
+        .withVersions(versions);
+  }
+
+  private static void writeVersions(StateSink sink, VersionDetails versions) {
+    sink.text(versions.id().text());
+    VersioningCodec.write(sink, versions.versioning());
+  }
+
+  private static VersionDetails readVersions(StateSource source) {
+    return new VersionDetails(
+        new VersionId(source.text()), ObjectLock.NONE, VersioningCodec.read(source));
   }
 
   private static OptionalLong readHoleBytes(StateSource source) {

@@ -254,6 +254,7 @@ final class CopyRules {
     }
     if (existing != null) {
       namespace.writers().checkReplaceWithToken(target, existing.id, 0);
+      namespace.versions().checkReplace(namespace.requireEntry(target), source.isRegularFile());
       namespace.quotas().checkRetain(namespace.requireEntry(target));
     }
     if (limited) {

@@ -17,6 +17,7 @@ import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.mirror.MirrorTable;
+import io.leasefs.master.state.namespace.BucketVersions;
 import io.leasefs.master.state.namespace.DirectorySettings;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
@@ -253,6 +254,10 @@ public final class SnapshotApplier {
           namespace.inodes.share(
               asNew(inode, operation.call().user(), Objects.requireNonNull(parent)));
     }
+    boolean named = copy.isRegularFile() && namespace.versions().namesFilesAt(operation.target());
+    if (!operation.kind().isSnapshot() && named != copy.attributes.named()) {
+      copy.attributes = namespace.inodes.share(copy.attributes.withNamed(named));
+    }
     if (clone && copy instanceof Inode.Directory directory) {
       directory.quota = Quota.NONE;
     }
@@ -354,17 +359,18 @@ public final class SnapshotApplier {
     if (existing != null) {
       namespace
           .removals()
-          .moveToTrash(
+          .remove(
               existing,
-              new Trash.Entry(
-                  ordinal,
-                  existing.id,
-                  path,
-                  operation.wallMillis(),
-                  operation.call().user(),
-                  false));
+              path,
+              Namespace.IfExists.TRASH,
+              root.isRegularFile(),
+              operation.call().user(),
+              ordinal,
+              operation.wallMillis());
     }
-    return attach(parent, root, path, operation.wallMillis());
+    Inode clone = attach(parent, root, path, operation.wallMillis());
+    namespace.versions().placed(clone, BucketVersions.Arrival.WHOLE, operation.wallMillis());
+    return clone;
   }
 
   private Inode.Directory cloneParent(CopyTree operation) {

@@ -1,0 +1,119 @@
+package io.leasefs.master.state.namespace;
+
+import com.google.common.collect.Iterables;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.VersionId;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the versions of one key. It must not be kept beyond a change of the state. */
+final class VersionedKey {
+  /**
+   * One version or marker.
+   *
+   * @param entry for an implied marker, this and {@code old} are those of the version below it
+   * @param old null for the live file
+   */
+  record Version(Inode entry, Trash.@Nullable Entry old, VersionId id, boolean latest) {
+    boolean isMarker() {
+      return id.isImplied() || (old != null && old.isMarker());
+    }
+  }
+
+  final FilePath path;
+
+  /** The last directory on the way to the key that exists. */
+  final Inode.Directory directory;
+
+  /** Whatever has the key's path in the tree. */
+  final @Nullable Inode occupant;
+
+  /** The occupant, if it is a regular file. */
+  final @Nullable Inode live;
+
+  private final Namespace namespace;
+  private final KeptEntries kept;
+
+  VersionedKey(Namespace namespace, FilePath path) {
+    this.namespace = namespace;
+    this.kept = namespace.trash().kept;
+    this.path = path;
+    Inode.Directory last = namespace.root();
+    Inode at = last;
+    for (String name : path.names()) {
+      if (!(at instanceof Inode.Directory next)) {
+        at = null;
+        break;
+      }
+      last = next;
+      at = TrashAccess.child(next, name);
+    }
+    directory = last;
+    occupant = at;
+    live = at != null && at.isRegularFile() ? at : null;
+  }
+
+  /** The version with this id, or else the latest, if the caller may see it. */
+  @Nullable Version find(Optional<VersionId> id, FileAccess access) {
+    Version found = id.isPresent() ? withId(id.get()) : latest();
+    return found == null || found.old == null || access.maySee(found.old) ? found : null;
+  }
+
+  @Nullable Version withId(VersionId id) {
+    Version latest = latest();
+    if (latest == null || latest.id.equals(id)) {
+      return latest;
+    }
+    if (id.isImplied()) {
+      return null;
+    }
+    Inode file = id.file().map(one -> namespace.inodes.get(one.value())).orElse(null);
+    if (live != null && live.named() == file) {
+      return latest;
+    }
+    Trash.Entry old = id.isNull() ? kept.nullVersion(path) : file == null ? null : entryOf(file);
+    return old == null ? null : of(old);
+  }
+
+  @Nullable Version latest() {
+    if (live != null) {
+      return new Version(live, null, live.named().versionId(), true);
+    }
+    Trash.Entry newest = newestBelow(Long.MAX_VALUE);
+    if (newest == null) {
+      return null;
+    }
+    Inode entry = namespace.known(newest.inode());
+    return newest.isMarker()
+        ? of(newest)
+        : new Version(entry, newest, VersionId.impliedAbove(new FileId(entry.named().id)), true);
+  }
+
+  Version of(Trash.Entry old) {
+    Inode entry = namespace.known(old.inode());
+    // The rename of a directory can put a second null version at a key.
+    boolean isNull =
+        !old.requireKept().named() && (live == null || live.named().attributes.named());
+    return new Version(
+        entry,
+        old,
+        isNull ? VersionId.NULL : VersionId.of(new FileId(entry.named().id)),
+        live == null && old.isMarker() && kept.newerThan(old) == null);
+  }
+
+  Trash.@Nullable Entry newestBelow(long ordinal) {
+    return Iterables.getFirst(kept.at(path, ordinal), null);
+  }
+
+  /** The old version that is this file, or one of its names. */
+  Trash.@Nullable Entry entryOf(Inode file) {
+    for (Inode name : namespace.tree.links.entries(file)) {
+      Trash.Entry old = namespace.trash().ofInode(name.id);
+      if (old != null && old.isKept() && old.path().equals(path) && name.named() == file) {
+        return old;
+      }
+    }
+    return null;
+  }
+}
