@@ -117,6 +117,10 @@ public final class FileHandle implements AutoCloseable {
     Waits.change(descriptor.keepOpen(appends));
   }
 
+  void keepOpenWithoutGaps() {
+    Waits.change(descriptor.keepOpenWithoutGaps());
+  }
+
   /** Fills the buffer unless the file ends first. Returns -1 at the end of the file. */
   public int read(long offset, ByteBuffer target) {
     return read(offset, target, Long.MAX_VALUE);

@@ -10,6 +10,7 @@ import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -99,5 +100,24 @@ public final class InternalAccess {
   /** Like {@link FileHandle#closeDuplicate}, without waiting. Dependent actions must not block. */
   public static CompletableFuture<Void> closeDuplicate(FileHandle handle) {
     return handle.descriptor.close();
+  }
+
+  /**
+   * Prepares a handle that will write this file. If the file is locked, this fails at once, and not
+   * after a buffered write. If its bucket locks a file when the last writer closes, the handle
+   * keeps a writer until its own close.
+   */
+  public static void beforeWrites(LeaseFs client, FileHandle handle, FileStatus file) {
+    if (!file.objectLock().isNone() || (!file.versionId().isNull() && locksAtClose(client, file))) {
+      handle.keepOpenWithoutGaps();
+    }
+  }
+
+  private static boolean locksAtClose(LeaseFs client, FileStatus file) {
+    FilePath bucket = FilePath.ROOT.child(file.path().names().get(0));
+    return client
+        .find(bucket.text())
+        .flatMap(top -> top.versioning().defaultRetention())
+        .isPresent();
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.ThreadScheduler;
+import io.leasefs.client.blocking.TreeDeletion;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.buffer.StreamBuffers;
@@ -55,6 +56,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Acl;
@@ -648,7 +650,8 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * Moves a file or directory atomically.
+   * Moves a file or directory atomically. Fails with the reason MUST_COPY if that would take it out
+   * of a versioned bucket, or avoid an object lock.
    *
    * @param replace whether an existing target file is moved to the trash instead of failing
    */
@@ -667,13 +670,24 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * Deletes a file or directory.
+   * Deletes a file or directory. In a versioned bucket, files become old versions, and a large tree
+   * is deleted in parts, so that a failure may leave some of it.
    *
    * @param recursive whether a non-empty directory may be deleted
    * @param skipTrash whether to delete permanently
    */
   public void delete(String path, boolean recursive, boolean skipTrash) {
-    apply(List.of(new PathChange.Delete(recursive, skipTrash, false).at(FilePath.parse(path))));
+    var delete = new PathChange.Delete(recursive, skipTrash, false);
+    PathChange.At change = delete.at(FilePath.parse(path));
+    try {
+      apply(List.of(change));
+    } catch (LeaseFsException e) {
+      if (e.reason() != ErrorReason.TREE_TOO_LARGE) {
+        throw e;
+      }
+      new TreeDeletion(masters, delete).empty(change.path());
+      apply(List.of(change));
+    }
   }
 
   /**

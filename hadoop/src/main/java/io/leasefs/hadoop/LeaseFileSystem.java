@@ -7,13 +7,14 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.copy.Moves;
 import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.Quota;
-import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.Xattrs;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -522,7 +523,8 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   @Override
   public boolean rename(Path source, Path target) throws IOException {
     try {
-      write().rename(absolute(source), absolute(target), RenameMode.INTO_DIRECTORY);
+      new Moves(write())
+          .move(absolute(source), absolute(target), PathChange.Rename.Mode.INTO_DIRECTORY);
       return true;
     } catch (LeaseFsException failure) {
       return switch (failure.code()) {
@@ -533,8 +535,9 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   }
 
   /**
-   * Renames atomically to exactly the target path, and throws if it cannot. As in HDFS, only what
-   * could be deleted may go to the trash, because anything else would keep it from being emptied.
+   * Renames to exactly the target path, and throws if it cannot. That is atomic, unless a versioned
+   * bucket needs a copy. As in HDFS, only what could be deleted may go to the trash, because
+   * anything else would keep it from being emptied.
    */
   @Override
   @SuppressWarnings("deprecation") // The inherited version is not atomic.
@@ -546,11 +549,8 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
       Failures.run(() -> read().checkDelete(from));
     }
     String to = absolute(target);
-    Failures.call(
-        () ->
-            overwrite
-                ? write().rename(from, to, RenameMode.OVERWRITE)
-                : write().rename(from, to, false));
+    var mode = overwrite ? PathChange.Rename.Mode.OVERWRITE : PathChange.Rename.Mode.NO_REPLACE;
+    Failures.call(() -> new Moves(write()).move(from, to, mode));
     if (from.equals(to)) { // Nothing has changed; a missing source takes precedence.
       throw new FileAlreadyExistsException(from + ": the source and the target are the same");
     }

@@ -4,6 +4,8 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
+import io.leasefs.client.copy.Moves;
+import io.leasefs.common.api.PathChange.Rename;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -50,13 +52,14 @@ final class MvCommand extends BaseCommand {
     String typed = target.typed(paths);
     List<String> sources = glob.expand(this, target.sources(paths));
     Destination destination = target.destination(this, paths, sources.size());
+    Rename.Mode mode = force && !keepExisting ? Rename.Mode.REPLACE : Rename.Mode.NO_REPLACE;
     return each(
         sources,
         source -> {
           boolean mayEndInSlash = typed.endsWith("/") && client().stat(source.text()).folder();
           FilePath to = FilePath.parse(destination.of(source.name(), mayEndInSlash));
           try {
-            out().changed(client().rename(source.text(), to.text(), force && !keepExisting));
+            out().changed(new Moves(client()).move(source.text(), to.text(), mode));
           } catch (LeaseFsException e) {
             if (keepExisting && e.code() == ErrorCode.ALREADY_EXISTS) {
               return;

@@ -1,4 +1,4 @@
-/** Helps the command line and the NIO provider to make copies. Built on the public API. */
+/** Helps the command line, Hadoop and NIO to copy and move. Built on the public API. */
 @NullMarked
 package io.leasefs.client.copy;
 

@@ -62,6 +62,20 @@ public final class Descriptor {
     return file.keepOpen(appends, created);
   }
 
+  /**
+   * Like {@link #keepOpen}, which it may follow, but the master never sees the file closed between
+   * two kinds of writer.
+   */
+  public CompletableFuture<Void> keepOpenWithoutGaps() {
+    boolean kept;
+    boolean created;
+    synchronized (file) {
+      kept = keepsOpen;
+      created = writes > 0;
+    }
+    return (kept ? Steps.done() : keepOpen(false)).thenCompose(open -> file.avoidGaps(created));
+  }
+
   /** Buffers up to 1 MiB. An append is never split. Completes when the next write may follow. */
   public CompletableFuture<Void> write(long offset, ByteBuffer source) {
     return Steps.start(() -> file.write(this, offset, checked(offset, source)));

@@ -73,6 +73,11 @@ final class ExtentSender {
   /** Whether a stream has left the file empty, and no extent has been sent since. */
   private boolean closedEmpty;
 
+  /**
+   * Whether the file must stay open while it is kept open. A stream needs a moment without writers.
+   */
+  private boolean withoutGaps;
+
   ExtentSender(FileContext context, FileStatus file, FilePath address, Users users) {
     this.context = context;
     this.file = file;
@@ -116,6 +121,12 @@ final class ExtentSender {
     return CompletableFuture.allOf(appends ? appender(false) : editor(false));
   }
 
+  /** Opens an editor, which no stream replaces. See {@link WriterOpener#editor}. */
+  CompletableFuture<Void> openWithoutGaps(boolean checked) {
+    withoutGaps = true;
+    return CompletableFuture.allOf(editor(checked));
+  }
+
   /** Completes when the next extent may follow. A failure is reported only by the extent. */
   CompletableFuture<Void> send(Extent extent) {
     if (extent.acknowledged.isDone()) {
@@ -144,7 +155,8 @@ final class ExtentSender {
       return sendThrough(current, extent);
     }
     long run = extent.offset == runEnd ? runBytes : 0;
-    boolean streams = current == null && run >= context.streamAfterBytes();
+    boolean streams =
+        current == null && run >= context.streamAfterBytes() && !(withoutGaps && users.keepsOpen());
     runEnd = extent.end();
     runBytes = streams ? 0 : run + extent.length();
     return (streams ? settle().thenCompose(settled -> tryStream(extent.offset)) : settleAppends())

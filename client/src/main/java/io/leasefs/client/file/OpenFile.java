@@ -475,6 +475,11 @@ public final class OpenFile {
     return created ? Steps.done() : after(() -> inOrder(() -> writers.open(appends)));
   }
 
+  /** Follows {@link #keepOpen}. */
+  CompletableFuture<Void> avoidGaps(boolean created) {
+    return after(() -> inOrder(() -> writers.openWithoutGaps(created)));
+  }
+
   synchronized void letClose() {
     keepers--;
   }

@@ -5,6 +5,7 @@ import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -103,6 +104,7 @@ final class WriterOpener {
     return first.exceptionallyCompose(
         failure ->
             !Steps.failedWith(failure, ErrorCode.PERMISSION)
+                    || Futures.failureOf(failure).reason() == ErrorReason.OBJECT_LOCKED
                 ? first
                 : status()
                     .thenCompose(

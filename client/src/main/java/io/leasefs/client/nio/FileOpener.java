@@ -10,6 +10,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
@@ -158,6 +159,7 @@ final class FileOpener {
     try {
       if (!file.open()) {
         handle.keepOpen(flags.append());
+        InternalAccess.beforeWrites(client, handle, handle.status());
       }
       if (flags.truncate() && !file.created()) {
         handle.truncate(0);
@@ -231,7 +233,7 @@ final class FileOpener {
       FileHandle handle = client.handles().open(hidden.withPath(FilePath.parse(text)));
       try {
         handle.keepOpen(flags.append());
-        client.rename(stablePath(hidden), text, false);
+        InternalAccess.beforeWrites(client, handle, client.rename(stablePath(hidden), text, false));
       } catch (LeaseFsException failure) {
         handle.close();
         throw failure;

@@ -9,9 +9,11 @@ import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.copy.Moves;
 import io.leasefs.client.copy.PreparedEntries;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.PathChange.Rename;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -22,7 +24,6 @@ import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
-import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.Xattrs;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
@@ -140,10 +141,22 @@ final class Transfer {
       }
       Entries.delete(target);
     }
+    Rename.Mode mode = replace ? Rename.Mode.REPLACE : Rename.Mode.NO_REPLACE;
     if (replace && (from.isDirectory() || !target.getFileSystem().usesTrash())) {
-      client.rename(path, to.path(), RenameMode.OVERWRITE);
-    } else {
-      client.rename(path, to.path(), replace);
+      mode = Rename.Mode.OVERWRITE;
+    }
+    if (!atomic) {
+      new Moves(client).move(path, to.path(), mode);
+      return;
+    }
+    try {
+      client.apply(List.of(new Rename(FilePath.parse(to.path()), mode).at(from.path())));
+    } catch (LeaseFsException refused) {
+      if (refused.reason() == ErrorReason.MUST_COPY) {
+        throw new AtomicMoveNotSupportedException(
+            source.toString(), target.toString(), refused.getMessage());
+      }
+      throw refused;
     }
   }
 

@@ -7,6 +7,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDefaults;
@@ -277,6 +278,18 @@ public final class VolumeStore {
       return false;
     }
     FilePath label = layout.label(path.name(), capacityBytes(volume.orElseThrow()), claim);
+    try {
+      return deleteWithLabel(path, label, claim);
+    } catch (LeaseFsException refused) {
+      // A large tree in a versioned bucket must be deleted in parts.
+      if (refused.reason() == ErrorReason.TREE_TOO_LARGE) {
+        return false;
+      }
+      throw refused;
+    }
+  }
+
+  private boolean deleteWithLabel(FilePath path, FilePath label, String claim) {
     return Tolerated.run(
         () -> {
           fs.mkdir(layout.labels().text(), true, PRIVATE);

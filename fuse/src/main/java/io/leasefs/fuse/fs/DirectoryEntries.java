@@ -206,8 +206,13 @@ final class DirectoryEntries {
       throw failure;
     }
     Inode inode = reference(directory, status);
-    return new Operations.Created(
-        attributes.created(inode, status), openFiles.open(inode, data, flags));
+    try {
+      return new Operations.Created(
+          attributes.created(inode, status), openFiles.open(inode, data, flags));
+    } catch (RuntimeException failure) {
+      inodes.forget(inode.number, 1);
+      throw failure;
+    }
   }
 
   /**

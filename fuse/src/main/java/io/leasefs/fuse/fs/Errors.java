@@ -30,6 +30,8 @@ final class Errors {
           case NO_SUCH_XATTR -> Errno.ENODATA;
           case LINK_LIMIT -> Errno.EMLINK;
           case READ_ONLY_SNAPSHOT, READ_ONLY_MIRROR -> Errno.EROFS;
+          case MUST_COPY -> Errno.EXDEV;
+          case OBJECT_LOCKED -> Errno.EPERM;
           case XATTRS_TOO_LARGE -> Errno.ENOSPC;
           default -> errnoOf(cause.code());
         };

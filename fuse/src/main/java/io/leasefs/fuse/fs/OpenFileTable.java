@@ -64,6 +64,14 @@ final class OpenFileTable implements AutoCloseable {
   /** Returns the kernel's handle for one of the client. */
   Operations.Opened open(Inode inode, FileHandle data, Operations.OpenFlags flags) {
     OpenHandle handle = add(inode, data, flags);
+    try {
+      if (flags.write()) {
+        InternalAccess.beforeWrites(fs, data, data.status());
+      }
+    } catch (RuntimeException failure) {
+      release(handle);
+      throw failure;
+    }
     PageCache.Opening opening = handle.opening;
     if (!opening.keepsPages) {
       data.invalidateReads();
