@@ -157,7 +157,7 @@ class AnswersTest {
     "GET, session, 501",
     "GET, retention, 501",
     "DELETE, other, 501",
-    "PUT, versioning, 501",
+    "PUT, website, 501",
     "PUT, encryption, 501",
     "PUT, object-lock, 501"
   })

@@ -73,6 +73,36 @@ class LimitedKeysTest {
   }
 
   @Test
+  void aKeyHasOnlyTheVersionsInItsPlaces() {
+    String name = "limited-versions";
+    s3.createBucket(it -> it.bucket(name));
+    VersionedBucket bucket = new VersionedBucket(name);
+    bucket.setStatus("Enabled");
+    String own = bucket.put("own/a", "1");
+    String foreign = bucket.put("owner/a", "1");
+    List.of("own/a", "owner/a").forEach(key -> bucket.delete(key, null));
+    AccessKey key = key("versions", "write=limited-versions/own");
+
+    try (S3Gateway limited = TestGateways.startWith(key);
+        S3Client client = TestGateways.client(limited, key).build()) {
+      assertDenied(
+          () -> client.getObjectAsBytes(it -> it.bucket(name).key("owner/a").versionId(foreign)),
+          () -> client.deleteObject(it -> it.bucket(name).key("owner/a").versionId(foreign)),
+          () -> client.listObjectVersions(it -> it.bucket(name).prefix("own")),
+          () ->
+              client.putBucketVersioning(
+                  it -> it.bucket(name).versioningConfiguration(to -> to.status("Suspended"))));
+      assertThat(
+              client
+                  .listObjectVersions(
+                      it -> it.bucket(name).prefix("own/").keyMarker("a").versionIdMarker(foreign))
+                  .versions())
+          .extracting(it -> it.versionId())
+          .containsExactly(own);
+    }
+  }
+
+  @Test
   void noOperationLeavesThem() {
     String foreign = TestGateways.newBucket();
     String own = app.createMultipartUpload(it -> it.bucket(BUCKET).key("own/b")).uploadId();

@@ -299,7 +299,9 @@ class ObjectsTest {
         () ->
             s3.putBucketVersioning(
                 request ->
-                    request.bucket(bucket).versioningConfiguration(it -> it.status("Enabled"))));
+                    request
+                        .bucket(bucket)
+                        .versioningConfiguration(it -> it.status("Enabled").mfaDelete("Enabled"))));
     assertFails(
         "AccessControlListNotSupported",
         () -> s3.putBucketAcl(request -> request.bucket(bucket).acl("public-read")));
@@ -310,7 +312,7 @@ class ObjectsTest {
                 request -> request.bucket(bucket).key("key").acl("public-read"),
                 RequestBody.empty()));
     assertFails(
-        "NotImplemented",
+        "InvalidArgument",
         () -> s3.deleteObject(request -> request.bucket(bucket).key("key").versionId("7")));
     assertFails(
         "NotImplemented",

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,7 +123,43 @@ class SecureGatewayTest {
         assertFails(
             "AccessDenied", () -> bob.deleteObject(request -> request.bucket("home").key("copy")));
         assertThat(admin.trash()).isEmpty();
+
+        oldVersionsKeepTheirPermissions(admin, alice, bob);
       }
     }
+  }
+
+  private static void oldVersionsKeepTheirPermissions(LeaseFs admin, S3Client alice, S3Client bob) {
+    alice.putBucketVersioning(
+        it -> it.bucket("home").versioningConfiguration(to -> to.status("Enabled")));
+    String id =
+        alice
+            .putObject(
+                it -> it.bucket("home").key("own/key").tagging("k=v"),
+                RequestBody.fromString("one"))
+            .versionId();
+    admin.setMode("/home/own", 0700);
+    String marker = alice.deleteObject(it -> it.bucket("home").key("own/key")).versionId();
+    admin.delete("/home/own", false, true);
+    Supplier<String> read =
+        () ->
+            bob.getObjectAsBytes(it -> it.bucket("home").key("own/key").versionId(id))
+                .asUtf8String();
+
+    assertFails("NoSuchVersion", read::get);
+    assertThat(bob.listObjectVersions(it -> it.bucket("home").prefix("own")).versions()).isEmpty();
+    assertFails(
+        "AccessDenied",
+        () -> bob.deleteObject(it -> it.bucket("home").key("own/key").versionId(id)));
+
+    TestGateways.setPolicy(
+        alice,
+        "home",
+        "{'Effect': 'Allow', 'Principal': {'AWS': 'B'}, 'Action': 's3:GetObjectVersion', 'Resource': 'ARN/own/*', 'Condition': {'StringEquals': {'s3:ExistingObjectTag/k': 'v'}}}");
+    assertThat(read.get()).isEqualTo("one");
+
+    alice.deleteObject(it -> it.bucket("home").key("own/key").versionId(marker));
+    assertThat(admin.stat("/home/own/key").owner()).isEqualTo("alice");
+    assertFails("AccessDenied", () -> bob.getObjectAsBytes(it -> it.bucket("home").key("own/key")));
   }
 }

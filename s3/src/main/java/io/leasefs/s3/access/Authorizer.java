@@ -290,13 +290,15 @@ public final class Authorizer {
   }
 
   private Permit permit(Action action, ObjectKey key, Optional<Tags> newTags) {
+    Map<ConditionKey, String> all = new HashMap<>(facts);
+    key.version().ifPresent(id -> all.put(ConditionKey.VERSION_ID, id.text()));
     return permit(
         key.bucket(),
         new PolicyRequest(
             accessKey(),
             action,
             key.text(),
-            facts,
+            all,
             () -> testedTags.computeIfAbsent(key, this::readTags),
             newTags));
   }
@@ -320,8 +322,15 @@ public final class Authorizer {
    * them.
    */
   private Tags readTags(ObjectKey key) {
-    return required(new Permit(caller, view(key.bucket()).settings().grantor()))
-        .attempt(store -> store.tags(key));
+    try {
+      return required(new Permit(caller, view(key.bucket()).settings().grantor()))
+          .attempt(store -> store.tags(key));
+    } catch (S3Exception failure) {
+      if (failure.error() == S3Error.NO_SUCH_VERSION) {
+        return Tags.NONE;
+      }
+      throw failure;
+    }
   }
 
   private boolean isWithinLimits(Bucket bucket, PolicyRequest request) {

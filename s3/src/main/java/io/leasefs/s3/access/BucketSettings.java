@@ -8,6 +8,7 @@ import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.settings.CorsRules;
 import io.leasefs.s3.settings.LifecycleRules;
 import io.leasefs.s3.settings.PublicAccessBlock;
+import io.leasefs.s3.store.Buckets;
 import io.leasefs.s3.store.Setting;
 import io.leasefs.s3.store.StoredSetting;
 import java.util.Optional;
@@ -72,7 +73,8 @@ public record BucketSettings(
         parse(
                 bucket,
                 Setting.POLICY,
-                it -> BucketPolicy.parse(it.document(), it.bucketName()),
+                it ->
+                    BucketPolicy.parse(it.document(), it.bucketName(), Buckets.isVersioned(bucket)),
                 BucketPolicy.DENY_ALL)
             .orElse(NONE.policy),
         StoredSetting.of(bucket, Setting.POLICY).map(it -> it.accessKey(bucket)).orElse(""),

@@ -1,6 +1,7 @@
 package io.leasefs.s3.access;
 
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.s3.store.Buckets;
 import java.util.Optional;
 
 /**
@@ -10,6 +11,11 @@ import java.util.Optional;
  */
 public record BucketView(Optional<FileStatus> directory, BucketSettings settings) {
   static final BucketView MISSING = new BucketView(Optional.empty(), BucketSettings.NONE);
+
+  /** Whether versioning is enabled or suspended. */
+  public boolean isVersioned() {
+    return directory.filter(Buckets::isVersioned).isPresent();
+  }
 
   boolean hasHiddenSettings() {
     return directory.filter(it -> it.details().xattrsHidden()).isPresent();

@@ -2,6 +2,8 @@ package io.leasefs.s3.access;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.store.ObjectStore;
 import java.util.List;
 import java.util.Optional;
@@ -34,9 +36,17 @@ public final class Permit {
   /** Runs a step, and runs it again with the lent permissions if the caller's do not suffice. */
   public <T> T attempt(Function<ObjectStore, T> step) {
     if (stores.size() > 1) {
-      Optional<T> result = Tolerated.get(() -> step.apply(stores.getFirst()), ErrorCode.PERMISSION);
-      if (result.isPresent()) {
-        return result.get();
+      try {
+        Optional<T> result =
+            Tolerated.get(() -> step.apply(stores.getFirst()), ErrorCode.PERMISSION);
+        if (result.isPresent()) {
+          return result.get();
+        }
+      } catch (S3Exception failure) {
+        // The master reports a version that the caller may not see as missing.
+        if (failure.error() != S3Error.NO_SUCH_VERSION) {
+          throw failure;
+        }
       }
     }
     return step.apply(stores.getLast());

@@ -32,7 +32,7 @@ public final class SettingsReader {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsReader.class);
   private static final int MAX_CACHED_CHARS = 4 << 20;
 
-  private record Parsed(Xattrs attributes, BucketSettings settings, int chars) {}
+  private record Parsed(Xattrs attributes, boolean versioned, BucketSettings settings, int chars) {}
 
   private final List<User> users;
   private final Map<String, Account> accounts;
@@ -123,14 +123,15 @@ public final class SettingsReader {
       return new BucketView(Optional.of(bucket), BucketSettings.NONE);
     }
     Parsed entry = parsed.getIfPresent(bucket.id());
-    if (entry == null || !entry.attributes().equals(attributes)) {
+    boolean versioned = Buckets.isVersioned(bucket);
+    if (entry == null || !entry.attributes().equals(attributes) || entry.versioned() != versioned) {
       int documentChars =
           Arrays.stream(Setting.values())
               .flatMap(setting -> StoredSetting.of(bucket, setting).stream())
               .mapToInt(stored -> stored.document().length())
               .sum();
       BucketSettings settings = BucketSettings.parse(bucket, setting -> setter(bucket, setting));
-      entry = new Parsed(attributes, settings, attributes.sizeBytes() + documentChars);
+      entry = new Parsed(attributes, versioned, settings, attributes.sizeBytes() + documentChars);
       parsed.put(bucket.id(), entry);
     }
     return new BucketView(Optional.of(bucket), entry.settings());

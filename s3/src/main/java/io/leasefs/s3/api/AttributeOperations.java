@@ -43,7 +43,7 @@ final class AttributeOperations {
     if (wanted.contains("ObjectSize")) {
       xml.add("ObjectSize", object.size());
     }
-    return S3Response.of(xml)
+    return VersionOperations.withVersion(S3Response.of(xml), call, object)
         .header("Last-Modified", Timestamps.http(object.status().modifiedMillis()));
   }
 

@@ -6,26 +6,38 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.ObjectStore;
 import io.leasefs.s3.store.OpenObject;
 import io.leasefs.s3.store.StoredObject;
+import java.util.Optional;
 
 /** Resolves the x-amz-copy-source headers. */
 final class CopySource {
   static final String HEADER = "x-amz-copy-source";
+  private static final String VERSION = "?versionId=";
 
   private CopySource() {}
 
-  static ObjectKey key(S3Request request) {
+  static ObjectKey key(S3Call call) {
+    ObjectKey key = withoutVersion(call.request());
+    return VersionOperations.key(key.bucket(), key.text(), version(call.request()), call.access());
+  }
+
+  private static Optional<String> version(S3Request request) {
+    String source = request.header(HEADER).orElseThrow();
+    int at = source.indexOf(VERSION);
+    return at < 0 ? Optional.empty() : Optional.of(source.substring(at + VERSION.length()));
+  }
+
+  static ObjectKey withoutVersion(S3Request request) {
     // Some clients leave the UTF-8 bytes of the key unescaped.
     String source = new String(request.header(HEADER).orElseThrow().getBytes(ISO_8859_1), UTF_8);
-    int version = source.indexOf("?versionId=");
-    if (version >= 0) {
-      UnsupportedHeaders.checkVersion(source.substring(source.indexOf('=', version) + 1));
-    }
+    int version = source.indexOf(VERSION);
     String path =
         PercentEncoding.decode(
             source.substring(
@@ -40,20 +52,34 @@ final class CopySource {
   /** Opens the source, under its own bucket's policy, and checks the conditions on it. */
   static OpenObject open(S3Call call) {
     S3Request request = call.request();
-    ObjectKey key = key(request);
-    call.access().checkReach(key.bucket());
+    call.access().checkReach(withoutVersion(request).bucket());
+    ObjectKey key = key(call);
     request
         .header("x-amz-source-expected-bucket-owner")
         .ifPresent(owner -> call.access().checkOwner(key.bucket(), owner));
-    boolean versioned = request.header(HEADER).orElseThrow().contains("?versionId=");
+    boolean versioned = version(request).isPresent();
     OpenObject source =
         Permissions.toRead(
                 versioned ? Action.GET_OBJECT_VERSION : Action.GET_OBJECT, key, call.access())
-            .attempt(store -> store.open(key));
+            .attempt(store -> open(store, key));
     // A reader holds nothing until its first read.
     call.access().checkSameTags(key, source.object());
     checkConditions(request, source.object());
     return source;
+  }
+
+  /** The headers of a failure are left out, since they would seem to describe the target. */
+  private static OpenObject open(ObjectStore store, ObjectKey key) {
+    try {
+      return store.open(key);
+    } catch (S3Exception failure) {
+      throw switch (failure.error()) {
+        case METHOD_NOT_ALLOWED ->
+            S3Error.INVALID_REQUEST.exception("The source of a copy cannot be a delete marker.");
+        case NO_SUCH_KEY -> key.missing();
+        default -> failure;
+      };
+    }
   }
 
   /** The tags of the source, if the caller may read them. */
@@ -61,9 +87,10 @@ final class CopySource {
     if (source.metadata().tags().isEmpty()) {
       return Tags.NONE;
     }
-    ObjectKey key = key(call.request());
-    var _ =
-        call.access().onObject(Action.GET_OBJECT_TAGGING, key).attempt(store -> store.stat(key));
+    ObjectKey key = key(call);
+    Action action =
+        key.version().isPresent() ? Action.GET_OBJECT_VERSION_TAGGING : Action.GET_OBJECT_TAGGING;
+    var _ = call.access().onObject(action, key).attempt(store -> store.stat(key));
     return source.metadata().tags();
   }
 

@@ -5,6 +5,7 @@ import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.StoredObject;
 
 /**
  * Answers reads of settings that the gateway does not store as Amazon does if they were never set.
@@ -18,6 +19,11 @@ final class DefaultSettings {
     xml.begin("AccessControlList").begin("Grant").beginTyped("Grantee", "CanonicalUser");
     return S3Response.of(
         Owners.describe(xml, status.owner()).end().add("Permission", "FULL_CONTROL"));
+  }
+
+  static S3Response objectAcl(S3Call call) {
+    StoredObject object = call.store().stat(call.key());
+    return VersionOperations.withVersion(acl(object.status()), call, object);
   }
 
   static S3Response empty(S3Call call, String root) {

@@ -12,9 +12,12 @@ import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
 import io.leasefs.s3.store.DeleteCondition;
+import io.leasefs.s3.store.Deletion;
 import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.ObjectStore;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** DeleteObject and DeleteObjects. */
 final class DeleteOperations {
@@ -24,14 +27,24 @@ final class DeleteOperations {
 
   static S3Response one(S3Call call) {
     S3Request request = call.request();
-    call.store()
-        .delete(
-            call.key(),
-            condition(
-                request.header("if-match"),
-                request.header("x-amz-if-match-size"),
-                request.header("x-amz-if-match-last-modified-time")));
-    return S3Response.noContent();
+    DeleteCondition condition =
+        condition(
+            request.header("if-match"),
+            request.header("x-amz-if-match-size"),
+            request.header("x-amz-if-match-last-modified-time"));
+    Deletion done = delete(call, call.store(), call.key(), condition);
+    S3Response response = S3Response.noContent();
+    done.version().ifPresent(id -> response.header(S3Response.VERSION_ID, id.text()));
+    return done.marker() ? response.header(S3Response.DELETE_MARKER, true) : response;
+  }
+
+  private static Deletion delete(
+      S3Call call, ObjectStore store, ObjectKey key, DeleteCondition condition) {
+    if (call.access().view(key.bucket()).isVersioned() && !key.isDirectory()) {
+      return store.deleteVersion(key, condition, /* bypassGovernance= */ false);
+    }
+    store.delete(key, condition);
+    return Deletion.of(key);
   }
 
   static S3Response batch(S3Call call) {
@@ -46,45 +59,64 @@ final class DeleteOperations {
     call.store().buckets().require(call.bucket());
     boolean quiet = request.find("Quiet").filter("true"::equals).isPresent();
     XmlWriter result = new XmlWriter("DeleteResult");
-    Optional<S3Exception> failure = Optional.empty();
+    Optional<S3Exception> outage = Optional.empty();
     for (XmlElement object : objects) {
       // After an outage each remaining key would wait for the same timeout, so they share its
       // error.
-      if (failure.filter(error -> error.error() == S3Error.SERVICE_UNAVAILABLE).isEmpty()) {
-        failure = delete(call, object);
-      }
-      if (failure.isPresent() || !quiet) {
-        result
-            .begin(failure.isPresent() ? "Error" : "Deleted")
-            .add("Key", object.require("Key"))
-            .addIfSet("VersionId", object.find("VersionId").orElse(""));
-        failure.ifPresent(
-            error -> result.add("Code", error.error().code()).add("Message", error.description()));
-        result.end();
-      }
+      Optional<S3Exception> failure =
+          outage.or(
+              () ->
+                  tryDelete(
+                      call,
+                      object,
+                      done -> {
+                        if (!quiet) {
+                          addDeleted(result, object, done);
+                        }
+                      }));
+      failure.ifPresent(
+          error ->
+              begin(result, "Error", object)
+                  .add("Code", error.error().code())
+                  .add("Message", error.description())
+                  .end());
+      outage = failure.filter(error -> error.error() == S3Error.SERVICE_UNAVAILABLE);
     }
     return S3Response.of(result);
   }
 
-  private static Optional<S3Exception> delete(S3Call call, XmlElement object) {
+  private static void addDeleted(XmlWriter result, XmlElement object, Deletion done) {
+    begin(result, "Deleted", object);
+    if (done.marker()) {
+      result
+          .add("DeleteMarker", true)
+          .add("DeleteMarkerVersionId", done.version().orElseThrow().text());
+    }
+    result.end();
+  }
+
+  private static XmlWriter begin(XmlWriter result, String element, XmlElement object) {
+    return result
+        .begin(element)
+        .add("Key", object.require("Key"))
+        .addIfSet("VersionId", object.find("VersionId").orElse(""));
+  }
+
+  private static Optional<S3Exception> tryDelete(
+      S3Call call, XmlElement object, Consumer<Deletion> onSuccess) {
     try {
-      object.find("VersionId").ifPresent(UnsupportedHeaders::checkVersion);
       DeleteCondition condition =
           condition(object.find("ETag"), object.find("Size"), object.find("LastModifiedTime"));
-      ObjectKey key = new ObjectKey(call.bucket(), object.require("Key"));
-      boolean versioned = object.find("VersionId").isPresent();
-      Action action = versioned ? Action.DELETE_OBJECT_VERSION : Action.DELETE_OBJECT;
-      if (call.access().namesOwnDirectory(action, key)) {
-        return Optional.empty();
-      }
-      var _ =
-          call.access()
-              .onObject(action, key)
-              .attempt(
-                  store -> {
-                    store.delete(key, condition);
-                    return key;
-                  });
+      Optional<String> version = object.find("VersionId");
+      ObjectKey key =
+          VersionOperations.key(call.bucket(), object.require("Key"), version, call.access());
+      Action action = version.isPresent() ? Action.DELETE_OBJECT_VERSION : Action.DELETE_OBJECT;
+      onSuccess.accept(
+          call.access().namesOwnDirectory(action, key)
+              ? Deletion.of(key)
+              : call.access()
+                  .onObject(action, key)
+                  .attempt(store -> delete(call, store, key, condition)));
       return Optional.empty();
     } catch (S3Exception failure) {
       return Optional.of(failure);

@@ -2,6 +2,8 @@ package io.leasefs.s3.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
@@ -12,10 +14,13 @@ import io.leasefs.s3.store.ObjectListing;
 import io.leasefs.s3.store.StoredObject;
 import io.leasefs.s3.store.Upload;
 import io.leasefs.s3.store.UploadListing;
+import io.leasefs.s3.store.VersionListing;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** The four listings of a bucket. An instance answers one request. */
@@ -39,7 +44,7 @@ final class ListOperations {
     ObjectListing.Query query = query(request.text("marker"), "max-keys");
     ObjectListing page = call.store().list(call.bucket(), query);
     XmlWriter xml =
-        begin("ListBucketResult", query, page, encodeSparingly(query.prefix()))
+        begin("ListBucketResult", query, page.isTruncated(), encodeSparingly(query.prefix()))
             .add("Marker", encode(query.marker()))
             .addIfSet("NextMarker", encode(page.next()));
     page.objects().forEach(object -> addObject(xml.begin("Contents"), object, true).end());
@@ -55,7 +60,7 @@ final class ListOperations {
         query(token.isEmpty() ? request.text("start-after") : markerOf(token), "max-keys");
     ObjectListing page = call.store().list(call.bucket(), query);
     XmlWriter xml =
-        begin("ListBucketResult", query, page, encode(query.prefix()))
+        begin("ListBucketResult", query, page.isTruncated(), encode(query.prefix()))
             .add("KeyCount", page.objects().size() + page.commonPrefixes().size())
             .addIfSet("StartAfter", encode(request.text("start-after")))
             .addIfSet(
@@ -69,25 +74,49 @@ final class ListOperations {
     return finish(xml, page.commonPrefixes());
   }
 
-  /** Lists each object as its only version, which tools use to empty a bucket. */
   S3Response versions() {
     ObjectListing.Query query = query(request.text("key-marker"), "max-keys");
-    ObjectListing page = call.store().list(call.bucket(), query);
+    VersionListing page =
+        call.access().view(call.bucket()).isVersioned()
+            ? call.store().listVersions(call.bucket(), query, versionMarker(query))
+            : VersionListing.of(call.store().list(call.bucket(), query));
     XmlWriter xml =
-        begin("ListVersionsResult", query, page, encode(query.prefix()))
+        begin("ListVersionsResult", query, page.truncated(), encode(query.prefix()))
             .add("KeyMarker", encode(query.marker()))
             .add("VersionIdMarker", request.text("version-id-marker"));
-    if (page.isTruncated()) {
-      xml.add("NextKeyMarker", encode(page.next())).add("NextVersionIdMarker", "null");
+    if (page.truncated()) {
+      VersionListing.Item last = page.items().getLast();
+      xml.add("NextKeyMarker", encode(last.key())).add("NextVersionIdMarker", last.id().text());
     }
-    page.objects()
-        .forEach(
-            object ->
-                addObject(xml.begin("Version"), object, true)
-                    .add("VersionId", "null")
-                    .add("IsLatest", true)
-                    .end());
-    return finish(xml, page.commonPrefixes());
+    List<String> commonPrefixes = new ArrayList<>();
+    for (VersionListing.Item item : page.items()) {
+      switch (item) {
+        case VersionListing.Version(StoredObject object, VersionId id, boolean latest) ->
+            addObject(xml.begin("Version"), object, true)
+                .add("VersionId", id.text())
+                .add("IsLatest", latest)
+                .end();
+        case VersionListing.Marker(String key, ObjectVersion marker) ->
+            Owners.add(
+                    xml.begin("DeleteMarker").add("Key", encode(key)),
+                    "Owner",
+                    marker.status().owner())
+                .add("LastModified", Timestamps.xml(marker.status().modifiedMillis()))
+                .add("VersionId", marker.id().text())
+                .add("IsLatest", marker.latest())
+                .end();
+        case VersionListing.Prefix(String prefix) -> commonPrefixes.add(prefix);
+      }
+    }
+    return finish(xml, commonPrefixes);
+  }
+
+  private Optional<VersionId> versionMarker(ObjectListing.Query query) {
+    Optional<String> marker = request.parameter("version-id-marker").filter(id -> !id.isEmpty());
+    if (marker.isPresent() && query.marker().isEmpty()) {
+      throw S3Error.INVALID_ARGUMENT.exception("version-id-marker needs a key-marker.");
+    }
+    return marker.map(VersionOperations::parse);
   }
 
   S3Response uploads() {
@@ -130,11 +159,11 @@ final class ListOperations {
   }
 
   private XmlWriter begin(
-      String root, ObjectListing.Query query, ObjectListing page, String prefix) {
+      String root, ObjectListing.Query query, boolean truncated, String prefix) {
     return addQuery(new XmlWriter(root).add("Name", request.bucket()), query)
         .add("Prefix", prefix)
         .add("MaxKeys", query.maxKeys())
-        .add("IsTruncated", page.isTruncated());
+        .add("IsTruncated", truncated);
   }
 
   private XmlWriter addQuery(XmlWriter xml, ObjectListing.Query query) {

@@ -98,8 +98,8 @@ final class MultipartOperations {
           new CopiedContent(
               source, range, upload.algorithm(), Collections.emptySortedMap(), Tags.NONE);
       StoredObject part = call.store().uploads().putPart(upload, number, content);
-      return S3Response.of(
-          ChecksumHeaders.add(WriteOperations.copied("CopyPartResult", part), part));
+      XmlWriter xml = ChecksumHeaders.add(WriteOperations.copied("CopyPartResult", part), part);
+      return VersionOperations.withSourceVersion(S3Response.of(xml), call, source.object());
     }
   }
 
@@ -150,7 +150,7 @@ final class MultipartOperations {
         begin("CompleteMultipartUploadResult", call)
             .add("Location", call.origin() + request.rawPath())
             .add("ETag", object.quotedEtag());
-    return call.withExpiry(S3Response.of(ChecksumHeaders.addWithType(xml, object)), object);
+    return call.withStored(S3Response.of(ChecksumHeaders.addWithType(xml, object)), object);
   }
 
   /** A client that has sent a part again may list it twice in a row. The later entry counts. */

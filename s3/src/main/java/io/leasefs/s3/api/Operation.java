@@ -21,6 +21,7 @@ public enum Operation {
   PUT_BUCKET_OWNERSHIP_CONTROLS("PUT", Target.BUCKET, "ownershipControls", ""),
   PUT_BUCKET_POLICY("PUT", Target.BUCKET, "policy", ""),
   PUT_BUCKET_TAGGING("PUT", Target.BUCKET, "tagging", ""),
+  PUT_BUCKET_VERSIONING("PUT", Target.BUCKET, "versioning", ""),
   PUT_PUBLIC_ACCESS_BLOCK("PUT", Target.BUCKET, "publicAccessBlock", ""),
   CREATE_BUCKET("PUT", Target.BUCKET, "", ""),
   HEAD_BUCKET("HEAD", Target.BUCKET, "", ""),

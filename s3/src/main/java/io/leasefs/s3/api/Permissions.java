@@ -36,7 +36,7 @@ final class Permissions {
           ? step.apply(permit.choose(store -> store.mayWrite(bucket)))
           : permit.attempt(step);
     }
-    ObjectKey key = new ObjectKey(bucket, request.key());
+    ObjectKey key = VersionOperations.key(request, access);
     if (action == Action.DELETE_OBJECT || action == Action.DELETE_OBJECT_VERSION) {
       if (access.namesOwnDirectory(action, key)) {
         return S3Response.noContent();
@@ -71,7 +71,7 @@ final class Permissions {
         (name, key) -> request.header(name).ifPresent(sent -> facts.put(key, sent)));
     if (operation == Operation.COPY_OBJECT || operation == Operation.UPLOAD_PART_COPY) {
       // The header has many spellings for one object.
-      ObjectKey source = CopySource.key(request);
+      ObjectKey source = CopySource.withoutVersion(request);
       facts.put(ConditionKey.COPY_SOURCE, source.bucket().name() + "/" + source.text());
     }
     return facts;
@@ -105,6 +105,7 @@ final class Permissions {
       case PUT_BUCKET_TAGGING, DELETE_BUCKET_TAGGING -> Action.PUT_BUCKET_TAGGING;
       case PUT_PUBLIC_ACCESS_BLOCK, DELETE_PUBLIC_ACCESS_BLOCK ->
           Action.PUT_BUCKET_PUBLIC_ACCESS_BLOCK;
+      case PUT_BUCKET_VERSIONING -> Action.PUT_BUCKET_VERSIONING;
       case CREATE_BUCKET -> Action.CREATE_BUCKET;
       case HEAD_BUCKET -> Action.HEAD_BUCKET;
       case LIST_OBJECTS_V2, LIST_OBJECTS -> Action.LIST_BUCKET;

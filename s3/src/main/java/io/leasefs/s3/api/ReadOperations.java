@@ -1,6 +1,5 @@
 package io.leasefs.s3.api;
 
-import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
@@ -49,7 +48,7 @@ final class ReadOperations {
       throw ReadConditions.failure();
     }
     if (conditions.isNotModified()) {
-      return describe(new S3Response(304), request, object);
+      return describe(new S3Response(304), call, object);
     }
     boolean byPart = request.parameter("partNumber").isPresent();
     List<ByteRange> parts = byPart ? object.metadata().parts().ranges() : List.of();
@@ -60,7 +59,7 @@ final class ReadOperations {
                 .header("range")
                 .filter(_ -> conditions.allowsRange())
                 .flatMap(header -> ByteRange.ofHeader(header, object.size()));
-    S3Response response = describe(new S3Response(range.isPresent() ? 206 : 200), request, object);
+    S3Response response = describe(new S3Response(range.isPresent() ? 206 : 200), call, object);
     range.ifPresent(
         selected -> response.header("Content-Range", selected.contentRange(object.size())));
     if (!parts.isEmpty()) {
@@ -75,7 +74,11 @@ final class ReadOperations {
     }
     Tags tags = object.metadata().tags();
     if (!tags.isEmpty()
-        && call.access().allows(Action.GET_OBJECT_TAGGING, call.key(), call.store())) {
+        && call.access()
+            .allows(
+                Permissions.actionOf(Operation.GET_OBJECT_TAGGING, request),
+                call.key(),
+                call.store())) {
       response.header("x-amz-tagging-count", tags.values().size());
     }
     ByteRange sent = range.orElse(new ByteRange(0, object.size()));
@@ -96,8 +99,9 @@ final class ReadOperations {
         : Optional.of(parts.isEmpty() ? new ByteRange(0, size) : parts.get(number - 1));
   }
 
-  private static S3Response describe(S3Response response, S3Request request, StoredObject object) {
-    response
+  private static S3Response describe(S3Response response, S3Call call, StoredObject object) {
+    S3Request request = call.request();
+    VersionOperations.withVersion(response, call, object)
         .header("ETag", object.quotedEtag())
         .header("Last-Modified", Timestamps.http(object.status().modifiedMillis()))
         .header("Accept-Ranges", "bytes")

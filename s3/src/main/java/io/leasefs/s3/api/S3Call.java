@@ -48,7 +48,8 @@ public record S3Call(
       case HEAD_BUCKET -> BucketOperations.head(this);
       case DELETE_BUCKET -> BucketOperations.delete(this);
       case GET_BUCKET_LOCATION -> BucketOperations.location(this);
-      case GET_BUCKET_VERSIONING -> DefaultSettings.empty(this, "VersioningConfiguration");
+      case GET_BUCKET_VERSIONING -> VersionOperations.getState(this);
+      case PUT_BUCKET_VERSIONING -> VersionOperations.putState(this);
       case GET_BUCKET_ACL -> DefaultSettings.acl(store.buckets().require(bucket()));
       case GET_BUCKET_REQUEST_PAYMENT -> DefaultSettings.requestPayment(this);
       case GET_BUCKET_ACCELERATE_CONFIGURATION ->
@@ -109,7 +110,7 @@ public record S3Call(
       case PUT_OBJECT_TAGGING -> TagOperations.put(this);
       case DELETE_OBJECT_TAGGING -> TagOperations.delete(this);
       case GET_OBJECT_ATTRIBUTES -> AttributeOperations.get(this);
-      case GET_OBJECT_ACL -> DefaultSettings.acl(store.stat(key()).status());
+      case GET_OBJECT_ACL -> DefaultSettings.objectAcl(this);
       case GET_OBJECT_LEGAL_HOLD, GET_OBJECT_RETENTION -> throw DefaultSettings.noObjectLock(this);
       case PUT_OBJECT -> WriteOperations.put(this);
       case COPY_OBJECT -> WriteOperations.copy(this);
@@ -128,9 +129,14 @@ public record S3Call(
     return access.view(bucket()).settings();
   }
 
+  /** Adds the headers that describe an object which this request has stored. */
+  S3Response withStored(S3Response response, StoredObject object) {
+    return withExpiry(VersionOperations.withNewVersion(response, object), object);
+  }
+
   /** Adds the header that says when an object will expire, if it will. */
   S3Response withExpiry(S3Response response, StoredObject object) {
-    if (!object.canExpire() || settings().expirer().isEmpty()) {
+    if (!object.canExpire() || key().version().isPresent() || settings().expirer().isEmpty()) {
       return response;
     }
     settings()
@@ -157,6 +163,6 @@ public record S3Call(
   }
 
   ObjectKey key() {
-    return new ObjectKey(bucket(), request.key());
+    return VersionOperations.key(request, access);
   }
 }

@@ -5,26 +5,29 @@ import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.Tags;
+import io.leasefs.s3.store.StoredObject;
 
 /** The tags of objects. */
 final class TagOperations {
   private TagOperations() {}
 
   static S3Response get(S3Call call) {
-    return S3Response.of(call.store().stat(call.key()).metadata().tags().toDocument());
+    StoredObject object = call.store().stat(call.key());
+    return VersionOperations.withVersion(
+        S3Response.of(object.metadata().tags().toDocument()), call, object);
   }
 
   static S3Response put(S3Call call) {
     byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
     Tags tags = Tags.ofDocument(document, Tags.MAX_OF_OBJECT);
     require(call, Permissions.actionOf(Operation.PUT_OBJECT_TAGGING, call.request()), tags);
-    call.store().setTags(call.key(), tags);
-    return S3Response.ok();
+    return VersionOperations.withVersion(
+        S3Response.ok(), call, call.store().setTags(call.key(), tags));
   }
 
   static S3Response delete(S3Call call) {
-    call.store().setTags(call.key(), Tags.NONE);
-    return S3Response.noContent();
+    return VersionOperations.withVersion(
+        S3Response.noContent(), call, call.store().setTags(call.key(), Tags.NONE));
   }
 
   /** The tags that a request gives its new object. */

@@ -55,13 +55,5 @@ final class UnsupportedHeaders {
                     "The header " + name + " asks for a feature that is not implemented.");
               }
             });
-    request.parameter("versionId").ifPresent(UnsupportedHeaders::checkVersion);
-  }
-
-  /** Without versioning, each object has the one version "null". */
-  static void checkVersion(String version) {
-    if (!version.equals("null")) {
-      throw S3Error.NOT_IMPLEMENTED.exception("Versioning is not implemented.");
-    }
   }
 }

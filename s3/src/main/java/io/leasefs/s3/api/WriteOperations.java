@@ -28,7 +28,7 @@ final class WriteOperations {
     StoredObject object =
         call.store()
             .put(call.key(), RequestContent.ofObject(call), WriteCondition.of(call.request()));
-    return call.withExpiry(
+    return call.withStored(
         ChecksumHeaders.add(S3Response.ok().header("ETag", object.quotedEtag()), object), object);
   }
 
@@ -44,7 +44,7 @@ final class WriteOperations {
 
   static S3Response copy(S3Call call) {
     S3Request request = call.request();
-    ObjectKey from = CopySource.key(request);
+    ObjectKey from = CopySource.key(call);
     boolean replacesHeaders = replaces(request, "x-amz-metadata-directive");
     boolean replacesTags = replaces(request, "x-amz-tagging-directive");
     Optional<ChecksumAlgorithm> algorithm = ChecksumHeaders.requested(request);
@@ -80,8 +80,9 @@ final class WriteOperations {
                           metadata.tags()),
                       condition)
               : call.store().copy(open, call.key(), call.ownPrefix(), metadata, condition);
-      return call.withExpiry(
-          S3Response.of(ChecksumHeaders.addWithType(copied("CopyObjectResult", copy), copy)), copy);
+      S3Response response =
+          S3Response.of(ChecksumHeaders.addWithType(copied("CopyObjectResult", copy), copy));
+      return call.withStored(VersionOperations.withSourceVersion(response, call, source), copy);
     }
   }
 

@@ -11,17 +11,21 @@ import java.util.Iterator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One pass of a bucket's rules over its uploads and objects, in bounded steps. Not thread-safe. */
+/**
+ * One pass of a bucket's rules over its uploads, objects and versions, in bounded steps. Not
+ * thread-safe.
+ */
 public final class ExpiryPass {
   private static final int KEYS_PER_STEP = 1000;
 
   /** How much a step has deleted. */
-  public record Deleted(int objects, int uploads) {}
+  public record Deleted(int objects, int uploads, int versions) {}
 
   private final Expirations bucket;
   private final LifecycleRules rules;
   private final Deque<String> uploadPrefixes;
   private final Deque<String> objectPrefixes;
+  private final VersionExpiry versions;
   private String after = "";
 
   /** The uploads of the first prefix that have not been examined; null before its first step. */
@@ -32,17 +36,21 @@ public final class ExpiryPass {
     this.rules = rules;
     this.uploadPrefixes = new ArrayDeque<>(rules.uploadPrefixes());
     this.objectPrefixes = new ArrayDeque<>(rules.objectPrefixes());
+    this.versions = new VersionExpiry(bucket, rules);
   }
 
   public boolean isDone() {
-    return uploadPrefixes.isEmpty() && objectPrefixes.isEmpty();
+    return uploadPrefixes.isEmpty() && objectPrefixes.isEmpty() && versions.isDone();
   }
 
-  /** Examines one page of uploads or keys. It can be repeated after a failure. */
+  /** Examines one page of uploads, keys or versions. It can be repeated after a failure. */
   public Deleted step(long nowMillis) {
-    return uploadPrefixes.isEmpty()
-        ? new Deleted(expireObjects(nowMillis), 0)
-        : new Deleted(0, expireUploads(nowMillis));
+    if (!uploadPrefixes.isEmpty()) {
+      return new Deleted(0, expireUploads(nowMillis), 0);
+    }
+    return objectPrefixes.isEmpty()
+        ? new Deleted(0, 0, versions.step(nowMillis, KEYS_PER_STEP))
+        : new Deleted(expireObjects(nowMillis), 0, 0);
   }
 
   private int expireUploads(long nowMillis) {
@@ -82,7 +90,7 @@ public final class ExpiryPass {
     return deleted;
   }
 
-  private static boolean isDue(Optional<LifecycleRules.Expiry> expiry, long nowMillis) {
+  static boolean isDue(Optional<LifecycleRules.Expiry> expiry, long nowMillis) {
     return expiry.isPresent() && expiry.get().millis() <= nowMillis;
   }
 }

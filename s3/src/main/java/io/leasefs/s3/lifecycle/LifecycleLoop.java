@@ -53,6 +53,7 @@ public final class LifecycleLoop implements AutoCloseable {
   private final Duration pollInterval;
   private final Counter expiredObjects;
   private final Counter expiredUploads;
+  private final Counter expiredVersions;
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
   private final Thread thread =
       Thread.ofPlatform().daemon().name("s3-lifecycle").unstarted(this::run);
@@ -70,6 +71,7 @@ public final class LifecycleLoop implements AutoCloseable {
     this.pollInterval = Comparators.min(day.dividedBy(10), MAX_POLL_INTERVAL);
     this.expiredObjects = metrics.counter("leasefs.s3.expired", "kind", "object");
     this.expiredUploads = metrics.counter("leasefs.s3.expired", "kind", "upload");
+    this.expiredVersions = metrics.counter("leasefs.s3.expired", "kind", "version");
   }
 
   public void start() {
@@ -196,12 +198,14 @@ public final class LifecycleLoop implements AutoCloseable {
     ExpiryPass.Deleted deleted = job.pass().step(now);
     expiredObjects.increment(deleted.objects());
     expiredUploads.increment(deleted.uploads());
-    if (deleted.objects() + deleted.uploads() > 0) {
+    expiredVersions.increment(deleted.versions());
+    if (deleted.objects() + deleted.uploads() + deleted.versions() > 0) {
       LOG.info(
-          "expired bucket={} objects={} uploads={}",
+          "expired bucket={} objects={} uploads={} versions={}",
           bucket.name(),
           deleted.objects(),
-          deleted.uploads());
+          deleted.uploads(),
+          deleted.versions());
     }
   }
 

@@ -20,7 +20,7 @@ final class AbsentActions {
       ObjectOwnerOverrideToBucketOwner PauseReplication PutAccelerateConfiguration
       PutAccountPublicAccessBlock PutAnalyticsConfiguration PutBucketAbac PutBucketLogging
       PutBucketNotification PutBucketObjectLockConfiguration PutBucketRequestPayment
-      PutBucketVersioning PutBucketWebsite PutEncryptionConfiguration
+      PutBucketWebsite PutEncryptionConfiguration
       PutIntelligentTieringConfiguration PutInventoryConfiguration PutJobTagging
       PutMetricsConfiguration PutObjectFanOut PutObjectLegalHold PutObjectRetention
       PutObjectVersionAcl PutReplicationConfiguration ReplicateDelete ReplicateObject

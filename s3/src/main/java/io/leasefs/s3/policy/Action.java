@@ -3,13 +3,14 @@ package io.leasefs.s3.policy;
 import com.google.common.base.Ascii;
 import com.google.common.collect.ImmutableList;
 import io.leasefs.s3.protocol.Wildcards;
+import java.util.Arrays;
 
 /** What a request does, as policies name it: {@code GET_OBJECT} is {@code s3:GetObject}. */
 public enum Action {
   GET_OBJECT(Kind.OBJECT),
   GET_OBJECT_VERSION(GET_OBJECT),
   GET_OBJECT_ATTRIBUTES(GET_OBJECT),
-  GET_OBJECT_VERSION_ATTRIBUTES(GET_OBJECT_ATTRIBUTES),
+  GET_OBJECT_VERSION_ATTRIBUTES(GET_OBJECT_ATTRIBUTES, GET_OBJECT_VERSION),
   GET_OBJECT_ACL(Kind.OBJECT),
   GET_OBJECT_VERSION_ACL(GET_OBJECT_ACL),
   GET_OBJECT_LEGAL_HOLD(Kind.OBJECT),
@@ -57,6 +58,7 @@ public enum Action {
   PUT_BUCKET_OWNERSHIP_CONTROLS(Kind.SETTING),
   PUT_BUCKET_PUBLIC_ACCESS_BLOCK(Kind.SETTING),
   PUT_BUCKET_TAGGING(Kind.SETTING),
+  PUT_BUCKET_VERSIONING(Kind.SETTING),
   PUT_LIFECYCLE_CONFIGURATION(Kind.SETTING),
   GET_BUCKET_POLICY(Kind.POLICY),
   PUT_BUCKET_POLICY(Kind.POLICY),
@@ -87,9 +89,11 @@ public enum Action {
   }
 
   /** A variant that reaches the same data, so that a statement on the general action covers it. */
-  Action(Action general) {
-    this.kind = general.kind;
-    this.names = ImmutableList.<String>builder().add(policyName()).addAll(general.names).build();
+  Action(Action... general) {
+    ImmutableList.Builder<String> all = ImmutableList.<String>builder().add(policyName());
+    Arrays.stream(general).forEach(action -> all.addAll(action.names));
+    this.kind = general[0].kind;
+    this.names = all.build();
   }
 
   private String policyName() {
@@ -113,8 +117,15 @@ public enum Action {
     return this == PUT_OBJECT || this == PUT_OBJECT_TAGGING || this == PUT_OBJECT_VERSION_TAGGING;
   }
 
-  boolean isNamedBy(String pattern) {
+  /**
+   * @param strictly whether an action on versions must be named as such, so that {@code
+   *     s3:GetObject} does not name {@code GET_OBJECT_VERSION}
+   */
+  boolean isNamedBy(String pattern, boolean strictly) {
     String lower = Ascii.toLowerCase(pattern);
-    return names.stream().anyMatch(name -> Wildcards.matches(lower, name));
+    boolean needsVersion = strictly && policyName().contains("version");
+    return names.stream()
+        .filter(name -> !needsVersion || name.contains("version"))
+        .anyMatch(name -> Wildcards.matches(lower, name));
   }
 }

@@ -33,7 +33,12 @@ public final class BucketPolicy {
 
   /** Fails with MalformedPolicy if the document has anything that would not be enforced. */
   public static BucketPolicy parse(String document, String bucket) {
-    return new BucketPolicy(bucket, PolicyParser.statements(document, bucket));
+    return parse(document, bucket, false);
+  }
+
+  /** Takes whether the bucket can have old versions, which a policy must allow separately. */
+  public static BucketPolicy parse(String document, String bucket, boolean versioned) {
+    return new BucketPolicy(bucket, PolicyParser.statements(document, bucket, versioned));
   }
 
   /**

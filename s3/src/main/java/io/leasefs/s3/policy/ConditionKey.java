@@ -22,6 +22,7 @@ public enum ConditionKey {
   PREFIX("s3:prefix"),
   DELIMITER("s3:delimiter"),
   MAX_KEYS("s3:max-keys"),
+  VERSION_ID("s3:VersionId"),
   EXISTING_TAG("s3:ExistingObjectTag/"),
   NEW_TAG("s3:RequestObjectTag/"),
   NEW_TAG_KEYS("s3:RequestObjectTagKeys"),

@@ -29,7 +29,7 @@ final class PolicyParser {
 
   private PolicyParser() {}
 
-  static List<Statement> statements(String document, String bucket) {
+  static List<Statement> statements(String document, String bucket, boolean versioned) {
     if (document.length() > MAX_CHARS) {
       throw malformed("it has more than " + MAX_CHARS + " characters");
     }
@@ -42,7 +42,7 @@ final class PolicyParser {
       return List.of();
     }
     return values(policy, "Statement").stream()
-        .map(element -> statement(object(element, "a Statement"), bucket))
+        .map(element -> statement(object(element, "a Statement"), bucket, versioned))
         .toList();
   }
 
@@ -57,7 +57,7 @@ final class PolicyParser {
     return denials.isEmpty() ? Optional.empty() : Optional.of(policy.toString());
   }
 
-  private static Statement statement(JsonObject json, String bucket) {
+  private static Statement statement(JsonObject json, String bucket, boolean versioned) {
     only(json, "Sid Effect Principal NotPrincipal Action NotAction Resource NotResource Condition");
     String effect = string(json, "Effect");
     if (!effect.matches("Allow|Deny")) {
@@ -69,7 +69,11 @@ final class PolicyParser {
     }
     Statement statement =
         new Statement(
-            allows, principals(json), actions(json), resources(json, bucket), conditions(json));
+            allows,
+            principals(json),
+            actions(json, allows, versioned),
+            resources(json, bucket),
+            conditions(json));
     if (!statement.actions().isEmpty() || json.has("NotAction")) {
       checkCanApply(statement);
     }
@@ -98,13 +102,20 @@ final class PolicyParser {
     return principal;
   }
 
-  private static Set<Action> actions(JsonObject statement) {
+  /**
+   * In a versioned bucket, an action on objects stands for the same action on versions only where
+   * that gives fewer rights.
+   */
+  private static Set<Action> actions(JsonObject statement, boolean allows, boolean versioned) {
     String name = plainOrNegated(statement, "Action");
     boolean negated = name.startsWith("Not");
+    boolean strictly = versioned && allows != negated;
     EnumSet<Action> actions = EnumSet.noneOf(Action.class);
     for (String pattern : strings(statement, name)) {
       List<Action> named =
-          Arrays.stream(Action.values()).filter(action -> action.isNamedBy(pattern)).toList();
+          Arrays.stream(Action.values())
+              .filter(action -> action.isNamedBy(pattern, strictly))
+              .toList();
       if (named.isEmpty() && !AbsentActions.include(pattern)) {
         throw unsupported("action", pattern, "one of Amazon's, such as s3:GetObject");
       }

@@ -35,6 +35,7 @@ record Statement(
                 condition ->
                     condition.key().isOfListing()
                         || condition.key() == ConditionKey.EXISTING_TAG
+                        || condition.key() == ConditionKey.VERSION_ID
                         || holds(condition, request));
   }
 

@@ -8,6 +8,7 @@ import java.util.Map;
 public final class S3Exception extends RuntimeException {
   private final S3Error error;
   private final Map<String, String> details = new LinkedHashMap<>();
+  private final Map<String, String> headers = new LinkedHashMap<>();
 
   S3Exception(S3Error error, String message) {
     super(message, null, false, false);
@@ -53,6 +54,16 @@ public final class S3Exception extends RuntimeException {
   public S3Exception with(String element, String text) {
     details.put(element, text);
     return this;
+  }
+
+  /** Adds a header to the response. */
+  public S3Exception withHeader(String name, String value) {
+    headers.put(name, value);
+    return this;
+  }
+
+  Map<String, String> headers() {
+    return headers;
   }
 
   Map<String, String> details() {

@@ -6,6 +6,9 @@ import java.util.Map;
 
 /** A status, headers and a body that has yet to be sent. It must be closed. */
 public final class S3Response implements AutoCloseable {
+  public static final String VERSION_ID = "x-amz-version-id";
+  public static final String DELETE_MARKER = "x-amz-delete-marker";
+
   /** Content of a known length that is produced on demand. */
   public interface Body extends AutoCloseable {
     /** Fills the buffer with the next bytes. It never has room for more than remain. */
@@ -42,8 +45,9 @@ public final class S3Response implements AutoCloseable {
             .add("Code", failure.error().code())
             .add("Message", failure.description());
     failure.details().forEach(document::addIfValid);
-    return new S3Response(failure.error().status())
-        .xml(document.addIfValid("Resource", resource).add("RequestId", requestId));
+    S3Response response = new S3Response(failure.error().status());
+    failure.headers().forEach(response::header);
+    return response.xml(document.addIfValid("Resource", resource).add("RequestId", requestId));
   }
 
   public static S3Response of(String contentType, byte[] document) {

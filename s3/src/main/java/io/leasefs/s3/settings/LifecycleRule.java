@@ -8,24 +8,32 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** One lifecycle rule: when its objects expire, and when its unfinished uploads do. */
+/**
+ * One lifecycle rule: when its objects, old versions, delete markers and unfinished uploads expire.
+ *
+ * @param expiresMarkers whether a marker expires as soon as it is its key's only version
+ */
 record LifecycleRule(
     String id,
     boolean enabled,
     LifecycleFilter filter,
     Optional<Long> days,
     Optional<Instant> date,
-    Optional<Long> uploadDays) {
+    Optional<Long> uploadDays,
+    Optional<Noncurrent> noncurrent,
+    boolean expiresMarkers) {
   private static final int MAX_ID_CHARS = 255;
   private static final String ABORT = "AbortIncompleteMultipartUpload";
   private static final String NONCURRENT = "NoncurrentVersionExpiration";
   private static final String DELETE_MARKER = "ExpiredObjectDeleteMarker";
 
-  // MinIO's extensions.
+  // MinIO's extensions, which are accepted and have no effect.
   private static final String MARKER_EXPIRATION = "DelMarkerExpiration";
   private static final String ALL_VERSIONS = "ExpiredObjectAllVersions";
 
-  /** The actions on old versions and delete markers are accepted, since a bucket has neither. */
+  /** Old versions expire after some days, except for the {@code kept} newest of each key. */
+  record Noncurrent(Optional<Long> days, long kept) {}
+
   static LifecycleRule parse(XmlElement xml) {
     xml.only(
         "ID",
@@ -50,7 +58,7 @@ record LifecycleRule(
         .allMatch(name -> xml.child(name).isEmpty())) {
       throw S3Error.INVALID_REQUEST.exception("A lifecycle rule needs at least one action.");
     }
-    xml.child(NONCURRENT).ifPresent(LifecycleRule::checkNoncurrent);
+    Optional<Noncurrent> noncurrent = xml.child(NONCURRENT).map(LifecycleRule::parseNoncurrent);
     xml.child(MARKER_EXPIRATION).ifPresent(it -> requireDays(it.only("Days"), "Days"));
     Optional<XmlElement> expiration = xml.child("Expiration").map(LifecycleRule::checkExpiration);
     LifecycleRule rule =
@@ -61,7 +69,9 @@ record LifecycleRule(
             expiration.flatMap(it -> days(it, "Days")),
             expiration.flatMap(it -> it.value("Date")).map(LifecycleRule::midnight),
             xml.child(ABORT)
-                .map(it -> requireDays(it.only("DaysAfterInitiation"), "DaysAfterInitiation")));
+                .map(it -> requireDays(it.only("DaysAfterInitiation"), "DaysAfterInitiation")),
+            noncurrent,
+            expiration.filter(it -> it.flag(DELETE_MARKER)).isPresent());
     if (rule.id.length() > MAX_ID_CHARS) {
       throw S3Error.INVALID_ARGUMENT.exception(
           "A rule's ID has at most " + MAX_ID_CHARS + " characters.");
@@ -72,12 +82,15 @@ record LifecycleRule(
     return rule;
   }
 
-  private static void checkNoncurrent(XmlElement action) {
+  private static Noncurrent parseNoncurrent(XmlElement action) {
     action.only("NoncurrentDays", "NewerNoncurrentVersions");
-    if (days(action, "NoncurrentDays").isEmpty()
-        && action.number("NewerNoncurrentVersions", 1, Integer.MAX_VALUE).isEmpty()) {
+    Optional<Long> days = days(action, "NoncurrentDays");
+    Optional<Long> kept =
+        action.number("NewerNoncurrentVersions", days.isPresent() ? 0 : 1, Integer.MAX_VALUE);
+    if (days.isEmpty() && kept.isEmpty()) {
       throw XmlElement.malformed(NONCURRENT + " has no NoncurrentDays");
     }
+    return new Noncurrent(days, kept.orElse(0L));
   }
 
   private static XmlElement checkExpiration(XmlElement expiration) {
@@ -109,6 +122,10 @@ record LifecycleRule(
             () ->
                 S3Error.INVALID_ARGUMENT.exception(
                     "A Date must be midnight UTC, such as 2030-01-31T00:00:00Z."));
+  }
+
+  boolean expiresVersions() {
+    return noncurrent.isPresent() || expiresMarkers || days.isPresent();
   }
 
   boolean expiresObjects() {

@@ -80,6 +80,32 @@ public final class LifecycleRules {
                 .or(() -> rule.days().map(days -> after(arrivedMillis, days))));
   }
 
+  /** Takes the time at which the version was replaced, and how many old versions are newer. */
+  public Optional<Expiry> ofOldVersion(
+      String key, long size, Tags tags, long replacedMillis, long newer) {
+    return earliest(
+        rule -> rule.filter().matches(key, size, tags),
+        rule ->
+            rule.noncurrent()
+                .filter(action -> newer >= action.kept())
+                .map(
+                    action ->
+                        action
+                            .days()
+                            .map(days -> after(replacedMillis, days))
+                            .orElse(replacedMillis)));
+  }
+
+  /** For a delete marker that is its key's only version. */
+  public Optional<Expiry> ofLoneMarker(String key, long createdMillis) {
+    return earliest(
+        rule -> rule.filter().matches(key, 0, Tags.NONE),
+        rule ->
+            rule.expiresMarkers()
+                ? Optional.of(createdMillis)
+                : rule.days().map(days -> after(createdMillis, days)));
+  }
+
   public Optional<Expiry> ofUpload(String key, long initiatedMillis) {
     return earliest(
         rule -> key.startsWith(rule.filter().prefix()),
@@ -102,6 +128,11 @@ public final class LifecycleRules {
   /** The prefixes of all objects that can expire. None of them begins with another. */
   public List<String> objectPrefixes() {
     return disjointPrefixes(LifecycleRule::expiresObjects);
+  }
+
+  /** Like {@link #objectPrefixes}, for old versions and delete markers. */
+  public List<String> versionPrefixes() {
+    return disjointPrefixes(LifecycleRule::expiresVersions);
   }
 
   /** Like {@link #objectPrefixes}, for uploads. */

@@ -1,5 +1,6 @@
 package io.leasefs.s3.store;
 
+import io.leasefs.common.model.FilePath;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 
@@ -25,6 +26,11 @@ public record Bucket(String name) {
 
   String child(String relativePath) {
     return "/" + name + "/" + relativePath;
+  }
+
+  /** Returns the key of a path inside this bucket. */
+  String keyOf(FilePath path) {
+    return path.text().substring(path().length() + 1);
   }
 
   public S3Exception missing() {

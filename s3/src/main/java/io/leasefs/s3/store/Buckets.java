@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.NameOrder;
+import io.leasefs.common.model.Versioning;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
@@ -125,6 +126,28 @@ public final class Buckets {
         ErrorCode.NOT_FOUND);
   }
 
+  /** Whether versioning is enabled or suspended. */
+  public static boolean isVersioned(FileStatus bucket) {
+    return bucket.versioning().state() != Versioning.State.OFF;
+  }
+
+  /** Enables or suspends versioning. */
+  public void setVersioning(Bucket bucket, Versioning.State state) {
+    try {
+      var _ =
+          Tolerated.ifSupported(() -> fs.versions().setState(bucket.path(), state))
+              .orElseThrow(
+                  () ->
+                      S3Error.NOT_IMPLEMENTED.exception(
+                          "Versioning needs feature level 4. Upgrade the cluster and finalize the upgrade."));
+    } catch (LeaseFsException failure) {
+      if (failure.reason() == ErrorReason.VERSIONING_STATE) {
+        throw S3Error.INVALID_BUCKET_STATE.exception(String.valueOf(failure.getMessage()));
+      }
+      throw Lookups.isMissing(failure) ? bucket.missing() : failure;
+    }
+  }
+
   /** Leaves permissions only to the owner. */
   public void makePrivate(FileStatus bucket) {
     fs.setMode(FilePath.ofId(bucket.id()).text(), bucket.mode() & ~GROUP_AND_OTHERS);
@@ -179,12 +202,20 @@ public final class Buckets {
     return found;
   }
 
-  /** Deletes a bucket that has no objects, with its multipart uploads. */
+  /** Deletes a bucket that has no objects or versions, with its multipart uploads. */
   public void delete(Bucket bucket) {
-    require(bucket);
+    boolean versioned = isVersioned(require(bucket));
     String notEmpty = "The bucket '" + bucket.name() + "' is not empty.";
     if (new KeyCursor(fs, bucket, "", "", false, 1).next().isPresent()) {
       throw S3Error.BUCKET_NOT_EMPTY.exception(notEmpty);
+    }
+    String hasVersions = notEmpty + " Delete all its versions and delete markers first.";
+    if (versioned
+        && !fs.versions()
+            .listOld(bucket.path(), "", "", "", Optional.empty(), 1)
+            .versions()
+            .isEmpty()) {
+      throw S3Error.BUCKET_NOT_EMPTY.exception(hasVersions);
     }
     try {
       deleteInvisible(bucket.path());
@@ -193,8 +224,10 @@ public final class Buckets {
       throw switch (failure.code()) {
         case NOT_EMPTY ->
             S3Error.BUCKET_NOT_EMPTY.exception(
-                notEmpty
-                    + " It may hold a PUT in progress, snapshots or symbolic links, which S3 does not list; see 'leasefs snapshot ls' and 'leasefs ls'.");
+                failure.reason() == ErrorReason.HAS_VERSIONS
+                    ? hasVersions
+                    : notEmpty
+                        + " It may hold a PUT in progress, snapshots or symbolic links, which S3 does not list; see 'leasefs snapshot ls' and 'leasefs ls'.");
         case NOT_FOUND ->
             exists(bucket)
                 ? S3Error.OPERATION_ABORTED.exception("The bucket is being changed. Try again.")

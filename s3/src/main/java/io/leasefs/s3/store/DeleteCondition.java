@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -15,8 +16,16 @@ public record DeleteCondition(
     if (!object.matches(ifMatch.orElse("*"))
         || size.orElse(object.size()) != object.size()
         || modified.map(Instant::getEpochSecond).orElse(seconds) != seconds) {
-      throw S3Error.PRECONDITION_FAILED.exception(
-          "The condition does not hold for the current object.");
+      throw failure();
     }
+  }
+
+  boolean isNone() {
+    return equals(NONE);
+  }
+
+  static S3Exception failure() {
+    return S3Error.PRECONDITION_FAILED.exception(
+        "The condition does not hold for the current object.");
   }
 }

@@ -4,9 +4,15 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.VersionId;
+import io.leasefs.s3.protocol.Tags;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -17,12 +23,14 @@ public final class Expirations {
   private final LeaseFs fs;
   private final ObjectDeletion deletion;
   private final Bucket bucket;
+  private final boolean versioned;
   private final PathChange.At sameSettings;
 
   Expirations(LeaseFs fs, ObjectDeletion deletion, FileStatus directory) {
     this.fs = fs;
     this.deletion = deletion;
     this.bucket = new Bucket(directory.path().name());
+    this.versioned = Buckets.isVersioned(directory);
     this.sameSettings = GuardedChanges.unchanged(directory, directory.path());
   }
 
@@ -39,6 +47,45 @@ public final class Expirations {
   public boolean delete(StoredObject object) {
     return object.canExpire()
         && unlessForbidden(() -> deletion.expire(object.status(), sameSettings));
+  }
+
+  public boolean isVersioned() {
+    return versioned;
+  }
+
+  /** A version or marker, with the tags that the identity may read. */
+  public record Listed(String key, ObjectVersion version, Tags tags) {}
+
+  /**
+   * Returns the versions of the keys that have old versions or markers, each key's newest first.
+   * There are fewer than {@code limit} only at the end.
+   */
+  public List<Listed> versions(
+      String prefix, String afterKey, Optional<VersionId> afterVersion, int limit) {
+    return Tolerated.get(
+            () ->
+                fs.versions()
+                    .listOld(bucket.path(), prefix, "", afterKey, afterVersion, limit)
+                    .versions(),
+            ErrorCode.PERMISSION)
+        .orElse(List.of())
+        .stream()
+        .map(it -> new Listed(bucket.keyOf(it.status().path()), it, S3Attributes.tags(it.status())))
+        .toList();
+  }
+
+  /**
+   * Permanently deletes an old version or a marker, and returns whether it did. It keeps one that
+   * is locked, has changed or has become current, and a marker that hides a version.
+   */
+  public boolean deleteOld(ObjectVersion version) {
+    FileStatus file = version.status();
+    List<PathChange.At> changes = new ArrayList<>(List.of(sameSettings));
+    if (!version.marker()) {
+      changes.add(GuardedChanges.unchanged(file, FilePath.ofId(file.id())));
+    }
+    changes.add(PathChange.DeleteVersion.ifOld(VersionId.of(file.id())).at(file.path()));
+    return unlessForbidden(() -> GuardedChanges.apply(fs, changes));
   }
 
   /** Lists the uploads whose keys have a prefix, and possibly others, as they are needed. */

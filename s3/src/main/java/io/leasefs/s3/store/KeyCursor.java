@@ -68,9 +68,7 @@ final class KeyCursor {
         continue;
       }
       FileStatus status = found.get();
-      String key =
-          status.path().text().substring(bucket.path().length() + 1)
-              + (status.isDirectory() ? "/" : "");
+      String key = bucket.keyOf(status.path()) + (status.isDirectory() ? "/" : "");
       if (!key.startsWith(prefix)) {
         levels.clear();
         return Optional.empty();

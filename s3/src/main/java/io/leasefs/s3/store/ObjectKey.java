@@ -3,6 +3,8 @@ package io.leasefs.s3.store;
 import com.google.common.base.Splitter;
 import com.google.common.base.Utf8;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import java.util.ArrayList;
@@ -12,8 +14,10 @@ import java.util.Optional;
 /**
  * A key that is a path inside its bucket. A key that ends in a slash names a directory. The
  * constructor refuses any other key.
+ *
+ * @param version the version that a request names; empty for the current one
  */
-public record ObjectKey(Bucket bucket, String text) {
+public record ObjectKey(Bucket bucket, String text, Optional<VersionId> version) {
   private static final int MAX_BYTES = 1024;
 
   public ObjectKey {
@@ -25,6 +29,10 @@ public record ObjectKey(Bucket bucket, String text) {
       throw S3Error.INVALID_ARGUMENT.exception(
           "The key cannot be a file path: " + problem.get() + ".");
     }
+  }
+
+  public ObjectKey(Bucket bucket, String text) {
+    this(bucket, text, Optional.empty());
   }
 
   /** Returns why a relative path is not valid. */
@@ -51,16 +59,35 @@ public record ObjectKey(Bucket bucket, String text) {
     return Optional.empty();
   }
 
+  /** Whether a text is a valid key that does not name a directory. */
+  static boolean isFile(String text) {
+    return Utf8.encodedLength(text) <= MAX_BYTES && problem(text).isEmpty();
+  }
+
   public boolean isDirectory() {
     return text.endsWith("/");
   }
 
   public S3Exception missing() {
-    return S3Error.NO_SUCH_KEY.exception("The key does not exist.").with("Key", text);
+    return version
+        .map(
+            id ->
+                S3Error.NO_SUCH_VERSION
+                    .exception("The version does not exist.")
+                    .with("VersionId", id.text()))
+        .orElseGet(() -> S3Error.NO_SUCH_KEY.exception("The key does not exist."))
+        .with("Key", text);
   }
 
   String path() {
     return bucket.child(withoutFinalSlash(text));
+  }
+
+  /**
+   * The path by which to reach the file that was found for this key. An old version has no name.
+   */
+  FilePath address(FileStatus found) {
+    return version.isPresent() ? FilePath.ofId(found.id()) : found.path();
   }
 
   FilePath parent() {

@@ -1,21 +1,21 @@
 package io.leasefs.s3.store;
 
-import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.Tags;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** The objects of a cluster as one identity sees them. It keeps no state. Thread-safe. */
 public final class ObjectStore {
@@ -23,7 +23,9 @@ public final class ObjectStore {
 
   private final LeaseFs fs;
   private final String user;
+  private final ObjectLookup lookup;
   private final ObjectDeletion deletion;
+  private final VersionDeletion versionDeletion;
   private final Publisher publisher;
   private final ImplicitDirectories directories;
 
@@ -38,6 +40,8 @@ public final class ObjectStore {
     this.directories = new ImplicitDirectories(fs, user);
     this.publisher = new Publisher(fs, directories, skipTrash);
     this.deletion = new ObjectDeletion(fs, directories, skipTrash);
+    this.lookup = new ObjectLookup(fs);
+    this.versionDeletion = new VersionDeletion(fs, lookup, directories);
   }
 
   public String user() {
@@ -68,7 +72,12 @@ public final class ObjectStore {
   }
 
   public boolean mayModify(ObjectKey key) {
-    return Lookups.permits(fs, key.path(), FileMode.READ | FileMode.WRITE);
+    Optional<String> path =
+        key.version().isEmpty()
+            ? Optional.of(key.path())
+            : Tolerated.get(() -> lookup.version(key), ErrorCode.PERMISSION)
+                .flatMap(found -> found.map(it -> key.address(it.status()).text()));
+    return path.filter(it -> Lookups.permits(fs, it, FileMode.READ | FileMode.WRITE)).isPresent();
   }
 
   public boolean mayWrite(Bucket bucket) {
@@ -79,49 +88,20 @@ public final class ObjectStore {
     return new ListingScan(fs, bucket, query).run();
   }
 
-  /** Fails with NoSuchKey or NoSuchBucket. */
+  /** Lists the versions of a versioned bucket that follow a version of the query's marker. */
+  public VersionListing listVersions(
+      Bucket bucket, ObjectListing.Query query, Optional<VersionId> after) {
+    return new VersionScan(fs, lookup, bucket, query).run(after);
+  }
+
+  /** Fails with NoSuchBucket, NoSuchKey, NoSuchVersion, or MethodNotAllowed for a marker's id. */
   public StoredObject stat(ObjectKey key) {
-    return readable(key, Lookups.findObject(fs, key).orElseThrow(() -> missing(key)));
+    return lookup.stat(key);
   }
 
-  /** Fails with NoSuchKey or NoSuchBucket. */
+  /** Fails as {@link #stat} does. */
   public OpenObject open(ObjectKey key) {
-    if (key.isDirectory()) {
-      return new OpenObject(stat(key), null);
-    }
-    try {
-      FileReader reader = fs.open(key.path());
-      return new OpenObject(
-          readable(key, StoredObject.of(fs, key.text(), reader.status())), reader);
-    } catch (LeaseFsException failure) {
-      throw Lookups.isMissing(failure)
-              || failure.code() == ErrorCode.IS_A_DIRECTORY
-              || failure.reason() == ErrorReason.IS_A_SYMLINK
-          ? missing(key)
-          : failure;
-    }
-  }
-
-  /** Without read permission an object would seem to have no metadata and another ETag. */
-  private StoredObject readable(ObjectKey key, StoredObject object) {
-    // The master shows extended attributes and checksums only to readers.
-    if (object.status().details().xattrs().isEmpty() && object.formerEtag().isEmpty()) {
-      try {
-        fs.checkAccess(key.path(), FileMode.READ);
-      } catch (LeaseFsException failure) {
-        throw Lookups.isMissing(failure) ? missing(key) : failure;
-      }
-    }
-    if (object.status().lengthIncomplete()) {
-      throw S3Error.SERVICE_UNAVAILABLE.exception(
-          "The object was deleted while it was being read.");
-    }
-    return object;
-  }
-
-  private S3Exception missing(ObjectKey key) {
-    Lookups.requireBucket(fs, key.bucket());
-    return key.missing();
+    return lookup.open(key);
   }
 
   /** Stores an object atomically. After a failure nothing is left. */
@@ -168,61 +148,76 @@ public final class ObjectStore {
     return publisher.putDirectory(key, metadata);
   }
 
-  /** A missing object has none. */
+  /** A missing object and a marker have none. Fails with NoSuchVersion. */
   public Tags tags(ObjectKey key) {
-    return Lookups.findObject(fs, key)
-        .map(object -> readable(key, object).metadata().tags())
-        .orElse(Tags.NONE);
+    Optional<FileStatus> found = lookup.current(key);
+    if (found.isEmpty() && key.version().isPresent()) {
+      found =
+          Optional.of(lookup.version(key).orElseThrow(key::missing))
+              .filter(it -> !it.marker())
+              .map(ObjectVersion::status);
+    }
+    return found.map(status -> lookup.readable(key, status).metadata().tags()).orElse(Tags.NONE);
   }
 
-  /** Replaces the tags of an object. Fails with NoSuchKey or NoSuchBucket. */
-  public void setTags(ObjectKey key, Tags tags) {
-    repeat(
-        () -> {
-          StoredObject object = stat(key);
-          FileStatus status = object.status();
-          List<PathChange> edits = S3Attributes.toSetTags(object, tags);
-          if (!edits.isEmpty() && status.hasOtherNames()) {
-            throw S3Error.INVALID_REQUEST.exception(
-                "The object has hard links, which share its tags. Put or copy it with the new tags instead.");
-          }
-          List<PathChange.At> changes = new ArrayList<>();
-          changes.add(
-              edits.size() > 1
-                  ? GuardedChanges.unchanged(status, status.path())
-                  : new PathChange.Require(status.id(), Optional.empty(), Optional.empty())
-                      .at(status.path()));
-          edits.forEach(edit -> changes.add(edit.at(status.path())));
-          return edits.isEmpty() || GuardedChanges.apply(fs, changes);
-        });
+  /** Replaces the tags of an object, and returns it as it was. Fails as {@link #stat} does. */
+  public StoredObject setTags(ObjectKey key, Tags tags) {
+    return repeat(() -> Optional.of(stat(key)).filter(object -> trySetTags(key, object, tags)));
+  }
+
+  private boolean trySetTags(ObjectKey key, StoredObject object, Tags tags) {
+    FileStatus status = object.status();
+    FilePath path = key.address(status);
+    List<PathChange> edits = S3Attributes.toSetTags(object, tags);
+    if (!edits.isEmpty() && status.hasOtherNames()) {
+      throw S3Error.INVALID_REQUEST.exception(
+          "The object has hard links, which share its tags. Put or copy it with the new tags instead.");
+    }
+    List<PathChange.At> changes = new ArrayList<>();
+    changes.add(
+        edits.size() > 1
+            ? GuardedChanges.unchanged(status, path)
+            : new PathChange.Require(status.id(), Optional.empty(), Optional.empty()).at(path));
+    edits.forEach(edit -> changes.add(edit.at(path)));
+    return edits.isEmpty() || GuardedChanges.apply(fs, changes);
   }
 
   /** Deletes an object if it exists. The objects below a directory stay. */
   public void delete(ObjectKey key, DeleteCondition condition) {
-    repeat(() -> tryDelete(key, condition));
+    var _ = repeat(() -> Optional.of(key).filter(_ -> tryDelete(key, condition)));
+  }
+
+  /**
+   * Deletes the version that a key of a versioned bucket names, or else adds a delete marker.
+   *
+   * @param key does not name a directory, which has no versions
+   */
+  public Deletion deleteVersion(
+      ObjectKey key, DeleteCondition condition, boolean bypassGovernance) {
+    return repeat(() -> versionDeletion.attempt(key, condition, bypassGovernance));
   }
 
   private boolean tryDelete(ObjectKey key, DeleteCondition condition) {
-    Optional<FileStatus> found =
-        Lookups.find(fs, key.path()).filter(status -> StoredObject.isObjectAt(key.text(), status));
+    Optional<FileStatus> found = lookup.current(key);
     if (found.isEmpty()) {
       Lookups.requireBucket(fs, key.bucket());
       return true;
     }
-    if (condition.equals(DeleteCondition.NONE)) {
+    if (condition.isNone()) {
       deletion.delete(found.get());
       return true;
     }
-    StoredObject object = readable(key, StoredObject.of(fs, key.text(), found.get()));
+    StoredObject object = lookup.readable(key, found.get());
     condition.check(object);
     return deletion.deleteIfUnchanged(object.status());
   }
 
   /** Repeats a guarded change until no other request has come in between. */
-  private static void repeat(BooleanSupplier change) {
+  private static <T> T repeat(Supplier<Optional<T>> change) {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      if (change.getAsBoolean()) {
-        return;
+      Optional<T> result = change.get();
+      if (result.isPresent()) {
+        return result.get();
       }
     }
     throw S3Error.CONDITIONAL_REQUEST_CONFLICT.exception(

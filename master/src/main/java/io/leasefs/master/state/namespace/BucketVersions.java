@@ -461,11 +461,23 @@ public final class BucketVersions {
     if (version == null) {
       throw noSuchVersion(path, change.version().get());
     }
+    if (change.onlyIfOld() && deletionChangesLiveTree(key, version)) {
+      throw ErrorReason.CONDITION_FAILED.at(path.text());
+    }
     if (version.id().isImplied()) {
       return promote(Objects.requireNonNull(version.old()), wallMillis);
     }
     deletePermanently(key, version, wallMillis);
     return version.entry();
+  }
+
+  private static boolean deletionChangesLiveTree(VersionedKey key, Version version) {
+    Trash.Entry old = version.old();
+    if (old == null || version.id().isImplied()) {
+      return true;
+    }
+    Trash.Entry below = version.latest() ? key.newestBelow(old.ordinal()) : null;
+    return below != null && !below.isMarker();
   }
 
   private Inode hide(Inode.Directory bucket, VersionedKey key, String user, long wallMillis) {

@@ -1,0 +1,115 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.client.FileReader;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Timestamps;
+import java.util.Optional;
+
+/** Finds the object, or the version of it, that a key names. */
+final class ObjectLookup {
+  private final LeaseFs fs;
+
+  ObjectLookup(LeaseFs fs) {
+    this.fs = fs;
+  }
+
+  /** Fails with NoSuchBucket, NoSuchKey, NoSuchVersion, or MethodNotAllowed for a marker's id. */
+  StoredObject stat(ObjectKey key) {
+    return readable(key, current(key).orElseGet(() -> notCurrent(key)));
+  }
+
+  /** Fails as {@link #stat} does. */
+  OpenObject open(ObjectKey key) {
+    if (key.isDirectory()) {
+      return new OpenObject(stat(key), null);
+    }
+    Optional<FileReader> opened =
+        key.version().isPresent() ? Optional.empty() : tryOpen(key.path());
+    FileReader reader =
+        opened
+            .or(() -> tryOpen(FilePath.ofId(fileToOpen(key).id()).text()))
+            .orElseThrow(key::missing);
+    return new OpenObject(
+        readable(key, reader.status().withPath(FilePath.parse(key.path()))), reader);
+  }
+
+  private FileStatus fileToOpen(ObjectKey key) {
+    return key.version().flatMap(_ -> current(key)).orElseGet(() -> notCurrent(key));
+  }
+
+  private Optional<FileReader> tryOpen(String path) {
+    try {
+      return Optional.of(fs.open(path));
+    } catch (LeaseFsException failure) {
+      if (Lookups.isMissing(failure)
+          || failure.code() == ErrorCode.IS_A_DIRECTORY
+          || failure.reason() == ErrorReason.IS_A_SYMLINK) {
+        return Optional.empty();
+      }
+      throw failure;
+    }
+  }
+
+  /** Returns the object in the live tree, unless the key names another version. */
+  Optional<FileStatus> current(ObjectKey key) {
+    return Lookups.find(fs, key.path())
+        .filter(status -> StoredObject.isObjectAt(key.text(), status))
+        .filter(status -> key.version().map(status.versionId()::equals).orElse(true));
+  }
+
+  /** Asks a versioned bucket for the key's version, or for its latest. It may be a marker. */
+  Optional<ObjectVersion> version(ObjectKey key) {
+    return key.isDirectory()
+        ? Optional.empty()
+        : Lookups.ifPresent(() -> fs.versions().find(key.path(), key.version())).flatMap(it -> it);
+  }
+
+  /** Returns an old version, or fails with the reason why there is nothing to read. */
+  private FileStatus notCurrent(ObjectKey key) {
+    if (!Buckets.isVersioned(Lookups.requireBucket(fs, key.bucket()))) {
+      throw key.missing();
+    }
+    ObjectVersion found = version(key).orElseThrow(key::missing);
+    if (!found.marker()) {
+      return found.status();
+    }
+    S3Exception failure =
+        key.version().isEmpty()
+            ? key.missing()
+            : S3Error.METHOD_NOT_ALLOWED
+                .exception("The version is a delete marker, which can only be deleted.")
+                .withHeader("Allow", "DELETE")
+                .withHeader("Last-Modified", Timestamps.http(found.status().modifiedMillis()));
+    throw failure
+        .withHeader(S3Response.DELETE_MARKER, "true")
+        .withHeader(S3Response.VERSION_ID, found.id().text());
+  }
+
+  /** Without read permission an object would seem to have no metadata and another ETag. */
+  StoredObject readable(ObjectKey key, FileStatus found) {
+    StoredObject object = StoredObject.of(fs, key.text(), found);
+    // The master shows extended attributes and checksums only to readers.
+    if (object.status().details().xattrs().isEmpty() && object.formerEtag().isEmpty()) {
+      try {
+        fs.checkAccess(key.address(found).text(), FileMode.READ);
+      } catch (LeaseFsException failure) {
+        throw Lookups.isMissing(failure) ? key.missing() : failure;
+      }
+    }
+    if (object.status().lengthIncomplete()) {
+      throw S3Error.SERVICE_UNAVAILABLE.exception(
+          "The object was deleted while it was being read.");
+    }
+    return object;
+  }
+}

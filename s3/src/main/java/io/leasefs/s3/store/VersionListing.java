@@ -1,0 +1,58 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.common.model.NameOrder;
+import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.VersionId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** One page of a bucket's versions and common prefixes, by key and then newest first. */
+public record VersionListing(List<Item> items, boolean truncated) {
+  /** A version, a marker or a common prefix. */
+  public sealed interface Item {
+    String key();
+
+    /** With the key, where the next page begins if this item is the last. */
+    VersionId id();
+  }
+
+  /** A version that has content, or a directory. */
+  public record Version(StoredObject object, VersionId id, boolean latest) implements Item {
+    static Version ofCurrent(StoredObject object) {
+      return new Version(object, object.status().versionId(), true);
+    }
+
+    @Override
+    public String key() {
+      return object.key();
+    }
+  }
+
+  /** A delete marker. */
+  public record Marker(String key, ObjectVersion version) implements Item {
+    @Override
+    public VersionId id() {
+      return version.id();
+    }
+  }
+
+  /** A common prefix. */
+  public record Prefix(String key) implements Item {
+    @Override
+    public VersionId id() {
+      return VersionId.NULL;
+    }
+  }
+
+  /** Shows each current object as its key's only version. */
+  public static VersionListing of(ObjectListing page) {
+    return new VersionListing(
+        Stream.<Item>concat(
+                page.objects().stream().map(Version::ofCurrent),
+                page.commonPrefixes().stream().map(Prefix::new))
+            .sorted(Comparator.comparing(Item::key, NameOrder::compare))
+            .toList(),
+        page.isTruncated());
+  }
+}

@@ -1,0 +1,349 @@
+package io.leasefs.s3;
+
+import static io.leasefs.s3.TestGateways.GUEST;
+import static io.leasefs.s3.TestGateways.assertFails;
+import static io.leasefs.s3.TestGateways.bytes;
+import static io.leasefs.s3.TestGateways.entries;
+import static io.leasefs.s3.TestGateways.fs;
+import static io.leasefs.s3.TestGateways.gateway;
+import static io.leasefs.s3.TestGateways.guest;
+import static io.leasefs.s3.TestGateways.newBucket;
+import static io.leasefs.s3.TestGateways.other;
+import static io.leasefs.s3.TestGateways.s3;
+import static io.leasefs.s3.TestGateways.setPolicy;
+import static io.leasefs.s3.TestGateways.unsigned;
+import static io.leasefs.s3.TestGateways.unsignedGet;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
+import software.amazon.awssdk.services.s3.model.Tag;
+
+@ExtendWith(TestGateways.class)
+class VersioningTest {
+  private static final String UNKNOWN = "0123456789abcdef";
+
+  private final VersionedBucket bucket = VersionedBucket.enabled();
+  private final String name = bucket.name();
+
+  @Test
+  void deletingTheMarkerBringsBackTheObjectAndItsDirectories() {
+    String first = bucket.put("a/b/key", "one");
+    String second = bucket.put("a/b/key", "two");
+    String marker = bucket.delete("a/b/key", null);
+
+    assertThat(entries(name)).isZero();
+    assertThat(bucket.ids()).containsExactly(second, first, marker);
+    assertThat(bucket.get("a/b/key", first)).isEqualTo("one");
+    assertFails("BucketNotEmpty", () -> s3.deleteBucket(it -> it.bucket(name)));
+
+    assertThat(
+            s3.deleteObject(it -> it.bucket(name).key("a/b/key").versionId(marker)).deleteMarker())
+        .isTrue();
+    assertThat(bucket.get("a/b/key", null)).isEqualTo("two");
+    bucket.delete("a/b/key", second);
+    assertThat(s3.headObject(it -> it.bucket(name).key("a/b/key")).versionId()).isEqualTo(first);
+    bucket.delete("a/b/key", first);
+    assertThat(bucket.delete("a/b/key", first)).isEqualTo(first);
+    assertThat(entries(name)).isZero();
+    s3.deleteBucket(it -> it.bucket(name));
+  }
+
+  @Test
+  void aMarkerCannotBeRead() throws IOException {
+    String marker = bucket.delete("key", null);
+    String path = "/" + name + "/key";
+    String[] headers = {"x-amz-delete-marker: true", "x-amz-version-id: " + marker};
+
+    assertThat(new RawRequest("GET", path, Map.of()).send(""))
+        .startsWith("HTTP/1.1 404")
+        .contains(headers);
+    assertThat(new RawRequest("HEAD", path, Map.of("versionId", marker)).send(""))
+        .startsWith("HTTP/1.1 405")
+        .contains(headers);
+    assertFails("NoSuchVersion", () -> bucket.get("key", UNKNOWN));
+    assertFails("InvalidArgument", () -> bucket.get("key", "x"));
+    assertFails(
+        "InvalidRequest",
+        () ->
+            s3.copyObject(
+                it ->
+                    it.sourceBucket(name)
+                        .sourceKey("key")
+                        .sourceVersionId(marker)
+                        .destinationBucket(name)
+                        .destinationKey("copy")));
+  }
+
+  @Test
+  void theNullVersionIsReplacedOnlyWhileVersioningIsSuspended() {
+    VersionedBucket late = new VersionedBucket(newBucket());
+    assertThat(late.put("key", "plain")).isNull();
+    late.delete("key", UNKNOWN);
+    assertFails("NoSuchVersion", () -> late.get("key", UNKNOWN));
+    late.setStatus("Enabled");
+    String named = late.put("key", "named");
+    assertThat(late.get("key", "null")).isEqualTo("plain");
+
+    late.setStatus("Suspended");
+    assertThat(late.put("key", "suspended")).isNull();
+    assertThat(other.getBucketVersioning(it -> it.bucket(late.name())).statusAsString())
+        .isEqualTo("Suspended");
+    assertThat(late.ids()).containsExactly("null", named);
+    assertThat(late.get("key", "null")).isEqualTo("suspended");
+    assertThat(late.delete("key", null)).isEqualTo("null");
+    assertThat(late.ids()).containsExactly(named, "null");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 300_000})
+  void anOldVersionHasItsOwnTagsAndCanBeCopiedOverItsKey(int size) {
+    byte[] content = bytes(size, 1);
+    var old = s3.putObject(it -> it.bucket(name).key("key"), RequestBody.fromBytes(content));
+    String id = old.versionId();
+    String current = bucket.put("key", "two");
+    Tag tag = Tag.builder().key("k").value("v").build();
+    assertThat(
+            s3.putObjectTagging(
+                    it -> it.bucket(name).key("key").versionId(id).tagging(all -> all.tagSet(tag)))
+                .versionId())
+        .isEqualTo(id);
+    assertThat(s3.getObjectTagging(it -> it.bucket(name).key("key")).tagSet()).isEmpty();
+
+    var copy =
+        s3.copyObject(
+            it ->
+                it.sourceBucket(name)
+                    .sourceKey("key")
+                    .sourceVersionId(id)
+                    .destinationBucket(name)
+                    .destinationKey("key"));
+
+    assertThat(copy.copySourceVersionId()).isEqualTo(id);
+    assertThat(copy.copyObjectResult().eTag()).isEqualTo(old.eTag());
+    assertThat(bucket.ids()).containsExactly(copy.versionId(), current, id);
+    assertThat(TestGateways.get(name, "key")).isEqualTo(content);
+    assertThat(s3.getObjectTagging(it -> it.bucket(name).key("key")).tagSet()).containsExactly(tag);
+  }
+
+  @Test
+  void aRepeatedCompletionMakesOneVersion() {
+    String source = bucket.put("key", "one");
+    String current = bucket.put("key", "two");
+    String upload = s3.createMultipartUpload(it -> it.bucket(name).key("key")).uploadId();
+    var copied =
+        s3.uploadPartCopy(
+            it ->
+                it.sourceBucket(name)
+                    .sourceKey("key")
+                    .sourceVersionId(source)
+                    .destinationBucket(name)
+                    .destinationKey("key")
+                    .uploadId(upload)
+                    .partNumber(1));
+    CompletedPart part =
+        CompletedPart.builder().partNumber(1).eTag(copied.copyPartResult().eTag()).build();
+    Supplier<String> complete =
+        () ->
+            s3.completeMultipartUpload(
+                    it ->
+                        it.bucket(name)
+                            .key("key")
+                            .uploadId(upload)
+                            .multipartUpload(all -> all.parts(part)))
+                .versionId();
+
+    String id = complete.get();
+
+    assertThat(complete.get()).isEqualTo(id);
+    assertThat(copied.copySourceVersionId()).isEqualTo(source);
+    assertThat(bucket.ids()).containsExactly(id, current, source);
+    assertThat(bucket.get("key", null)).isEqualTo("one");
+  }
+
+  @Test
+  void aConditionIsAboutTheNamedVersionOrElseTheLatest() {
+    var old = s3.putObject(it -> it.bucket(name).key("key"), RequestBody.fromString("one"));
+    var current = s3.putObject(it -> it.bucket(name).key("key"), RequestBody.fromString("two"));
+
+    assertFails(
+        "PreconditionFailed",
+        () -> s3.deleteObject(it -> it.bucket(name).key("key").ifMatch(old.eTag())));
+    assertFails(
+        "PreconditionFailed",
+        () ->
+            s3.deleteObject(
+                it ->
+                    it.bucket(name).key("key").versionId(old.versionId()).ifMatch(current.eTag())));
+    s3.deleteObject(
+        it -> it.bucket(name).key("key").versionId(old.versionId()).ifMatch(old.eTag()));
+    String marker =
+        s3.deleteObject(it -> it.bucket(name).key("key").ifMatch(current.eTag())).versionId();
+    assertFails(
+        "PreconditionFailed", () -> s3.deleteObject(it -> it.bucket(name).key("key").ifMatch("*")));
+    String next =
+        s3.putObject(it -> it.bucket(name).key("key").ifNoneMatch("*"), RequestBody.empty())
+            .versionId();
+    assertThat(bucket.ids()).containsExactly(next, current.versionId(), marker);
+  }
+
+  @Test
+  void directoriesAndLinksHaveNoVersions() {
+    assertThat(bucket.put("empty/", "")).isNull();
+    String id = bucket.put("full/key", "one");
+    fs.createSymlink("/" + name + "/link", "full");
+
+    List.of("empty/", "full", "link").forEach(key -> bucket.delete(key, null));
+
+    assertThat(bucket.ids()).containsExactly(id);
+    assertThat(entries(name)).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "/", "-"})
+  void everyPageSizeListsTheSame(String delimiter) {
+    List<String> expected = new ArrayList<>();
+    for (String key : List.of("a", "a-1", "a-2", "b-gone", "b/", "b/1", "c", "d/gone", "e")) {
+      List<String> ids =
+          new ArrayList<>(List.of(Objects.requireNonNullElse(bucket.put(key, ""), "null")));
+      if (key.length() == 1 && !key.equals("c")) {
+        ids.addAll(0, List.of(bucket.put(key, ""), bucket.put(key, "")).reversed());
+      } else if (key.endsWith("gone")) {
+        ids.addFirst(bucket.delete(key, null));
+      }
+      if (delimiter.isEmpty() || !key.contains(delimiter)) {
+        ids.forEach(id -> expected.add(key + " " + id + " " + id.equals(ids.getFirst())));
+      } else if (!expected.contains(key.substring(0, 2))) {
+        expected.add(key.substring(0, 2));
+      }
+    }
+
+    for (int size : List.of(1, 2, 5, 1000)) {
+      List<String> listed = new ArrayList<>();
+      for (var page :
+          other.listObjectVersionsPaginator(
+              it -> it.bucket(name).delimiter(delimiter).maxKeys(size))) {
+        page.versions()
+            .forEach(it -> listed.add(it.key() + " " + it.versionId() + " " + it.isLatest()));
+        page.deleteMarkers()
+            .forEach(it -> listed.add(it.key() + " " + it.versionId() + " " + it.isLatest()));
+        page.commonPrefixes().forEach(it -> listed.add(it.prefix()));
+      }
+      assertThat(listed).containsExactlyInAnyOrderElementsOf(expected);
+      if (size == 1) {
+        assertThat(listed).isEqualTo(expected);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void aClientThatDeletesEachPageEmptiesTheBucket(int size) {
+    List.of("a/1", "a/1", "a/1", "a/1", "b", "c", "c").forEach(key -> bucket.put(key, "x"));
+    bucket.delete("c", null);
+
+    for (var page : other.listObjectVersionsPaginator(it -> it.bucket(name).maxKeys(size))) {
+      List<ObjectIdentifier> listed = new ArrayList<>();
+      page.deleteMarkers()
+          .forEach(
+              it ->
+                  listed.add(
+                      ObjectIdentifier.builder().key(it.key()).versionId(it.versionId()).build()));
+      page.versions()
+          .forEach(
+              it ->
+                  listed.add(
+                      ObjectIdentifier.builder().key(it.key()).versionId(it.versionId()).build()));
+      var result = s3.deleteObjects(it -> it.bucket(name).delete(all -> all.objects(listed)));
+      assertThat(result.errors()).isEmpty();
+      assertThat(result.deleted())
+          .filteredOn(it -> it.deleteMarkerVersionId() != null)
+          .hasSameSizeAs(page.deleteMarkers());
+    }
+
+    assertThat(bucket.ids()).isEmpty();
+    assertThat(entries(name)).isZero();
+  }
+
+  @Test
+  void aPolicyMustAllowVersionsByName() {
+    VersionedBucket late = new VersionedBucket(newBucket());
+    String root = "/" + late.name();
+    late.put("key", "secret");
+    setPolicy(
+        s3,
+        late.name(),
+        "{'Effect': 'Allow', 'Principal': '*', 'Action': ['s3:GetObject', 's3:DeleteObject', 's3:ListBucket'], 'Resource': '*'}");
+    assertThat(unsignedGet(gateway, root + "/key?versionId=null")).isEqualTo(200);
+    late.setStatus("Enabled");
+    String id = late.put("key", "public");
+
+    assertThat(unsignedGet(gateway, root + "/key")).isEqualTo(200);
+    assertThat(unsignedGet(gateway, root + "/key?versionId=null")).isEqualTo(403);
+    assertThat(unsignedGet(gateway, root + "?versions")).isEqualTo(403);
+    assertThat(unsigned(gateway, "DELETE", root + "/key?versionId=null", new byte[0]).statusCode())
+        .isEqualTo(403);
+
+    setPolicy(
+        s3,
+        late.name(),
+        "{'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObjectVersion', 'Resource': '*', 'Condition': {'StringEquals': {'s3:VersionId': 'null'}}}");
+    assertThat(unsignedGet(gateway, root + "/key?versionId=null")).isEqualTo(200);
+    assertThat(unsignedGet(gateway, root + "/key?versionId=" + id)).isEqualTo(403);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'Action': 's3:GetObject'",
+        "'NotAction': ['s3:GetObject', 's3:*Bucket*']",
+        "'Action': 's3:GetObject', 'Condition': {'StringEquals': {'s3:ExistingObjectTag/secret': 'yes'}}"
+      })
+  void aDenialHidesOldVersions(String denied) {
+    String id =
+        s3.putObject(it -> it.bucket(name).key("key").tagging("secret=yes"), RequestBody.empty())
+            .versionId();
+    bucket.put("key", "two");
+    setPolicy(
+        s3,
+        name,
+        "{'Effect': 'Deny', 'Principal': {'AWS': '"
+            + GUEST.id()
+            + "'}, 'Resource': 'ARN/*', "
+            + denied
+            + "}");
+
+    assertFails(
+        "AccessDenied",
+        () -> guest.getObjectAsBytes(it -> it.bucket(name).key("key").versionId(id)));
+    assertFails(
+        "AccessDenied",
+        () ->
+            guest.putBucketVersioning(
+                it -> it.bucket(name).versioningConfiguration(to -> to.status("Suspended"))));
+    assertThat(bucket.get("key", id)).isEmpty();
+  }
+
+  @Test
+  void aVersionIsReachedOnlyThroughItsOwnKey() {
+    String hidden = bucket.put("private/key", "secret");
+    bucket.put("private/key", "newer");
+    bucket.put("public/key", "one");
+    bucket.put("public/key", "two");
+
+    assertFails("NoSuchVersion", () -> bucket.get("public/key", hidden));
+    bucket.delete("public/key", hidden);
+    assertThat(bucket.get("private/key", hidden)).isEqualTo("secret");
+  }
+}
