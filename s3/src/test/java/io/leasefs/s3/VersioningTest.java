@@ -15,15 +15,23 @@ import static io.leasefs.s3.TestGateways.unsigned;
 import static io.leasefs.s3.TestGateways.unsignedGet;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFs;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
@@ -196,6 +204,77 @@ class VersioningTest {
         s3.putObject(it -> it.bucket(name).key("key").ifNoneMatch("*"), RequestBody.empty())
             .versionId();
     assertThat(bucket.ids()).containsExactly(next, current.versionId(), marker);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, a/b", "a/b, a"})
+  void aVersionCannotReturnWhileAnotherKeyIsInItsWay(String key, String obstacle) {
+    String id = bucket.put(key, "one");
+    String marker = bucket.delete(key, null);
+    String blocking = bucket.put(obstacle, "two");
+
+    bucket.delete(key, marker);
+    String implied = bucket.ids().getLast();
+    assertFails("NoSuchKey", () -> bucket.get(key, null));
+    assertFails("KeyConflict", () -> bucket.delete(key, implied));
+
+    bucket.delete(obstacle, blocking);
+    bucket.delete(key, implied);
+    assertThat(bucket.ids()).containsExactly(id);
+    assertThat(bucket.get(key, null)).isEqualTo("one");
+    assertThat(bucket.delete(key + "/below", null)).isNotNull();
+  }
+
+  @Test
+  void aFileOfAnotherClientKeepsItsEtagAndTypeAsAnOldVersion() {
+    try (var bulk = fs.bulkWriter()) {
+      LeaseFs.join(bulk.put("/" + name + "/a.txt", ByteBuffer.allocate(5), CreateOptions.DEFAULT));
+    }
+    var live = s3.headObject(it -> it.bucket(name).key("a.txt"));
+    fs.delete("/" + name + "/a.txt", false, true);
+
+    var old = s3.getObjectAsBytes(it -> it.bucket(name).key("a.txt").versionId(live.versionId()));
+    assertThat(old.asByteArray()).hasSize(5);
+    assertThat(old.response().eTag()).isEqualTo(live.eTag());
+    assertThat(old.response().contentType()).isEqualTo("text/plain");
+    assertThat(s3.listObjectVersions(it -> it.bucket(name)).versions())
+        .extracting(it -> it.eTag())
+        .containsExactly(live.eTag());
+  }
+
+  @Test
+  void theVersionsInASnapshotCanBeReadButNotDeleted() {
+    bucket.put("key", "one");
+    fs.snapshots().create("/" + name, "s");
+    bucket.put("key", "two");
+    String key = ".snapshot/s/key";
+    String id =
+        s3.listObjectVersions(it -> it.bucket(name).prefix(key)).versions().getFirst().versionId();
+
+    assertFails("AccessDenied", () -> bucket.delete(key, null));
+    assertFails("AccessDenied", () -> bucket.delete(key, id));
+    assertThat(bucket.get(key, id)).isEqualTo("one");
+    assertThat(bucket.ids()).hasSize(2);
+  }
+
+  @Test
+  void concurrentDeletesOfAllVersionsLeaveNothing() {
+    IntStream.range(0, 12).forEach(i -> bucket.put("a/b/" + i % 3, "x"));
+    List.of("a/b/0", "a/b/1").forEach(key -> bucket.delete(key, null));
+    var page = s3.listObjectVersions(it -> it.bucket(name));
+
+    try (var threads = Executors.newFixedThreadPool(8)) {
+      Stream.<Runnable>concat(
+              page.deleteMarkers().stream()
+                  .map(it -> () -> bucket.delete(it.key(), it.versionId())),
+              page.versions().stream().map(it -> () -> bucket.delete(it.key(), it.versionId())))
+          .map(delete -> CompletableFuture.runAsync(delete, threads))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+
+    assertThat(bucket.ids()).isEmpty();
+    assertThat(entries(name)).isZero();
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
+import io.leasefs.s3.protocol.S3Error;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -62,9 +63,12 @@ final class VersionDeletion {
               ? new Deletion(result.map(FileStatus::versionId), true)
               : new Deletion(key.version(), found.filter(ObjectVersion::marker).isPresent()));
     } catch (LeaseFsException failure) {
-      if (failure.reason() == ErrorReason.NO_SUCH_VERSION
-          || failure.code() == ErrorCode.NOT_A_DIRECTORY) {
+      if (failure.reason() == ErrorReason.NO_SUCH_VERSION) {
         return Optional.of(Deletion.of(key));
+      }
+      if (Lookups.isOccupied(failure) || failure.code() == ErrorCode.NOT_A_DIRECTORY) {
+        throw S3Error.KEY_CONFLICT.exception(
+            "The version below this marker cannot become current while a file or directory is in its way.");
       }
       if (failure.reason() == ErrorReason.CONDITION_FAILED
           || failure.code() == ErrorCode.NOT_FOUND) {
