@@ -13,7 +13,9 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.ratis.BackupSchedule;
 import io.leasefs.master.log.ratis.RatisSettings;
+import io.leasefs.master.state.ObjectLockApplier;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.ObjectLockLimits;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.config.Config;
@@ -69,6 +71,17 @@ record MasterConfig(
       ConfigKey.duration(
               "snapshot.max-lock", "longest new lock on a snapshot or schedule; 0 allows none")
           .withDefault(ControlSettings.MAX_SNAPSHOT_LOCK.toDays() + "d");
+  static final ConfigKey<List<String>> OBJECT_LOCK_USERS =
+      ConfigKey.of(
+              "object-lock.users",
+              "users and @groups who may use object lock besides administrators, separated by commas",
+              ObjectLockLimits::parseUsers)
+          .optional();
+  static final ConfigKey<Duration> OBJECT_LOCK_MAX =
+      ConfigKey.duration(
+              "object-lock.max",
+              "longest new compliance retention of a version, up to 200 years; 0 allows none")
+          .withDefault(ObjectLockLimits.DEFAULT.maxCompliance().toDays() + "d");
   static final ConfigKey<DataSize> COPY_RATE =
       ConfigKey.size("copy.rate", "bytes of background copies per second and chunkserver")
           .withDefault((Copies.Rate.DEFAULT.bytesPerSecond() >> 20) + "MiB");
@@ -152,6 +165,8 @@ record MasterConfig(
         TRASH_EXPIRY,
         QUARANTINE_EXPIRY,
         SNAPSHOT_MAX_LOCK,
+        OBJECT_LOCK_USERS,
+        OBJECT_LOCK_MAX,
         REPAIR_DELAY_CRASH,
         REPAIR_DELAY_STOP,
         COPY_RATE,
@@ -191,6 +206,9 @@ record MasterConfig(
           "--election-timeout " + electionMillis + "ms is not between 200ms and 10s",
           "3s suits a busy machine");
     }
+    if (config.get(OBJECT_LOCK_MAX).compareTo(ObjectLockApplier.MAX) > 0) {
+      throw invalid("--object-lock-max is above 200 years", "choose at most 73200d");
+    }
     checkGroupSettings(config);
     LeaseTerms terms = LeaseTerms.ofTtl(config.get(ServerKeys.LEASE_TTL).toNanos());
     return new MasterConfig(
@@ -228,6 +246,11 @@ record MasterConfig(
     return config
         .find(ELECTION_TIMEOUT)
         .orElse(Duration.ofMillis(Math.clamp(third, 1000, longest)));
+  }
+
+  static ObjectLockLimits objectLocks(Config config) {
+    return new ObjectLockLimits(
+        config.find(OBJECT_LOCK_USERS).orElse(List.of()), config.get(OBJECT_LOCK_MAX));
   }
 
   private static Optional<BackupSchedule.Settings> backups(Config config) {

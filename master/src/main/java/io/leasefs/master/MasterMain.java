@@ -295,7 +295,10 @@ public final class MasterMain {
         mine.chunkBytes(),
         mine.replication(),
         new ControlSettings.Retention(
-            trash, mine.quarantineNanos(), config.get(MasterConfig.SNAPSHOT_MAX_LOCK)),
+            trash,
+            mine.quarantineNanos(),
+            config.get(MasterConfig.SNAPSHOT_MAX_LOCK),
+            MasterConfig.objectLocks(config)),
         mine.repairDelays(),
         new ControlSettings.Limits(
             Math.clamp(writingMounts, MIN_PENDING, MAX_PENDING),
@@ -431,6 +434,7 @@ public final class MasterMain {
   private static void registerMetrics(
       ServerProcess process, Master master, ReplicatedState state, SerialThread control) {
     LockMetrics.register(process.metrics(), state);
+    VersionMetrics.register(process.metrics(), state);
     CacheMetrics.register(process.metrics(), master::cacheStats);
     FunctionCounter.builder(
             "leasefs.master.quota.refusals", state, own -> own.read(StateView::quotaRefusals))

@@ -36,6 +36,7 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -188,6 +189,8 @@ final class ClientMutations {
       }
       Operation operation = attempt.operation.apply(call);
       checkRestoredFiles(operation);
+      new ObjectLockAdmission(settings.retention().objectLocks(), features, heap, attempt.caller)
+          .check(operation);
       return operation;
     } catch (LeaseFsException e) {
       if (pending.contains(attempt.request())) {
@@ -220,10 +223,17 @@ final class ClientMutations {
     return true;
   }
 
-  /** Seals the open chunks of a file whose modification time the operation sets. */
+  /**
+   * Seals the open chunks of a file that the operation locks, or whose modification time it sets.
+   */
   private boolean sealFirst(Attempt attempt, Operation operation) {
     Function<StateView, List<ChunkEntry>> toSeal =
-        view -> TimeChanges.chunksToSeal(operation, attempt.caller, view);
+        view -> {
+          List<ChunkEntry> chunks =
+              new ArrayList<>(TimeChanges.chunksToSeal(operation, attempt.caller, view));
+          chunks.addAll(ObjectLockAdmission.chunksToSeal(operation, view));
+          return chunks;
+        };
     if (metadata.read(toSeal).isEmpty()) {
       return false;
     }

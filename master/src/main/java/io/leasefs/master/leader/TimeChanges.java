@@ -38,7 +38,7 @@ final class TimeChanges {
     return chunks;
   }
 
-  private static List<SmallFiles.Change> changes(Operation operation) {
+  static List<SmallFiles.Change> changes(Operation operation) {
     return switch (operation) {
       case Operation.ChangePath one -> List.of(one.change().at(one.path()));
       case Operation.WriteFiles write -> write.batch().members();

@@ -3,7 +3,7 @@ package io.leasefs.master.snapshot;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.SnapshotLocks;
+import io.leasefs.master.state.namespace.LockClock;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
@@ -11,9 +11,9 @@ import io.leasefs.master.term.TermContext;
 import java.util.Optional;
 
 /**
- * Continues the clock of {@link SnapshotLocks} from its last logged reading, for one term. It never
- * reads the wall clock. What it has not logged when the term ends is lost, which only makes the
- * locks last longer. Control loop only.
+ * Continues the {@link LockClock} from its last logged reading, for one term. It never reads the
+ * wall clock. What it has not logged when the term ends is lost, which only makes the locks last
+ * longer. Control loop only.
  */
 public final class SnapshotLockTimer {
   private static final long LOG_INTERVAL_MILLIS = 10_000;
@@ -52,8 +52,8 @@ public final class SnapshotLockTimer {
   }
 
   private Optional<Operation> read(StateView view) {
-    SnapshotLocks locks = view.snapshots().locks();
-    if (!counting && locks.isEmpty()) {
+    LockClock locks = view.lockClock();
+    if (!counting && locks.isIdle()) {
       return Optional.empty();
     }
     long now = clock.nanos();
@@ -62,13 +62,13 @@ public final class SnapshotLockTimer {
       // Assume that this clock runs as fast as the leases allow.
       readingNanos += step * MILLION / (MILLION + driftPpm);
     } else {
-      readingNanos = locks.clockMillis() * MILLION;
+      readingNanos = locks.millis() * MILLION;
       counting = true;
     }
     lastTickNanos = now;
     long millis = readingNanos / MILLION;
-    boolean due = locks.awaits(millis) || millis - locks.clockMillis() >= LOG_INTERVAL_MILLIS;
-    return due && !proposing && !locks.isEmpty()
+    boolean due = locks.awaits(millis) || millis - locks.millis() >= LOG_INTERVAL_MILLIS;
+    return due && !proposing && !locks.isIdle()
         ? Optional.of(new Operation.AdvanceLockClock(term.number(), millis, view.lastApplied()))
         : Optional.empty();
   }

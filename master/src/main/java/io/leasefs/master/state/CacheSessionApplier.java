@@ -9,6 +9,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Quotas;
 import io.leasefs.master.state.namespace.WriterTable;
@@ -68,10 +69,11 @@ final class CacheSessionApplier {
   Value end(Operation.EndExpiredOpenings operation) {
     WriterTable writers = namespace.writers();
     for (FileId file : operation.files()) {
-      writers
-          .exclusiveOpening(file)
-          .filter(_ -> writers.isExpired(file))
-          .ifPresent(held -> writers.close(file, held.session(), held.openNumber()));
+      if (writers.isExpired(file)) {
+        FileEntry.Opening held = writers.exclusiveOpening(file).orElseThrow();
+        writers.close(file, held.session(), held.openNumber());
+        namespace.objectLocks().closed(file, 0);
+      }
     }
     return Done.DONE;
   }

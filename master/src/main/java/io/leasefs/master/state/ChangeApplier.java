@@ -69,6 +69,7 @@ final class ChangeApplier {
     Rule<Value> rule = ChangeRules.of(single);
     List<Touch> touches = ChangeRules.touches(single);
     check(rule, touches, access);
+    namespace.lockGuard.check(single);
     if (single instanceof Operation.AttachSpare attach
         && mirrors.refusal(touches, single.call()).isPresent()) {
       // An error would leave the writes in the spare in doubt. The writer's AddChunk reports it.
@@ -159,6 +160,7 @@ final class ChangeApplier {
       Rule<?> rule, SmallFiles.Change member, FileAccess access, ChangeContext in) {
     List<Touch> touches = Touch.of(member);
     check(rule, touches, access);
+    namespace.lockGuard.check(member);
     mirrors.checkWritable(touches, in.call());
     names.checkNew(touches);
     if (member instanceof PathChange.At at) {

@@ -5,7 +5,6 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
@@ -129,7 +128,14 @@ public final class ChangeRules {
       case PathChange.Publish c ->
           rule(
               may -> may.checkPublish(path, c.target(), c.replace(), c.options()),
-              (to, in) -> to.paths.publish(path, c, in.user(), in.trashOrdinal(), in.wallMillis()));
+              (to, in) ->
+                  to.files.locks.publish(
+                      path,
+                      c,
+                      in,
+                      () ->
+                          to.paths.publish(
+                              path, c, in.user(), in.trashOrdinal(), in.wallMillis())));
       case PathChange.Delete c ->
           rule(
               may -> may.checkDelete(path, c.recursive()),
@@ -145,12 +151,10 @@ public final class ChangeRules {
           rule(_ -> {}, (to, in) -> to.paths.deleteVersion(path, c, in));
       case PathChange.SetVersioning c ->
           rule(may -> may.checkOwns(path), (to, in) -> to.paths.setVersioning(path, c, in));
-      case PathChange.SetRetention _, PathChange.SetLegalHold _ ->
-          rule(
-              _ -> {},
-              (_, _) -> {
-                throw LeaseFsException.invalid("this master has no object lock");
-              });
+      case PathChange.SetRetention c ->
+          rule(_ -> {}, (to, in) -> to.files.locks.setRetention(path, c, in));
+      case PathChange.SetLegalHold c ->
+          rule(_ -> {}, (to, in) -> to.files.locks.setLegalHold(path, c, in));
       case PathChange.PurgeEntry c ->
           rule(_ -> {}, (to, in) -> to.paths.recoveries(in).purge(path, c));
       case PathChange.CopyVersion c ->

@@ -205,6 +205,8 @@ final class ChunkApplier {
     if ((!last && fixedLength.isEmpty())
         || chunks.isImmutable(chunk)
         || namespace.snapshots().isFrozen(file)
+        // A former writer may have asked for this. A truncated chunk must still be trimmed.
+        || (namespace.objectLocks().isLocked(file) && chunk.isShareable())
         || operation.seal()
         || namespace.placeOf(file) == Place.DELETING) {
       throw stale(chunk, "cannot be reopened");

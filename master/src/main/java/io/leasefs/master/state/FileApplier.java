@@ -64,6 +64,7 @@ final class FileApplier {
   private final FileReads reads;
   private final ModificationTimes times;
   final PathChangeApplier pathChangeApplier;
+  final ObjectLockApplier locks;
 
   FileApplier(
       Namespace namespace,
@@ -78,6 +79,7 @@ final class FileApplier {
     this.mirrorGuard = mirrorGuard;
     this.reads = new FileReads(namespace, chunks);
     this.pathChangeApplier = new PathChangeApplier(namespace, chunks, sessionApplier::owner);
+    this.locks = new ObjectLockApplier(namespace);
     this.times = new ModificationTimes(namespace, chunks);
   }
 
@@ -210,7 +212,11 @@ final class FileApplier {
     WriterTable writers = namespace.writers();
     writers
         .exclusiveOpening(id)
-        .ifPresent(held -> writers.close(id, held.session(), held.openNumber()));
+        .ifPresent(
+            held -> {
+              writers.close(id, held.session(), held.openNumber());
+              namespace.objectLocks().closed(id, 0);
+            });
     return touched(file);
   }
 
@@ -326,6 +332,7 @@ final class FileApplier {
     Inode.File target = Concatenation.apply(namespace, chunks, operation);
     namespace.newContentVersion(target, ordinal);
     namespace.privileged.beforeWrite(target, operation.call().caller());
+    namespace.objectLocks().closed(new FileId(target.id), operation.wallMillis());
     return touched(target);
   }
 
@@ -378,6 +385,11 @@ final class FileApplier {
         .publication()
         .flatMap(Publication::modifiedMillis)
         .ifPresent(modified -> times.set(file, modified));
+    if (operation.publication().isPresent()) {
+      locks.published(file, operation.publication().get().options(), operation.wallMillis());
+    } else if (open) {
+      namespace.objectLocks().closed(operation.file(), operation.wallMillis());
+    }
     if (operation.endSession()) {
       sessionApplier.end(session, ordinal, operation.wallMillis());
     }
@@ -395,6 +407,7 @@ final class FileApplier {
       throw LeaseFsException.at(
           from.text(), ErrorCode.INVALID_ARGUMENT, "has hard links; close it, then rename it");
     }
+    locks.checkClose(file, publication.target(), publication.options(), wallMillis);
     var to =
         new PathChange.Publish(publication.target(), publication.replace(), publication.options());
     var _ = pathChangeApplier.publish(from, to, user, ordinal, wallMillis);
@@ -482,9 +495,12 @@ final class FileApplier {
   /** The first step of a purge checks all chunks, and each later step only its own. */
   static boolean mayPurge(Namespace namespace, ChunkTable chunks, Inode.File file) {
     Removals removals = namespace.removals();
-    return isFree(
-        chunks,
-        removals.isPartlyPurged(new FileId(file.id)) ? removals.nextToPurge(file) : file.chunks);
+    return !namespace.objectLocks().isLocked(file)
+        && isFree(
+            chunks,
+            removals.isPartlyPurged(new FileId(file.id))
+                ? removals.nextToPurge(file)
+                : file.chunks);
   }
 
   /** Whether all these chunks are sealed, with no lease and no pending reconfiguration. */

@@ -134,6 +134,7 @@ final class SmallFileApplier {
             in.trashOrdinal());
     if (reservation != null) {
       attach(file, close.content().orElseThrow(), reservation);
+      namespace.objectLocks().closed(close.file(), in.wallMillis());
       namespace.privileged.beforeWrite(file, in.call().caller());
     }
     if (reservation != null && close.writtenMillis().isEmpty()) {
@@ -160,6 +161,7 @@ final class SmallFileApplier {
     Create wanted = namespace.withFileDefaults(put.file());
     Create create = put.content().isEmpty() ? wanted : checkStoredAs(wanted, put.file());
     FileApplier.checkNewFile(create, MAX_REPLICATION, in);
+    fileApplier.locks.checkOptions(create.path(), put.options(), in.wallMillis());
     long ordinal = in.trashOrdinal();
     Optional<Reserved> reservation =
         put.content().map(content -> checkContent(content, create.replication(), in.session()));
@@ -184,6 +186,7 @@ final class SmallFileApplier {
     if (!put.options().xattrs().isEmpty()) {
       namespace.setXattrs(file, namespace.privileged.admitted(put.options().xattrs()));
     }
+    fileApplier.locks.published(file, put.options(), in.wallMillis());
     return file;
   }
 
@@ -230,6 +233,7 @@ final class SmallFileApplier {
     namespace.privileged.beforeWrite(file, in.call().caller());
     namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
     file.changedMillis = in.wallMillis();
+    namespace.objectLocks().closed(rewrite.file(), in.wallMillis());
     return file;
   }
 

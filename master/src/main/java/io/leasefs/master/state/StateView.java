@@ -42,7 +42,9 @@ import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.KeyVersionReads;
+import io.leasefs.master.state.namespace.LockClock;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.ObjectLocks;
 import io.leasefs.master.state.namespace.Recoveries;
 import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.state.namespace.VersionReads;
@@ -563,6 +565,22 @@ public abstract sealed class StateView permits MetadataState {
   /** Whether a removal at this path keeps versions. */
   public boolean keepsVersions(FilePath path) {
     return namespace.buckets().bucketOf(path) != null;
+  }
+
+  public LockClock lockClock() {
+    return namespace.lockClock();
+  }
+
+  public ObjectLocks objectLocks() {
+    return namespace.objectLocks();
+  }
+
+  /** The chunks that keep a file without writers from being locked. */
+  public List<ChunkEntry> chunksOfFormerWriters(FilePath path) {
+    return files.find(path) instanceof Inode.File file
+            && namespace.writers().openings(new FileId(file.id)).isEmpty()
+        ? objectLocks().unsettledChunks(file)
+        : List.of();
   }
 
   /** The number of old versions and delete markers in all buckets. */

@@ -40,7 +40,11 @@ public record ControlSettings(
    * @param quarantineNanos for replicas of chunks that are not in the log
    * @param maxSnapshotLock the longest lock that a request may put on a snapshot or schedule
    */
-  public record Retention(TrashExpiry trash, long quarantineNanos, Duration maxSnapshotLock) {}
+  public record Retention(
+      TrashExpiry trash,
+      long quarantineNanos,
+      Duration maxSnapshotLock,
+      ObjectLockLimits objectLocks) {}
 
   /**
    * Bounds on the work of the control loop.

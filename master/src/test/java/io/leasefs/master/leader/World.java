@@ -73,6 +73,7 @@ import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.MasterClock;
+import io.leasefs.master.term.ObjectLockLimits;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TrashExpiry;
@@ -157,7 +158,10 @@ final class World {
             64 << 20,
             3,
             new ControlSettings.Retention(
-                TrashExpiry.of(6 * 3_600_000L), QUARANTINE, ControlSettings.MAX_SNAPSHOT_LOCK),
+                TrashExpiry.of(6 * 3_600_000L),
+                QUARANTINE,
+                ControlSettings.MAX_SNAPSHOT_LOCK,
+                ObjectLockLimits.DEFAULT),
             RepairDelays.defaults(terms),
             new ControlSettings.Limits(1000, COPY_SLICE, CacheLimits.DEFAULT, shares),
             Copies.Rate.DEFAULT,
@@ -172,7 +176,7 @@ final class World {
 
               @Override
               public long wallMillis() {
-                return now / MILLIS + wallErrorMillis;
+                return trueWallMillis() + wallErrorMillis;
               }
             });
     StateReads reads =
@@ -297,6 +301,10 @@ final class World {
     } catch (CompletionException e) {
       return ((LeaseFsException) requireNonNull(e.getCause())).code();
     }
+  }
+
+  long trueWallMillis() {
+    return now / MILLIS;
   }
 
   RequestId request() {

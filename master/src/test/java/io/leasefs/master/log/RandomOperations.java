@@ -95,6 +95,7 @@ public final class RandomOperations {
   private final StateView state;
   private final RandomStripes stripes;
   private final RandomMirrors mirrors;
+  private final RandomObjectLocks objectLocks;
   private final TreeMap<ClientId, Long> sequences = new TreeMap<>();
   private final TreeMap<ClientId, Long> floors = new TreeMap<>();
   private long serial;
@@ -109,6 +110,7 @@ public final class RandomOperations {
     this.state = state;
     this.stripes = new RandomStripes(random, state);
     this.mirrors = new RandomMirrors(random, state);
+    this.objectLocks = new RandomObjectLocks(random, state, FilePath.ROOT.child(NAMES[1]));
   }
 
   /** The next operation; the term of an entry is 3, of a stale clock decision 2. */
@@ -122,6 +124,10 @@ public final class RandomOperations {
     }
     if (mirrors.isDue()) {
       return mirrors.next(call(), someSnapshot(), wall);
+    }
+    if (objectLocks.isDue()) {
+      var batch = new SmallFiles.Batch(List.of(objectLocks.next(path(), wall)), List.of(), false);
+      return new Operation.WriteFiles(call(), batch, "", wall, term());
     }
     if (random.nextInt(12) == 0) {
       return lockOperation();
@@ -330,7 +336,7 @@ public final class RandomOperations {
               call(), writtenPath().parent(), new SnapshotSchedule(1_000, 2_000), 1_000);
       case 14 ->
           new Operation.AdvanceLockClock(
-              3, state.snapshots().locks().clockMillis() + 2_000, state.lastApplied());
+              3, state.lockClock().millis() + 2_000, state.lastApplied());
       case 10 ->
           new Operation.SetSnapshotSchedule(
               call(),

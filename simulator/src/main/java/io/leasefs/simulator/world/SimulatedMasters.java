@@ -20,6 +20,7 @@ import io.leasefs.master.state.snapshot.SnapshotShares;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.ObjectLockLimits;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.TrashExpiry;
 import io.leasefs.simulator.log.MasterBackup;
@@ -289,7 +290,10 @@ public final class SimulatedMasters {
             1 << 20,
             swarm.replication(),
             new ControlSettings.Retention(
-                TrashExpiry.of(6 * 3_600_000L), 10_000_000_000L, ControlSettings.MAX_SNAPSHOT_LOCK),
+                TrashExpiry.of(6 * 3_600_000L),
+                10_000_000_000L,
+                ControlSettings.MAX_SNAPSHOT_LOCK,
+                ObjectLockLimits.DEFAULT),
             repairDelays,
             new ControlSettings.Limits(
                 10_000,

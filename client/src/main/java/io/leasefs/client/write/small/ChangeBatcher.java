@@ -12,12 +12,14 @@ import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -41,13 +43,14 @@ final class ChangeBatcher {
     }
   }
 
-  private record Entry(Change change, boolean endSession, CompletableFuture<Answer> answer) {}
+  private record Entry(
+      Change change, boolean endSession, boolean alone, CompletableFuture<Answer> answer) {}
 
   private final Executor serial;
   private final Scheduler scheduler;
   private final MasterRouter router;
   private final BatchPacer pacer;
-  private final Queue<Entry> queue = new ArrayDeque<>();
+  private final Deque<Entry> queue = new ArrayDeque<>();
   private final Queue<ChunkHandle> released = new ArrayDeque<>();
 
   /** A batch is held by the pacer or in flight. */
@@ -68,7 +71,7 @@ final class ChangeBatcher {
    * change may still have been applied.
    */
   CompletableFuture<Answer> add(Change change, boolean endSession) {
-    Entry entry = new Entry(change, endSession, new CompletableFuture<>());
+    Entry entry = new Entry(change, endSession, false, new CompletableFuture<>());
     queue.add(entry);
     return entry.answer;
   }
@@ -137,6 +140,9 @@ final class ChangeBatcher {
         break;
       }
       entries.add(queue.remove());
+      if (entries.get(0).alone) {
+        break;
+      }
     }
     return entries;
   }
@@ -164,7 +170,16 @@ final class ChangeBatcher {
   }
 
   private void failed(List<Entry> entries, LeaseFsException failure) {
-
+    if (entries.size() > 1 && failure.reason() == ErrorReason.LOCK_NOT_ALLOWED) {
+      // The leader has refused the whole batch for the lock that one of its changes asks for.
+      for (int i = entries.size() - 1; i >= 0; i--) {
+        Entry entry = entries.get(i);
+        queue.addFirst(new Entry(entry.change, entry.endSession, true, entry.answer));
+      }
+      due = true;
+      finished();
+      return;
+    }
     List<Entry> failing = new ArrayList<>(entries);
     if (!entries.isEmpty() && MasterRouter.isUnanswered(failure)) {
       // Otherwise each queued batch would wait for the whole timeout in turn.

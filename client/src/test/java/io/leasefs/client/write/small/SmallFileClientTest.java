@@ -30,6 +30,7 @@ import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.api.SmallFiles.Target;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -39,6 +40,8 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -114,6 +117,18 @@ class SmallFileClientTest {
     assertThat(batches.size() + reservations.size() + storeCalls).isLessThan(50);
     assertThat(batches.stream().flatMap(batch -> batch.released().stream()))
         .containsExactlyElementsOf(reservations.stream().map(Reservation::firstChunk).toList());
+  }
+
+  @Test
+  void aRefusedLockFailsNoOtherFileOfItsBatch() {
+    var held = PublishOptions.NONE.withLock(new ObjectLock(Optional.empty(), true));
+    var before = put(2, 0);
+    var locked = client.put(FILE, ByteBuffer.allocate(0), true, Optional.empty(), held);
+    var after = put(2, 0);
+    time.pass(SECOND);
+    assertThat(locked).isCompletedExceptionally();
+    assertThat(before).allSatisfy(put -> assertThat(put).isCompleted());
+    assertThat(after).allSatisfy(put -> assertThat(put).isCompleted());
   }
 
   @Test
@@ -379,6 +394,11 @@ class SmallFileClientTest {
     @Override
     public CompletableFuture<BatchResult> writeFiles(RequestId id, Batch batch) {
       SmallFiles.verify(batch);
+      if (batch.changes().stream()
+          .anyMatch(one -> one instanceof SmallFiles.Put put && !put.options().lock().isNone())) {
+        return CompletableFuture.failedFuture(
+            new LeaseFsException(ErrorCode.PERMISSION, ErrorReason.LOCK_NOT_ALLOWED, "no locks"));
+      }
       batches.add(batch);
       Outcome outcome =
           staleBatches-- > 0

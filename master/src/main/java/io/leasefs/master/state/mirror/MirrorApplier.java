@@ -91,6 +91,12 @@ public final class MirrorApplier {
     if (namespace.snapshots().isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
+    if (namespace.buckets().overlaps(path)) {
+      throw LeaseFsException.at(
+          path.text(),
+          ErrorCode.INVALID_ARGUMENT,
+          "overlaps a versioned bucket, and a mirror cannot copy versions or locks; choose another directory");
+    }
     checkRoom(path);
     return new MirrorEntry(
         new MirrorEntry.Pairing(

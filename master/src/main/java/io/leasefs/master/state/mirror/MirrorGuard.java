@@ -105,8 +105,8 @@ public final class MirrorGuard {
   }
 
   /**
-   * Throws if the change would move, replace or delete a mirrored directory, or make a path too
-   * long for a mirror or a snapshot schedule.
+   * Throws if the change would move, replace, delete or version a mirrored directory, or make a
+   * path too long for a mirror or a snapshot schedule.
    */
   public void checkStays(FilePath path, PathChange change) {
     headroom.checkMove(path, change);
@@ -119,6 +119,21 @@ public final class MirrorGuard {
       checkNoneWithin(path);
       if (rename.mode() == PathChange.Rename.Mode.OVERWRITE) {
         checkNoneWithin(rename.target());
+      }
+    } else if (change instanceof PathChange.SetVersioning) {
+      checkNoOverlap(path);
+    }
+  }
+
+  private void checkNoOverlap(FilePath bucket) {
+    FilePath path = namespace.canonical(bucket);
+    for (MirrorEntry mirror : mirrors.all()) {
+      if (mirror.directory().isWithin(path) || path.isWithin(mirror.directory())) {
+        throw LeaseFsException.at(
+            bucket.text(),
+            ErrorCode.INVALID_ARGUMENT,
+            ErrorReason.VERSIONING_STATE,
+            "overlaps a mirrored directory, and a mirror cannot copy versions or locks; end the mirror first");
       }
     }
   }

@@ -61,6 +61,10 @@ public final class BucketVersions {
     ordinals = source;
   }
 
+  long newOrdinal() {
+    return ordinals.getAsLong();
+  }
+
   // ---------------------------------------------------------------- arriving
 
   /**
@@ -77,6 +81,9 @@ public final class BucketVersions {
       name(entry.named());
     } else if (!entry.named().attributes.named()) {
       displaceNullVersion(key.path, wallMillis);
+    }
+    if (arrival == Arrival.WHOLE) {
+      namespace.objectLocks().placed(entry, wallMillis);
     }
   }
 
@@ -143,6 +150,7 @@ public final class BucketVersions {
     if (source != null && source != target) {
       throw mustCopy(from, "cannot be moved out of its versioned bucket");
     }
+    namespace.lockGuard.checkMove(moved, from);
     if (target != null
         && buckets.of(target).objectLock()
         && moved instanceof Inode.Directory directory
@@ -467,7 +475,10 @@ public final class BucketVersions {
     if (version.id().isImplied()) {
       return promote(Objects.requireNonNull(version.old()), wallMillis);
     }
+    Inode.File file = (Inode.File) version.entry().named();
+    namespace.lockGuard.checkDeletable(path, file, change.bypassGovernance() ? access : null);
     deletePermanently(key, version, wallMillis);
+    namespace.objectLocks().deleted(file);
     return version.entry();
   }
 

@@ -139,8 +139,10 @@ public final class FileReads {
 
   /** A file in a snapshot has another file id, which names no version. */
   private VersionDetails versions(Inode.File file) {
-    return file.attributes.named() && !namespace.snapshots().isReadOnly(file)
-        ? new VersionDetails(file.versionId(), ObjectLock.NONE, Versioning.OFF)
+    boolean named = file.attributes.named() && !namespace.snapshots().isReadOnly(file);
+    ObjectLock lock = namespace.objectLocks().shown(file);
+    return named || !lock.isNone()
+        ? new VersionDetails(named ? file.versionId() : VersionId.NULL, lock, Versioning.OFF)
         : VersionDetails.NONE;
   }
 
@@ -193,7 +195,7 @@ public final class FileReads {
    */
   public boolean isPlain(FilePath path, FilePath delegation) {
     Inode inode = find(path);
-    if (inode == null || !isCacheable(path)) {
+    if (inode == null || !isCacheable(path) || namespace.buckets().overlaps(path)) {
       return false;
     }
     Inode root = find(delegation);

@@ -67,7 +67,10 @@ public final class Namespace {
   private final RestoreTable restores = new RestoreTable();
   private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
   private final ScheduleTable schedules = new ScheduleTable(this);
-  private final SnapshotLocks snapshotLocks = new SnapshotLocks(this);
+  private final LockClock lockClock = new LockClock();
+  private final SnapshotLocks snapshotLocks = new SnapshotLocks(this, lockClock);
+  private final ObjectLocks objectLocks;
+  public final ObjectLockGuard lockGuard = new ObjectLockGuard(this);
   private final BucketTable buckets = new BucketTable(this);
   private final BucketVersions versions = new BucketVersions(this);
   public final InodeTree tree;
@@ -89,6 +92,7 @@ public final class Namespace {
     removals = new Removals(this);
     quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
+    objectLocks = new ObjectLocks(this, chunks, lockClock);
     root =
         new Inode.Directory(
             ROOT.value(), new byte[0], InodeAttributes.ofDirectory(DIRECTORY_MODE), 0);
@@ -104,6 +108,7 @@ public final class Namespace {
     removals = new Removals(this);
     quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
+    objectLocks = new ObjectLocks(this, chunks, lockClock);
     lastIndex = source.number();
     new InodeCodec().readAll(source, inodes, tree);
     root = InodeCodec.directory(inodes, ROOT.value());
@@ -128,6 +133,7 @@ public final class Namespace {
     if (source.format() >= 13) {
       buckets.read(source);
       trash.readKept(source, inodes);
+      objectLocks.read(source);
     }
   }
 
@@ -375,6 +381,14 @@ public final class Namespace {
 
   public SnapshotLocks snapshotLocks() {
     return snapshotLocks;
+  }
+
+  public LockClock lockClock() {
+    return lockClock;
+  }
+
+  public ObjectLocks objectLocks() {
+    return objectLocks;
   }
 
   public BucketTable buckets() {
@@ -871,6 +885,7 @@ public final class Namespace {
     if (has(Feature.OBJECT_VERSIONS)) {
       buckets.capture(snapshot);
       trash.captureKept(snapshot);
+      objectLocks.capture(snapshot);
     }
   }
 
@@ -924,6 +939,7 @@ public final class Namespace {
     holds.invariant(this);
     snapshotLocks.invariant();
     buckets.invariant();
+    objectLocks.invariant();
     tree.links.invariant(inodes);
     tree.retained.invariant(
         inodes,

@@ -298,6 +298,7 @@ public final class Removals {
   Inode putBack(Trash.Entry entry, Inode.Directory parent, long wallMillis) {
     Inode inode = namespace.known(entry.inode());
     Inode named = inode.named();
+    namespace.lockGuard.checkArrival(inode, entry.path());
     namespace.quotas().checkMove(inode, 0, parent, null);
     boolean exposed = wouldExpose(inode, parent);
     if (exposed && inode instanceof Inode.Link && namespace.placeOf(named) == Place.VISIBLE) {
@@ -422,6 +423,7 @@ public final class Removals {
     holds.remove(inode.id);
     namespace.formerAncestors.remove(inode);
     namespace.evicted.forget(inode);
+    namespace.objectLocks().forget(inode);
     namespace.restores().forget(inode.id);
     namespace.references().forget(inode.id);
     namespace.erasurePolicies().forget(inode.id);

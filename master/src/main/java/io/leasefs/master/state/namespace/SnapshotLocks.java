@@ -2,7 +2,6 @@ package io.leasefs.master.state.namespace;
 
 import static com.google.common.base.Preconditions.checkState;
 
-import com.google.common.collect.Sets;
 import com.google.common.collect.Streams;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
@@ -15,67 +14,37 @@ import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.Map;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 
-/**
- * The locks on snapshots and on schedules, and the logged clock by which they end.
- *
- * <p>The clock is the sum of the time that leaders have measured on their monotonic clocks. Its
- * last logged reading is some seconds old, so a lock that counted from there would end early. A
- * lock therefore starts with the first reading that was taken after the lock had been applied.
- */
+/** The locks on snapshots and on schedules. */
 public final class SnapshotLocks {
   /** Keeps the arithmetic far from an overflow. Leaders have a lower limit of their own. */
   public static final Duration MAX = Duration.ofDays(7_320);
 
-  /** A duration that has yet to start, and the ordinal of the entry that asked for it. */
-  private record Request(long millis, long ordinal) {}
-
-  private record End(long millis, long inode) {}
-
-  // The keys are the roots of snapshots, and the directories of schedules.
-  private final NavigableMap<Long, Request> requested = new TreeMap<>();
-  private final NavigableMap<Long, End> running = new TreeMap<>();
-  private final NavigableSet<End> ends =
-      new TreeSet<>(Comparator.comparingLong(End::millis).thenComparingLong(End::inode));
+  /** The keys are the roots of snapshots, and the directories of schedules. */
+  private final LockDeadlines deadlines;
 
   /** For each directory whose schedule locks its snapshots, the duration that was asked for. */
   private final NavigableMap<Long, Long> lockingSchedules = new TreeMap<>();
 
   private final Namespace namespace;
-  private long clockMillis;
+  private final LockClock clock;
 
-  SnapshotLocks(Namespace namespace) {
+  SnapshotLocks(Namespace namespace, LockClock clock) {
     this.namespace = namespace;
+    this.clock = clock;
+    this.deadlines = clock.newDeadlines(Integer.MAX_VALUE);
   }
 
   public boolean isEmpty() {
-    return requested.isEmpty() && running.isEmpty();
-  }
-
-  public long clockMillis() {
-    return clockMillis;
-  }
-
-  /** Whether this reading of the clock would start or end a lock. */
-  public boolean awaits(long readingMillis) {
-    return !requested.isEmpty() || (!ends.isEmpty() && ends.first().millis <= readingMillis);
+    return deadlines.isEmpty();
   }
 
   /** How long a snapshot, or the schedule of a directory, stays locked; 0 if it is not locked. */
   public long leftMillis(Inode inode) {
-    Request request = requested.get(inode.id);
-    End end = running.get(inode.id);
-    return Math.max(
-        request == null ? 0 : request.millis, end == null ? 0 : end.millis - clockMillis);
+    return deadlines.leftMillis(inode.id);
   }
 
   /** How long a directory's schedule locks a snapshot that it keeps this long; 0 if not at all. */
@@ -150,10 +119,7 @@ public final class SnapshotLocks {
 
   /** Adds a lock. An existing one that lasts longer stays. */
   public void lock(Inode inode, long millis, long ordinal) {
-    requested.merge(
-        inode.id,
-        new Request(millis, ordinal),
-        (old, _) -> new Request(Math.max(old.millis, millis), ordinal));
+    deadlines.lock(inode.id, millis, ordinal);
   }
 
   /** Locks a directory's schedule, and has it lock its snapshots from now on. */
@@ -185,81 +151,44 @@ public final class SnapshotLocks {
     lockingSchedules.remove(directory.id);
   }
 
-  /** Applies a reading that a leader took after it had applied the entry with this ordinal. */
-  public void advance(long readingMillis, long readAfter) {
-    clockMillis = Math.max(clockMillis, readingMillis);
-    requested.forEach(
-        (inode, request) -> {
-          if (request.ordinal <= readAfter) {
-            extend(inode, clockMillis + request.millis);
-          }
-        });
-    requested.values().removeIf(request -> request.ordinal <= readAfter);
-    while (!ends.isEmpty() && ends.first().millis <= clockMillis) {
-      running.remove(ends.removeFirst().inode);
-    }
-  }
-
-  private void extend(long inode, long endMillis) {
-    End end = new End(endMillis, inode);
-    End old = running.getOrDefault(inode, end);
-    if (old.millis <= endMillis) {
-      ends.remove(old);
-      ends.add(end);
-      running.put(inode, end);
-    }
-  }
-
   // ---------------------------------------------------------------- checkpoint
 
   void capture(StateSnapshot snapshot) {
     if (namespace.has(Feature.LOCKED_SNAPSHOTS)) {
-      snapshot.add(this::write);
+      snapshot.add(sink -> sink.number(clock.millis()));
+      deadlines.capture(snapshot);
+      snapshot.add(this::writeSchedules);
     }
   }
 
-  private void write(StateSink sink) {
-    sink.number(clockMillis);
-    write(sink, running, end -> sink.number(end.millis));
-    write(
-        sink,
-        requested,
-        request -> {
-          sink.number(request.millis);
-          sink.number(request.ordinal);
-        });
-    write(sink, lockingSchedules, sink::number);
-  }
-
-  private static <T> void write(StateSink sink, Map<Long, T> rows, Consumer<T> writer) {
-    sink.number(rows.size());
-    rows.forEach(
-        (inode, row) -> {
-          sink.number(inode);
-          writer.accept(row);
+  private void writeSchedules(StateSink sink) {
+    sink.number(lockingSchedules.size());
+    lockingSchedules.forEach(
+        (directory, millis) -> {
+          sink.number(directory);
+          sink.number(millis);
         });
   }
 
   void read(StateSource source) {
     if (source.format() >= 12) {
-      clockMillis = source.number();
-      read(source, inode -> extend(inode, source.number()));
-      read(source, inode -> requested.put(inode, new Request(source.number(), source.number())));
-      read(source, inode -> lockingSchedules.put(inode, source.number()));
+      clock.advance(source.number(), 0);
+      deadlines.read(source, this::checkedDirectory);
+      for (long left = source.number(); left > 0; left--) {
+        lockingSchedules.put(checkedDirectory(source.number()), source.number());
+      }
     }
   }
 
-  private void read(StateSource source, LongConsumer reader) {
-    for (long left = source.number(); left > 0; left--) {
-      reader.accept(InodeCodec.directory(namespace.inodes, source.number()).id);
-    }
+  private long checkedDirectory(long id) {
+    return InodeCodec.directory(namespace.inodes, id).id;
   }
 
   /** Throws if anything that is locked has been deleted, or if an index is wrong. */
   void invariant() {
     namespace.snapshots().invariant();
-    checkState(ends.equals(new HashSet<>(running.values())), "%s, but %s", running, ends);
-    for (long id : Sets.union(requested.keySet(), running.keySet())) {
+    deadlines.invariant();
+    for (long id : deadlines.inodes()) {
       Inode inode = namespace.known(id);
       boolean snapshot = inode.parent != null && inode.parent.holdsSnapshots();
       checkState(

@@ -196,6 +196,12 @@ final class CopyRules {
     }
     Inode.Directory snapshot = requireSnapshot(namespace, access, copy.source());
     Inode.Directory directory = namespace.requireDirectory(target);
+    if (namespace.buckets().overlaps(target)) {
+      throw LeaseFsException.at(
+          target.text(),
+          ErrorCode.INVALID_ARGUMENT,
+          "overlaps a versioned bucket; use 'leasefs restore', which keeps the versions of its files");
+    }
     if (!namespace.has(Feature.PRIVATE_NAMES)) {
       checkNoSnapshotsBelow(directory);
     }
@@ -252,6 +258,7 @@ final class CopyRules {
     if (parent.isWithin(source) || existing == source) {
       throw invalid(copy.source() + ": cannot be cloned into itself (" + target + ")");
     }
+    namespace.lockGuard.checkArrival(source, target);
     if (existing != null) {
       namespace.writers().checkReplaceWithToken(target, existing.id, 0);
       namespace.versions().checkReplace(namespace.requireEntry(target), source.isRegularFile());
@@ -280,6 +287,7 @@ final class CopyRules {
       access.require(target, file, FileMode.WRITE);
     }
     checkWritable(file, target);
+    namespace.lockGuard.checkUnlocked(target);
     if (!file.chunks.isEmpty()) {
       throw LeaseFsException.at(target.text(), ErrorCode.NOT_EMPTY, "is not empty");
     }

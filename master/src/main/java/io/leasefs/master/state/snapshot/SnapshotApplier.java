@@ -6,6 +6,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -391,6 +392,7 @@ public final class SnapshotApplier {
     namespace.privileged.beforeWrite(file, operation.call().caller());
     namespace.references().share(file);
     namespace.restores().markWritten(file.id);
+    namespace.objectLocks().closed(new FileId(file.id), operation.wallMillis());
     return file;
   }
 

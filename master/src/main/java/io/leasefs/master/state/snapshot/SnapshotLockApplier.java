@@ -27,7 +27,7 @@ public final class SnapshotLockApplier {
 
   public OperationResult.Value advance(Operation.AdvanceLockClock operation) {
     namespace.featureLevel().require(Feature.LOCKED_SNAPSHOTS);
-    locks.advance(operation.readingMillis(), operation.readAfter());
+    namespace.lockClock().advance(operation.readingMillis(), operation.readAfter());
     return OperationResult.Done.DONE;
   }
 }

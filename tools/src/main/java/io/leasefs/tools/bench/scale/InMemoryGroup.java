@@ -25,6 +25,7 @@ import io.leasefs.master.state.snapshot.SnapshotShares;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.ObjectLockLimits;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.TrashExpiry;
 import io.leasefs.server.events.EventLog;
@@ -131,7 +132,8 @@ final class InMemoryGroup {
         new ControlSettings.Retention(
             TrashExpiry.of(Duration.ofHours(6).toMillis()),
             Duration.ofHours(24).toNanos(),
-            ControlSettings.MAX_SNAPSHOT_LOCK),
+            ControlSettings.MAX_SNAPSHOT_LOCK,
+            ObjectLockLimits.DEFAULT),
         RepairDelays.defaults(TERMS),
         new ControlSettings.Limits(
             MAX_PENDING, ControlSettings.COPY_SLICE, CacheLimits.DEFAULT, SnapshotShares.SMALLEST),

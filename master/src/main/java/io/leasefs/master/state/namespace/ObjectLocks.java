@@ -1,0 +1,240 @@
+package io.leasefs.master.state.namespace;
+
+import static com.google.common.base.Preconditions.checkState;
+
+import io.leasefs.common.model.DefaultRetention;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.ObjectLock;
+import io.leasefs.common.model.Retention;
+import io.leasefs.common.model.RetentionMode;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The retentions and legal holds of files. {@link ObjectLockGuard} enforces them.
+ *
+ * <p>The date of a retention is only shown; a deadline on the {@link LockClock} ends it. Each mode
+ * has its own deadlines. Turning GOVERNANCE into COMPLIANCE therefore cannot end a lock earlier,
+ * and does not make a longer COMPLIANCE lock than the leader has admitted.
+ *
+ * <p>When an opening ends, its writes may still be in flight. A lock from that moment already
+ * refuses every change, but is shown only once the file's chunks are sealed, so the content of a
+ * file that shows a lock is final.
+ */
+public final class ObjectLocks {
+  /** A backup may give millions of files the same date. */
+  private static final int ENDS_PER_READING = 10_000;
+
+  private record Shown(long file, RetentionMode mode, long untilMillis) {}
+
+  private final NavigableMap<Long, Shown> retentions = new TreeMap<>();
+  private final NavigableSet<Long> legalHolds = new TreeSet<>();
+  private final LockDeadlines governance;
+  private final LockDeadlines compliance;
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+
+  ObjectLocks(Namespace namespace, ChunkTable chunks, LockClock clock) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+    governance = clock.newDeadlines(ENDS_PER_READING);
+    compliance = clock.newDeadlines(ENDS_PER_READING);
+  }
+
+  /** The lock in a file's status. */
+  ObjectLock shown(Inode.File file) {
+    return (retentions.containsKey(file.id) || isHeld(file)) && unsettledChunks(file).isEmpty()
+        ? new ObjectLock(retention(file), isHeld(file))
+        : ObjectLock.NONE;
+  }
+
+  /** The file's last retention, which may have ended. */
+  Optional<Retention> retention(Inode.File file) {
+    return Optional.ofNullable(retentions.get(file.id))
+        .map(shown -> new Retention(shown.mode, Instant.ofEpochMilli(shown.untilMillis)));
+  }
+
+  public boolean isLocked(Inode.File file) {
+    return isHeld(file) || leftMillis(file) > 0;
+  }
+
+  boolean isHeld(Inode.File file) {
+    return legalHolds.contains(file.id);
+  }
+
+  public long leftMillis(Inode.File file) {
+    return Math.max(governance.leftMillis(file.id), compliance.leftMillis(file.id));
+  }
+
+  long leftMillis(Inode.File file, RetentionMode mode) {
+    return deadlines(mode).leftMillis(file.id);
+  }
+
+  /** The chunks of a file that can accept writes, or will again while they are trimmed. */
+  public List<ChunkEntry> unsettledChunks(Inode.File file) {
+    return chunks.inUse(new FileId(file.id)).stream()
+        .map(chunks::get)
+        .filter(chunk -> !chunk.isShareable())
+        .toList();
+  }
+
+  /** The buckets with object lock in which a file has a live name or an old version. */
+  List<Inode.Directory> bucketsOf(Inode.File file) {
+    return namespace.tree.links.entries(file).stream()
+        .map(namespace.buckets()::bucketOf)
+        .filter(Objects::nonNull)
+        .filter(bucket -> namespace.buckets().of(bucket).objectLock())
+        .toList();
+  }
+
+  public int retainedCount(RetentionMode mode) {
+    return deadlines(mode).runningCount();
+  }
+
+  public int heldCount() {
+    return legalHolds.size();
+  }
+
+  private LockDeadlines deadlines(RetentionMode mode) {
+    return mode == RetentionMode.COMPLIANCE ? compliance : governance;
+  }
+
+  // ---------------------------------------------------------------- changing
+
+  /** Adds a retention. A deadline that is later stays. */
+  public void retain(Inode.File file, Retention retention, long millis) {
+    retentions.put(file.id, new Shown(file.id, retention.mode(), retention.until().toEpochMilli()));
+    deadlines(retention.mode()).lock(file.id, millis, namespace.versions().newOrdinal());
+  }
+
+  public void endRetention(Inode.File file) {
+    retentions.remove(file.id);
+    governance.remove(file.id);
+    compliance.remove(file.id);
+  }
+
+  public void setLegalHold(Inode.File file, boolean on) {
+    if (on) {
+      legalHolds.add(file.id);
+    } else {
+      legalHolds.remove(file.id);
+    }
+  }
+
+  /** Called when a file has been placed whole. If it is still open, {@link #closed} follows. */
+  public void placed(Inode entry, long wallMillis) {
+    Inode.Directory bucket = namespace.buckets().bucketOf(entry);
+    if (bucket != null && entry.named() instanceof Inode.File file) {
+      applyDefault(file, bucket, wallMillis);
+    }
+  }
+
+  /**
+   * Called when an opening of the file has ended, or the file has got content without one.
+   *
+   * @param wallMillis 0 if the entry has no time; the date then counts from the file's last change
+   */
+  public void closed(FileId id, long wallMillis) {
+    if (!namespace.buckets().isEmpty()
+        && namespace.find(id) instanceof Inode.File file
+        && (namespace.usage(file).lengthBytes() > 0 || !unsettledChunks(file).isEmpty())) {
+      bucketsOf(file).forEach(bucket -> applyDefault(file, bucket, wallMillis));
+    }
+  }
+
+  private void applyDefault(Inode.File file, Inode.Directory bucket, long wallMillis) {
+    DefaultRetention wanted = namespace.buckets().of(bucket).defaultRetention().orElse(null);
+    if (wanted != null
+        && file.linkTarget().isEmpty()
+        && leftMillis(file) == 0
+        && namespace.writers().openings(new FileId(file.id)).isEmpty()) {
+      long millis = wanted.duration().toMillis();
+      Instant until =
+          Instant.ofEpochMilli(
+              Math.max(0, wallMillis == 0 ? file.changedMillis : wallMillis) + millis);
+      retain(file, new Retention(wanted.mode(), until), millis);
+    }
+  }
+
+  /** Called when a version has been deleted. Other names of its file may be versions too. */
+  void deleted(Inode.File file) {
+    if (bucketsOf(file).isEmpty()) {
+      endRetention(file);
+    }
+  }
+
+  /** Called when an inode is purged. */
+  void forget(Inode inode) {
+    if (inode instanceof Inode.File file) {
+      endRetention(file);
+    }
+  }
+
+  // ---------------------------------------------------------------- checkpoint
+
+  void capture(StateSnapshot snapshot) {
+    snapshot.addList(
+        new ArrayList<>(retentions.values()),
+        (sink, shown) -> {
+          sink.number(shown.file);
+          sink.flag(shown.mode == RetentionMode.COMPLIANCE);
+          sink.number(shown.untilMillis);
+        });
+    snapshot.addList(new ArrayList<>(legalHolds), StateSink::number);
+    governance.capture(snapshot);
+    compliance.capture(snapshot);
+  }
+
+  void read(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      long file = file(source.number()).id;
+      RetentionMode mode = source.flag() ? RetentionMode.COMPLIANCE : RetentionMode.GOVERNANCE;
+      retentions.put(file, new Shown(file, mode, source.number()));
+    }
+    for (long left = source.number(); left > 0; left--) {
+      legalHolds.add(file(source.number()).id);
+    }
+    governance.read(source, id -> file(id).id);
+    compliance.read(source, id -> file(id).id);
+  }
+
+  private Inode.File file(long id) {
+    if (namespace.known(id) instanceof Inode.File file) {
+      return file;
+    }
+    throw new IllegalStateException("inode " + id + " has a lock, but is not a file");
+  }
+
+  /** Throws if a locked file is open for writing, or is no longer a version of a key. */
+  void invariant() {
+    for (LockDeadlines deadlines : List.of(governance, compliance)) {
+      deadlines.invariant();
+      checkState(retentions.keySet().containsAll(deadlines.inodes()), "a deadline has no date");
+    }
+    for (Set<Long> ids : List.of(retentions.keySet(), legalHolds)) {
+      for (long id : ids) {
+        Inode.File file = file(id);
+        checkState(
+            !isLocked(file)
+                || (namespace.placeOf(file) != FileEntry.Place.DELETING
+                    && !bucketsOf(file).isEmpty()
+                    && namespace.writers().openings(new FileId(id)).isEmpty()),
+            "the locked file %s is open, deleted or outside its bucket",
+            id);
+      }
+    }
+  }
+}
