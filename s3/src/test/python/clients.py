@@ -78,6 +78,9 @@ def setUpModule():
                        "--https-cert", certs / "gateway.crt", "--https-key", certs / "gateway.key"))
     secure = connect(https["endpoint"], str(certs / "ca.crt"))
 
+    os.environ["MC_CONFIG_DIR"] = str(scratch / "mc")
+    run("mc", "alias", "set", "leasefs", endpoint, ACCESS_KEY, SECRET_KEY)
+
     os.environ.update(
         RCLONE_CONFIG=os.devnull, RCLONE_RETRIES="1", RCLONE_LOW_LEVEL_RETRIES="1", RCLONE_CONFIG_LEASEFS_TYPE="s3",
         RCLONE_CONFIG_LEASEFS_PROVIDER="Other", RCLONE_CONFIG_LEASEFS_ENDPOINT=endpoint,
@@ -168,9 +171,7 @@ class Clients(unittest.TestCase):
 
     def test_the_documented_move_from_minio(self):
         source = start_minio()
-        os.environ["MC_CONFIG_DIR"] = str(scratch / "mc")
         run("mc", "alias", "set", "minio", source, ACCESS_KEY, SECRET_KEY)
-        run("mc", "alias", "set", "leasefs", endpoint, ACCESS_KEY, SECRET_KEY)
         minio = connect(source)
         minio.create_bucket(Bucket="data")
         objects = {"public/a b+ü": b"text", "empty": b"", "tmp/large": (tree / "large").read_bytes()}
@@ -198,6 +199,38 @@ class Clients(unittest.TestCase):
         run("mc", "mirror", "--preserve", "leasefs/data", scratch / "mirror")
         self.assertTrue(files_in(scratch / "mirror") == objects, "the mirror differs")
         run("mc", "rb", "--force", "leasefs/data")
+
+    def test_mc_undoes_changes_and_locks_versions(self):
+        key = "leasefs/versions/key"
+
+        def mc(*arguments):
+            return json.loads(run("mc", "--json", *arguments))
+
+        run("mc", "mb", "leasefs/versions")
+        run("mc", "version", "enable", "leasefs/versions")
+        self.assertEqual(mc("version", "info", "leasefs/versions")["versioning"]["status"], "Enabled")
+        for body in (b"first", b"second"):
+            plain.put_object(Bucket="versions", Key="key", Body=body)
+        run("mc", "rm", key)
+        for body in (b"second", b"first"):
+            run("mc", "undo", key)
+            self.assertEqual(run("mc", "cat", key), body)
+        run("mc", "version", "suspend", "leasefs/versions")
+        run("mc", "rb", "--force", "leasefs/versions")
+
+        key = "leasefs/locked/key"
+        run("mc", "mb", "--with-lock", "leasefs/locked")
+        run("mc", "retention", "set", "--default", "governance", "1d", "leasefs/locked")
+        self.assertEqual(mc("retention", "info", "--default", "leasefs/locked")["validity"], "1DAYS")
+        version = plain.put_object(Bucket="locked", Key="key", Body=b"kept")["VersionId"]
+        self.assertEqual(mc("retention", "info", key)["mode"], "GOVERNANCE")
+        run("mc", "retention", "set", "governance", "2d", key)
+        refused = subprocess.run(["mc", "rm", "--version-id", version, key], capture_output=True)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertEqual(run("mc", "cat", key), b"kept")
+        run("mc", "retention", "clear", key)
+        run("mc", "rm", "--version-id", version, key)
+        run("mc", "rb", "leasefs/locked")
 
     def test_pyarrow_writes_and_reads_parquet(self):
         plain.create_bucket(Bucket="parquet")

@@ -558,7 +558,8 @@ class UpgradeTest {
             false,
             Duration.ofDays(1),
             /* privateBuckets= */ false,
-            TrustedProxies.NONE);
+            TrustedProxies.NONE,
+            /* encryptedDisks= */ false);
     return S3Gateway.start(config);
   }
 

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param lifecycleDay how long a day of a lifecycle rule lasts
  * @param privateBuckets whether every new bucket has the ACL "private"
  * @param proxies whose headers describe the client
+ * @param encryptedDisks whether the operator has declared the cluster's disks encrypted
  */
 public record GatewayConfig(
     LeaseFsConfig cluster,
@@ -31,7 +32,8 @@ public record GatewayConfig(
     boolean allowAnonymous,
     Duration lifecycleDay,
     boolean privateBuckets,
-    TrustedProxies proxies) {
+    TrustedProxies proxies,
+    boolean encryptedDisks) {
 
   /** The default settings, with plain HTTP on free loopback ports. */
   public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key) {
@@ -53,7 +55,8 @@ public record GatewayConfig(
         false,
         Duration.ofDays(1),
         /* privateBuckets= */ false,
-        TrustedProxies.NONE);
+        TrustedProxies.NONE,
+        /* encryptedDisks= */ false);
   }
 
   public GatewayConfig withSkipTrash() {
@@ -69,6 +72,7 @@ public record GatewayConfig(
         allowAnonymous,
         lifecycleDay,
         privateBuckets,
-        proxies);
+        proxies,
+        encryptedDisks);
   }
 }

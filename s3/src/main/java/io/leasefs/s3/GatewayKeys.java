@@ -34,6 +34,8 @@ final class GatewayKeys {
       ConfigKey.onOff("allow-anonymous", "serve the unsigned requests that a policy allows");
   static final ConfigKey<Boolean> PRIVATE_BUCKETS =
       ConfigKey.onOff("private-buckets", "give new buckets mode 700");
+  static final ConfigKey<Boolean> ENCRYPTED_DISKS =
+      ConfigKey.onOff("encrypted-disks", "report every object as encrypted with AES256");
   static final ConfigKey<TrustedProxies> TRUSTED_PROXIES =
       ConfigKey.of(
               "trusted-proxies",
@@ -75,6 +77,7 @@ final class GatewayKeys {
             SKIP_TRASH,
             ALLOW_ANONYMOUS,
             PRIVATE_BUCKETS,
+            ENCRYPTED_DISKS,
             TRUSTED_PROXIES,
             LIFECYCLE_DAY,
             ServerKeys.LOG_FILE,

@@ -1,6 +1,7 @@
 package io.leasefs.s3;
 
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.api.Encryption;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Response;
@@ -31,6 +32,7 @@ final class RequestHandler extends Handler.Abstract {
             new BucketHosts(config),
             config.proxies(),
             config.allowAnonymous(),
+            new Encryption(config.encryptedDisks()),
             onLifecycleChange);
     this.metrics = metrics;
   }

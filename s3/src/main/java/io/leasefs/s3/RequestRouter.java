@@ -6,6 +6,7 @@ import io.leasefs.s3.access.Account;
 import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.access.BucketView;
 import io.leasefs.s3.access.ClusterErrors;
+import io.leasefs.s3.api.Encryption;
 import io.leasefs.s3.api.FormUpload;
 import io.leasefs.s3.api.Operation;
 import io.leasefs.s3.api.S3Call;
@@ -33,6 +34,7 @@ final class RequestRouter {
       BucketHosts hosts,
       TrustedProxies proxies,
       boolean allowAnonymous,
+      Encryption encryption,
       Runnable onLifecycleChange) {}
 
   private final Services services;
@@ -84,7 +86,7 @@ final class RequestRouter {
     FormUpload upload = new FormUpload(post, form, accounts.authenticator(), Instant.now());
     Authorizer admitted = admit(post, upload.accessKey(), SignatureKind.ofForm(form.fields()));
     label = "PostObject";
-    return upload.execute(admitted, exchange.origin() + post.rawPath());
+    return upload.execute(admitted, services.encryption(), exchange.origin() + post.rawPath());
   }
 
   private S3Response runOperation(S3Request signed) {
@@ -94,7 +96,13 @@ final class RequestRouter {
     Operation operation = Operation.of(merged, admitted.isAnonymous());
     label = operation.label();
     S3Response response =
-        S3Call.execute(operation, merged, caller.payload(), admitted, exchange.origin());
+        S3Call.execute(
+            operation,
+            merged,
+            caller.payload(),
+            admitted,
+            services.encryption(),
+            exchange.origin());
     if (operation == Operation.PUT_BUCKET_LIFECYCLE_CONFIGURATION) {
       services.onLifecycleChange().run();
     }

@@ -114,6 +114,12 @@ public final class S3Command extends BaseCommand {
   private @Nullable Boolean privateBuckets;
 
   @Option(
+      names = "--encrypted-disks",
+      description =
+          "Declare that the cluster's disks are encrypted, and accept requests for AES256.")
+  private @Nullable Boolean encryptedDisks;
+
+  @Option(
       names = "--trusted-proxies",
       paramLabel = "CIDR,...",
       description = "Accept X-Forwarded-For and X-Forwarded-Proto from these addresses.")
@@ -242,6 +248,7 @@ public final class S3Command extends BaseCommand {
     add(flags, GatewayKeys.SKIP_TRASH, skipTrash);
     add(flags, GatewayKeys.ALLOW_ANONYMOUS, allowAnonymous);
     add(flags, GatewayKeys.PRIVATE_BUCKETS, privateBuckets);
+    add(flags, GatewayKeys.ENCRYPTED_DISKS, encryptedDisks);
     add(flags, GatewayKeys.TRUSTED_PROXIES, trustedProxies);
     add(flags, GatewayKeys.LIFECYCLE_DAY, lifecycleDay);
     add(flags, ServerKeys.ADMIN, admin);
@@ -281,7 +288,8 @@ public final class S3Command extends BaseCommand {
         config.get(GatewayKeys.ALLOW_ANONYMOUS),
         config.get(GatewayKeys.LIFECYCLE_DAY),
         config.get(GatewayKeys.PRIVATE_BUCKETS),
-        config.get(GatewayKeys.TRUSTED_PROXIES));
+        config.get(GatewayKeys.TRUSTED_PROXIES),
+        config.get(GatewayKeys.ENCRYPTED_DISKS));
   }
 
   private List<AccessKey> keys(Config config, boolean secure) {

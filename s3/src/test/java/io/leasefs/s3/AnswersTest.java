@@ -159,7 +159,7 @@ class AnswersTest {
     "DELETE, other, 501",
     "PUT, website, 501",
     "PUT, encryption, 501",
-    "PUT, object-lock, 501"
+    "PUT, replication, 501"
   })
   void onlyReadsIgnoreUnknownParameters(String method, String name, int status) throws IOException {
     assertThat(new RawRequest(method, "/" + bucket, Map.of(name, "true")).send(""))

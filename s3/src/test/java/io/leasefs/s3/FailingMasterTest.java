@@ -24,11 +24,13 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.Quota;
 import io.leasefs.s3.access.Account;
 import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.access.SettingsReader;
 import io.leasefs.s3.access.User;
+import io.leasefs.s3.api.Encryption;
 import io.leasefs.s3.api.Operation;
 import io.leasefs.s3.api.S3Call;
 import io.leasefs.s3.auth.Payload;
@@ -294,7 +296,7 @@ class FailingMasterTest {
                 new ObjectKey(new Bucket(bucket), KEY),
                 id,
                 parts,
-                new WriteCondition(Optional.empty(), Optional.empty()));
+                new WriteCondition(Optional.empty(), Optional.empty(), ObjectLock.NONE));
 
     assertThat(object.size()).isEqualTo(4);
   }
@@ -337,7 +339,8 @@ class FailingMasterTest {
             Optional.of(new Account("key", "secret", user, store, Optional.empty(), false)),
             Map.of());
     try (S3Response response =
-        S3Call.execute(Operation.of(request, false), request, payload, access, "")) {
+        S3Call.execute(
+            Operation.of(request, false), request, payload, access, new Encryption(false), "")) {
       ByteBuffer text = ByteBuffer.allocate((int) response.length());
       response.body().fill(text);
       return UTF_8.decode(text.flip()).toString();

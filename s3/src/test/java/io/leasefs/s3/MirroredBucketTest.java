@@ -101,7 +101,8 @@ class MirroredBucketTest {
                   /* allowAnonymous= */ true,
                   /* lifecycleDay= */ Duration.ofSeconds(5),
                   /* privateBuckets= */ false,
-                  TrustedProxies.NONE));
+                  TrustedProxies.NONE,
+                  /* encryptedDisks= */ false));
       Credentials admin = cluster.clientConfig().credentials().orElseThrow();
       run(
           0,

@@ -117,7 +117,8 @@ class ReloadTest {
                 false,
                 Duration.ofDays(1),
                 /* privateBuckets= */ false,
-                TrustedProxies.NONE))) {
+                TrustedProxies.NONE,
+                /* encryptedDisks= */ false))) {
       Files.write(served.cert(), Files.readAllBytes(renewed.cert()));
       gateway.reload();
       assertThat(subject(gateway, client)).contains("CN=old");

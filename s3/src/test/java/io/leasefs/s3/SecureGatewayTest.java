@@ -67,7 +67,8 @@ class SecureGatewayTest {
                       false,
                       Duration.ofDays(1),
                       /* privateBuckets= */ false,
-                      TrustedProxies.NONE));
+                      TrustedProxies.NONE,
+                      /* encryptedDisks= */ false));
           S3Client alice = TestGateways.client(gateway, keys.get(0)).build();
           S3Client bob = TestGateways.client(gateway, keys.get(1)).build()) {
         for (int size : new int[] {1, 300_000}) {
@@ -125,6 +126,14 @@ class SecureGatewayTest {
         assertThat(admin.trash()).isEmpty();
 
         oldVersionsKeepTheirPermissions(admin, alice, bob);
+
+        // Alice may create buckets, but the masters do not let her lock.
+        admin.setMode("/", 01777);
+        assertFails(
+            "AccessDenied",
+            () -> alice.createBucket(it -> it.bucket("locked").objectLockEnabledForBucket(true)));
+        assertThat(admin.entries("/")).noneMatch(entry -> entry.path().name().equals("locked"));
+        alice.createBucket(it -> it.bucket("locked"));
       }
     }
   }

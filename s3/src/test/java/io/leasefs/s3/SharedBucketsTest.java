@@ -94,7 +94,8 @@ class SharedBucketsTest {
                 true,
                 Duration.ofDays(1),
                 /* privateBuckets= */ false,
-                TrustedProxies.NONE));
+                TrustedProxies.NONE,
+                /* encryptedDisks= */ false));
     alice = TestGateways.client(gateway, accessKeys.get(0)).build();
     bob = TestGateways.client(gateway, accessKeys.get(1)).build();
     directory("/public", "alice", "", 0755);

@@ -84,7 +84,8 @@ final class TestGateways implements BeforeAllCallback {
                 true,
                 Duration.ofDays(1),
                 /* privateBuckets= */ false,
-                TrustedProxies.NONE));
+                TrustedProxies.NONE,
+                /* encryptedDisks= */ false));
     second = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
     guest = client(gateway, GUEST).build();
     s3 = client(gateway, KEY).build();
@@ -95,7 +96,10 @@ final class TestGateways implements BeforeAllCallback {
         .forEach(resource -> store.put(resource, resource));
   }
 
-  /** Starts a further gateway, which creates private buckets and trusts a proxy on this host. */
+  /**
+   * Starts a further gateway, which creates private buckets, trusts a proxy on this host and has
+   * encrypted disks.
+   */
   static S3Gateway startWith(AccessKey... keys) {
     ServerAddress free = new ServerAddress("127.0.0.1", 0);
     return S3Gateway.start(
@@ -111,7 +115,8 @@ final class TestGateways implements BeforeAllCallback {
             true,
             Duration.ofDays(1),
             true,
-            TrustedProxies.parse("127.0.0.1, 10.0.0.0/8")));
+            TrustedProxies.parse("127.0.0.1, 10.0.0.0/8"),
+            /* encryptedDisks= */ true));
   }
 
   /** The client never retries, so that it hides no failure. */

@@ -74,7 +74,8 @@ public record BucketSettings(
                 bucket,
                 Setting.POLICY,
                 it ->
-                    BucketPolicy.parse(it.document(), it.bucketName(), Buckets.isVersioned(bucket)),
+                    BucketPolicy.parseStored(
+                        it.document(), it.bucketName(), Buckets.isVersioned(bucket)),
                 BucketPolicy.DENY_ALL)
             .orElse(NONE.policy),
         StoredSetting.of(bucket, Setting.POLICY).map(it -> it.accessKey(bucket)).orElse(""),

@@ -56,6 +56,8 @@ public record KeyLimits(List<Scope> scopes, boolean followsPolicies) {
             GET_BUCKET_VERSIONING,
             GET_BUCKET_OBJECT_LOCK_CONFIGURATION ->
             true;
+        // A stolen key of a backup program must not be able to delete what it has locked.
+        case BYPASS_GOVERNANCE_RETENTION -> false;
         case CREATE_BUCKET -> writable && (prefix.isEmpty() || bucketExists);
         default ->
             action.isGrantable() && path.startsWith(prefix) && (writable || action.onlyReads());

@@ -74,7 +74,16 @@ final class BucketOperations {
     if (!tags.isEmpty()) {
       var _ = call.access().onBucket(Action.PUT_BUCKET_TAGGING, call.bucket(), Map.of());
     }
-    call.store().buckets().create(call.bucket(), locationIn(configuration), isPrivate(call));
+    boolean withLock = LockHeaders.enablesLock(call.request());
+    if (withLock) {
+      for (Action action :
+          List.of(Action.PUT_BUCKET_VERSIONING, Action.PUT_BUCKET_OBJECT_LOCK_CONFIGURATION)) {
+        var _ = call.access().onBucket(action, call.bucket(), Map.of());
+      }
+    }
+    call.store()
+        .buckets()
+        .create(call.bucket(), locationIn(configuration), isPrivate(call), withLock);
     // An existing bucket may lack its tags because an earlier attempt failed here.
     if (!tags.isEmpty() && call.store().buckets().setting(call.bucket(), Setting.TAGS).isEmpty()) {
       FileStatus bucket = call.store().buckets().require(call.bucket());

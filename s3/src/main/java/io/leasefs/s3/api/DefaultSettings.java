@@ -54,11 +54,6 @@ final class DefaultSettings {
     return UnsupportedHeaders.noAcls(S3Error.ACCESS_CONTROL_LIST_NOT_SUPPORTED);
   }
 
-  static S3Exception noObjectLock(S3Call call) {
-    call.store().stat(call.key());
-    return S3Error.INVALID_REQUEST.exception("The bucket has no object lock configuration.");
-  }
-
   private static S3Response ofBucket(S3Call call, XmlWriter document) {
     call.store().buckets().require(call.bucket());
     return S3Response.of(document);

@@ -41,7 +41,7 @@ final class DeleteOperations {
   private static Deletion delete(
       S3Call call, ObjectStore store, ObjectKey key, DeleteCondition condition) {
     if (call.access().view(key.bucket()).isVersioned() && !key.isDirectory()) {
-      return store.deleteVersion(key, condition, /* bypassGovernance= */ false);
+      return store.deleteVersion(key, condition, LockHeaders.bypasses(call, key, store));
     }
     store.delete(key, condition);
     return Deletion.of(key);

@@ -116,9 +116,9 @@ public final class FormUpload {
   }
 
   /** Stores the file, and answers as the form asks. Takes the URL to which it was posted. */
-  public S3Response execute(Authorizer access, String url) {
+  public S3Response execute(Authorizer access, Encryption encryption, String url) {
     try (S3Response stored =
-        S3Call.execute(Operation.PUT_OBJECT, put, Payload.unsigned(put), access, "")) {
+        S3Call.execute(Operation.PUT_OBJECT, put, Payload.unsigned(put), access, encryption, "")) {
       String etag = stored.headers().getOrDefault("ETag", "");
       String location =
           url + (url.endsWith("/") ? "" : "/") + PercentEncoding.encodePath(put.key());

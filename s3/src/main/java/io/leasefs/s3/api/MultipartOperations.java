@@ -42,6 +42,7 @@ final class MultipartOperations {
                 call.ownPrefix(),
                 ObjectHeaders.of(request),
                 TagOperations.sent(call),
+                LockHeaders.sent(call),
                 algorithm,
                 isFullObject(request, algorithm));
     S3Response response =

@@ -49,8 +49,10 @@ final class Permissions {
     return switch (action) {
       case PUT_OBJECT, ABORT_MULTIPART_UPLOAD, LIST_MULTIPART_UPLOAD_PARTS ->
           step.apply(permit.choose(store -> store.mayCreate(key)));
-      case PUT_OBJECT_TAGGING, PUT_OBJECT_VERSION_TAGGING ->
+      case PUT_OBJECT_TAGGING, PUT_OBJECT_VERSION_TAGGING, PUT_OBJECT_LEGAL_HOLD ->
           step.apply(permit.choose(store -> store.mayModify(key)));
+      // Its body can be read only once, so the operation tries the identities itself.
+      case PUT_OBJECT_RETENTION -> step.apply(permit.choose(_ -> true));
       default -> permit.attempt(step);
     };
   }
@@ -102,6 +104,8 @@ final class Permissions {
       case PUT_BUCKET_OWNERSHIP_CONTROLS, DELETE_BUCKET_OWNERSHIP_CONTROLS ->
           Action.PUT_BUCKET_OWNERSHIP_CONTROLS;
       case PUT_BUCKET_POLICY -> Action.PUT_BUCKET_POLICY;
+      case PUT_BUCKET_ENCRYPTION, DELETE_BUCKET_ENCRYPTION -> Action.PUT_ENCRYPTION_CONFIGURATION;
+      case PUT_OBJECT_LOCK_CONFIGURATION -> Action.PUT_BUCKET_OBJECT_LOCK_CONFIGURATION;
       case PUT_BUCKET_TAGGING, DELETE_BUCKET_TAGGING -> Action.PUT_BUCKET_TAGGING;
       case PUT_PUBLIC_ACCESS_BLOCK, DELETE_PUBLIC_ACCESS_BLOCK ->
           Action.PUT_BUCKET_PUBLIC_ACCESS_BLOCK;
@@ -146,6 +150,8 @@ final class Permissions {
       case ABORT_MULTIPART_UPLOAD -> Action.ABORT_MULTIPART_UPLOAD;
       case LIST_PARTS -> Action.LIST_MULTIPART_UPLOAD_PARTS;
       case PUT_OBJECT_ACL -> Action.PUT_OBJECT_ACL;
+      case PUT_OBJECT_LEGAL_HOLD -> Action.PUT_OBJECT_LEGAL_HOLD;
+      case PUT_OBJECT_RETENTION -> Action.PUT_OBJECT_RETENTION;
       case PUT_OBJECT_TAGGING ->
           versioned ? Action.PUT_OBJECT_VERSION_TAGGING : Action.PUT_OBJECT_TAGGING;
       case GET_OBJECT_ATTRIBUTES ->

@@ -81,6 +81,7 @@ final class ReadOperations {
                 call.store())) {
       response.header("x-amz-tagging-count", tags.values().size());
     }
+    LockHeaders.add(response, call, object.status().objectLock());
     ByteRange sent = range.orElse(new ByteRange(0, object.size()));
     return call.withExpiry(response, object).body(sent.length(), content.apply(sent));
   }

@@ -88,6 +88,11 @@ final class RequestContent implements Content {
         call, MAX_OBJECT_BYTES, ChecksumHeaders.sent(call.request()), required, headers);
   }
 
+  /** Reads, verifies and parses an XML body. */
+  static XmlElement xml(S3Call call, String root) {
+    return XmlElement.parse(document(call, ChecksumHeaders.sent(call.request())), root);
+  }
+
   /** Reads and verifies an XML body, which {@code checksum} covers if it is present. */
   static byte[] document(S3Call call, Optional<Checksum> checksum) {
     RequestContent content =

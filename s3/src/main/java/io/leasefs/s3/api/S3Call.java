@@ -26,7 +26,12 @@ public record S3Call(
 
   /** Authorizes and runs an authenticated request. */
   public static S3Response execute(
-      Operation operation, S3Request request, Payload payload, Authorizer access, String origin) {
+      Operation operation,
+      S3Request request,
+      Payload payload,
+      Authorizer access,
+      Encryption encryption,
+      String origin) {
     if (!request.bucket().isEmpty()) {
       access.checkReach(new Bucket(request.bucket()));
       request
@@ -37,10 +42,14 @@ public record S3Call(
         operation,
         request,
         access,
-        store -> new S3Call(request, payload, store, access, origin).run(operation));
+        store ->
+            encryption.describe(
+                operation,
+                new S3Call(request, payload, store, access, origin).run(operation, encryption)));
   }
 
-  private S3Response run(Operation operation) {
+  private S3Response run(Operation operation, Encryption encryption) {
+    encryption.check(operation, request);
     UnsupportedHeaders.check(request);
     return switch (operation) {
       case LIST_BUCKETS -> BucketOperations.list(this);
@@ -58,9 +67,9 @@ public record S3Call(
           DefaultSettings.emptyList(this, "ListBucketAnalyticsConfigurationResult");
       case GET_BUCKET_CORS ->
           SettingOperations.get(this, Setting.CORS, S3Error.NO_SUCH_CORS_CONFIGURATION);
-      case GET_BUCKET_ENCRYPTION ->
-          throw DefaultSettings.absent(
-              this, S3Error.SERVER_SIDE_ENCRYPTION_CONFIGURATION_NOT_FOUND_ERROR);
+      case GET_BUCKET_ENCRYPTION -> encryption.getDefault(this);
+      case PUT_BUCKET_ENCRYPTION -> encryption.putDefault(this);
+      case DELETE_BUCKET_ENCRYPTION -> encryption.deleteDefault(this);
       case GET_BUCKET_INTELLIGENT_TIERING_CONFIGURATION ->
           DefaultSettings.emptyList(this, "ListBucketIntelligentTieringConfigurationsOutput");
       case GET_BUCKET_INVENTORY_CONFIGURATION ->
@@ -80,8 +89,8 @@ public record S3Call(
       case GET_BUCKET_TAGGING -> SettingOperations.get(this, Setting.TAGS, S3Error.NO_SUCH_TAG_SET);
       case GET_BUCKET_WEBSITE ->
           throw DefaultSettings.absent(this, S3Error.NO_SUCH_WEBSITE_CONFIGURATION);
-      case GET_OBJECT_LOCK_CONFIGURATION ->
-          throw DefaultSettings.absent(this, S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND_ERROR);
+      case GET_OBJECT_LOCK_CONFIGURATION -> LockOperations.getConfiguration(this);
+      case PUT_OBJECT_LOCK_CONFIGURATION -> LockOperations.putConfiguration(this);
       case GET_PUBLIC_ACCESS_BLOCK ->
           SettingOperations.get(
               this, Setting.PUBLIC_ACCESS_BLOCK, S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION);
@@ -111,7 +120,10 @@ public record S3Call(
       case DELETE_OBJECT_TAGGING -> TagOperations.delete(this);
       case GET_OBJECT_ATTRIBUTES -> AttributeOperations.get(this);
       case GET_OBJECT_ACL -> DefaultSettings.objectAcl(this);
-      case GET_OBJECT_LEGAL_HOLD, GET_OBJECT_RETENTION -> throw DefaultSettings.noObjectLock(this);
+      case GET_OBJECT_LEGAL_HOLD -> LockOperations.getLegalHold(this);
+      case PUT_OBJECT_LEGAL_HOLD -> LockOperations.putLegalHold(this);
+      case GET_OBJECT_RETENTION -> LockOperations.getRetention(this);
+      case PUT_OBJECT_RETENTION -> LockOperations.putRetention(this);
       case PUT_OBJECT -> WriteOperations.put(this);
       case COPY_OBJECT -> WriteOperations.copy(this);
       case DELETE_OBJECT -> DeleteOperations.one(this);

@@ -174,7 +174,7 @@ final class SettingOperations {
   }
 
   /** The directory whose owner and policy have been checked, even if another has its name now. */
-  private static FileStatus directory(S3Call call) {
+  static FileStatus directory(S3Call call) {
     return call.access().view(call.bucket()).directory().orElseThrow(call.bucket()::missing);
   }
 

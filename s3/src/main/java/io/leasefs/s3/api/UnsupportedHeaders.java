@@ -11,9 +11,8 @@ import java.util.Set;
 final class UnsupportedHeaders {
   private static final List<String> PREFIXES =
       List.of(
-          "x-amz-server-side-encryption",
+          "x-amz-server-side-encryption-",
           "x-amz-copy-source-server-side-encryption",
-          "x-amz-object-lock-",
           "x-amz-website-redirect-location",
           "x-amz-write-offset-bytes",
           "x-amz-if-match-initiated-time",
@@ -23,7 +22,7 @@ final class UnsupportedHeaders {
   private static final Map<String, Set<String>> DEFAULTS =
       Map.of(
           "x-amz-storage-class", Set.of("", "STANDARD"),
-          "x-amz-bucket-object-lock-enabled", Set.of("false", "False"),
+          "x-amz-server-side-encryption-bucket-key-enabled", Set.of("false", "False"),
           "x-amz-object-ownership", Set.of("BucketOwnerEnforced"));
 
   private static final Set<String> PRIVATE_ACLS =

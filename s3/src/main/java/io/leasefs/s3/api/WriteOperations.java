@@ -26,8 +26,7 @@ final class WriteOperations {
       return skipDirectory(call);
     }
     StoredObject object =
-        call.store()
-            .put(call.key(), RequestContent.ofObject(call), WriteCondition.of(call.request()));
+        call.store().put(call.key(), RequestContent.ofObject(call), conditionOf(call));
     return call.withStored(
         ChecksumHeaders.add(S3Response.ok().header("ETag", object.quotedEtag()), object), object);
   }
@@ -64,7 +63,7 @@ final class WriteOperations {
                   replacesTags
                       ? TagOperations.sent(call)
                       : TagOperations.permitted(call, CopySource.tags(call, source)));
-      WriteCondition condition = WriteCondition.of(request);
+      WriteCondition condition = conditionOf(call);
       boolean needsChecksum =
           algorithm.isPresent() && !algorithm.equals(metadata.checksum().map(Checksum::algorithm));
       StoredObject copy =
@@ -84,6 +83,10 @@ final class WriteOperations {
           S3Response.of(ChecksumHeaders.addWithType(copied("CopyObjectResult", copy), copy));
       return call.withStored(VersionOperations.withSourceVersion(response, call, source), copy);
     }
+  }
+
+  private static WriteCondition conditionOf(S3Call call) {
+    return WriteCondition.of(call.request()).withLock(LockHeaders.sent(call));
   }
 
   static XmlWriter copied(String root, StoredObject copy) {

@@ -13,19 +13,17 @@ import java.util.regex.Pattern;
 final class AbsentActions {
   private static final String NAMES =
       """
-      BypassGovernanceRetention CreateJob DeleteBucketWebsite DeleteJobTagging DescribeJob
-      ForceDeleteBucket GetAccountPublicAccessBlock GetBucketAbac GetDataAccess GetJobTagging
-      GetObjectTorrent GetObjectVersionForReplication GetObjectVersionTorrent InitiateReplication
+      CreateJob DeleteBucketWebsite DeleteJobTagging DescribeJob ForceDeleteBucket
+      GetAccountPublicAccessBlock GetBucketAbac GetDataAccess GetJobTagging GetObjectTorrent
+      GetObjectVersionForReplication GetObjectVersionTorrent InitiateReplication
       ListAllMyBuckets ListJobs ListTagsForResource ListenBucketNotification ListenNotification
       ObjectOwnerOverrideToBucketOwner PauseReplication PutAccelerateConfiguration
       PutAccountPublicAccessBlock PutAnalyticsConfiguration PutBucketAbac PutBucketLogging
-      PutBucketNotification PutBucketObjectLockConfiguration PutBucketRequestPayment
-      PutBucketWebsite PutEncryptionConfiguration
+      PutBucketNotification PutBucketRequestPayment PutBucketWebsite
       PutIntelligentTieringConfiguration PutInventoryConfiguration PutJobTagging
-      PutMetricsConfiguration PutObjectFanOut PutObjectLegalHold PutObjectRetention
-      PutObjectVersionAcl PutReplicationConfiguration ReplicateDelete ReplicateObject
-      ReplicateTags ResetBucketReplicationState RestoreObject TagResource UntagResource
-      UpdateJobPriority UpdateJobStatus UpdateObjectEncryption""";
+      PutMetricsConfiguration PutObjectFanOut PutObjectVersionAcl PutReplicationConfiguration
+      ReplicateDelete ReplicateObject ReplicateTags ResetBucketReplicationState RestoreObject
+      TagResource UntagResource UpdateJobPriority UpdateJobStatus UpdateObjectEncryption""";
 
   /** Features with many actions each. */
   private static final Pattern FAMILIES =

@@ -33,12 +33,20 @@ public final class BucketPolicy {
 
   /** Fails with MalformedPolicy if the document has anything that would not be enforced. */
   public static BucketPolicy parse(String document, String bucket) {
-    return parse(document, bucket, false);
+    return new BucketPolicy(
+        bucket,
+        new PolicyParser(bucket, /* versioned= */ false, /* isNew= */ true).statements(document));
   }
 
-  /** Takes whether the bucket can have old versions, which a policy must allow separately. */
-  public static BucketPolicy parse(String document, String bucket, boolean versioned) {
-    return new BucketPolicy(bucket, PolicyParser.statements(document, bucket, versioned));
+  /**
+   * Like {@link #parse}, but accepts statements that can never match. The gateway that stored the
+   * policy could not refuse them if it did not know their actions.
+   *
+   * @param versioned whether the bucket can have old versions, which a policy must allow separately
+   */
+  public static BucketPolicy parseStored(String document, String bucket, boolean versioned) {
+    return new BucketPolicy(
+        bucket, new PolicyParser(bucket, versioned, /* isNew= */ false).statements(document));
   }
 
   /**

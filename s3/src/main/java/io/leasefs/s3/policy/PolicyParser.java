@@ -27,9 +27,17 @@ final class PolicyParser {
   private static final Pattern PRINCIPAL =
       Pattern.compile("(?:arn:aws:iam::\\d*:user/)?([\\w.@+-]{1,128})");
 
-  private PolicyParser() {}
+  private final String bucket;
+  private final boolean versioned;
+  private final boolean isNew;
 
-  static List<Statement> statements(String document, String bucket, boolean versioned) {
+  PolicyParser(String bucket, boolean versioned, boolean isNew) {
+    this.bucket = bucket;
+    this.versioned = versioned;
+    this.isNew = isNew;
+  }
+
+  List<Statement> statements(String document) {
     if (document.length() > MAX_CHARS) {
       throw malformed("it has more than " + MAX_CHARS + " characters");
     }
@@ -42,7 +50,7 @@ final class PolicyParser {
       return List.of();
     }
     return values(policy, "Statement").stream()
-        .map(element -> statement(object(element, "a Statement"), bucket, versioned))
+        .map(element -> statement(object(element, "a Statement")))
         .toList();
   }
 
@@ -57,7 +65,7 @@ final class PolicyParser {
     return denials.isEmpty() ? Optional.empty() : Optional.of(policy.toString());
   }
 
-  private static Statement statement(JsonObject json, String bucket, boolean versioned) {
+  private Statement statement(JsonObject json) {
     only(json, "Sid Effect Principal NotPrincipal Action NotAction Resource NotResource Condition");
     String effect = string(json, "Effect");
     if (!effect.matches("Allow|Deny")) {
@@ -74,7 +82,7 @@ final class PolicyParser {
             actions(json, allows, versioned),
             resources(json, bucket),
             conditions(json));
-    if (!statement.actions().isEmpty() || json.has("NotAction")) {
+    if (isNew && (!statement.actions().isEmpty() || json.has("NotAction"))) {
       checkCanApply(statement);
     }
     return statement;

@@ -11,6 +11,7 @@ import java.util.Optional;
 public final class Timestamps {
   private static final DateTimeFormatter HTTP = format("EEE, dd MMM uuuu HH:mm:ss 'GMT'");
   private static final DateTimeFormatter XML = format("uuuu-MM-dd'T'HH:mm:ss'.000Z'");
+  private static final DateTimeFormatter EXACT_XML = format("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'");
   private static final DateTimeFormatter SIGNATURE = format("uuuuMMdd'T'HHmmss'Z'");
 
   private Timestamps() {}
@@ -26,6 +27,11 @@ public final class Timestamps {
   /** Drops the milliseconds, so that a listing shows the same time as a header. */
   public static String xml(long millis) {
     return XML.format(Instant.ofEpochMilli(millis));
+  }
+
+  /** Keeps the milliseconds, so that a client reads back the date that it has set. */
+  public static String exactXml(Instant time) {
+    return EXACT_XML.format(time);
   }
 
   public static String signature(Instant time) {

@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /** Creates, lists and deletes buckets. */
@@ -39,7 +41,7 @@ public final class Buckets {
   }
 
   /** Succeeds if the bucket exists and the caller may write to it, as S3 does in us-east-1. */
-  public void create(Bucket bucket, String location, boolean isPrivate) {
+  public void create(Bucket bucket, String location, boolean isPrivate, boolean withLock) {
     if (!isHostName(bucket.name())) {
       // Tools create a bucket to make sure that it exists.
       if (Lookups.find(fs, bucket.path()).isEmpty()) {
@@ -49,15 +51,14 @@ public final class Buckets {
     }
     try {
       if (Lookups.find(fs, bucket.path()).isEmpty()) {
-        if (location.isEmpty() && !isPrivate) {
+        int mode = isPrivate ? InheritedModes.PRIVATE_DIRECTORY : InheritedModes.DEFAULT_DIRECTORY;
+        Xattrs attribute = location.isEmpty() ? Xattrs.NONE : S3Attributes.ofBucket(location);
+        if (withLock) {
+          createWithLock(bucket, mode, attribute);
+        } else if (location.isEmpty() && !isPrivate) {
           fs.mkdir(bucket.path());
         } else {
-          Staging.createDirectory(
-              fs,
-              FilePath.ROOT,
-              bucket.path(),
-              isPrivate ? InheritedModes.PRIVATE_DIRECTORY : InheritedModes.DEFAULT_DIRECTORY,
-              location.isEmpty() ? Xattrs.NONE : S3Attributes.ofBucket(location));
+          Staging.createDirectory(fs, FilePath.ROOT, bucket.path(), mode, attribute);
         }
         return;
       }
@@ -69,6 +70,24 @@ public final class Buckets {
     if (!exists(bucket) || !Lookups.permits(fs, bucket.path(), FileMode.WRITE)) {
       throw taken(bucket);
     }
+    if (withLock && !require(bucket).versioning().objectLock()) {
+      throw S3Error.BUCKET_ALREADY_OWNED_BY_YOU.exception(
+          "The bucket exists without object lock. Use PutObjectLockConfiguration.");
+    }
+  }
+
+  /** In one step, so that a refusal leaves no bucket. */
+  private void createWithLock(Bucket bucket, int mode, Xattrs attribute) {
+    FilePath path = FilePath.parse(bucket.path());
+    List<PathChange.At> changes = new ArrayList<>();
+    changes.add(new PathChange.Mkdir(false, mode).at(path));
+    if (!attribute.isEmpty()) {
+      changes.add(new PathChange.SetXattr(attribute, true, true).at(path));
+    }
+    changes.add(
+        new PathChange.SetVersioning(Optional.of(Versioning.State.ENABLED), true, Optional.empty())
+            .at(path));
+    var _ = fs.tryAtomically(changes).orElseThrow(Buckets::belowLevel);
   }
 
   /** Whether a name follows S3's rules, so that clients may put it into a host name. */
@@ -133,13 +152,22 @@ public final class Buckets {
 
   /** Enables or suspends versioning. */
   public void setVersioning(Bucket bucket, Versioning.State state) {
+    changeVersioning(bucket, () -> fs.versions().setState(bucket.path(), state));
+  }
+
+  /** Turns object lock on, and replaces the default retention. */
+  public void enableLock(Bucket bucket, Optional<DefaultRetention> defaults) {
+    changeVersioning(bucket, () -> fs.versions().enableLock(bucket.path(), defaults));
+  }
+
+  private static S3Exception belowLevel() {
+    return S3Error.NOT_IMPLEMENTED.exception(
+        "Versioning needs feature level 4. Upgrade the cluster and finalize the upgrade.");
+  }
+
+  private static void changeVersioning(Bucket bucket, Supplier<FileStatus> change) {
     try {
-      var _ =
-          Tolerated.ifSupported(() -> fs.versions().setState(bucket.path(), state))
-              .orElseThrow(
-                  () ->
-                      S3Error.NOT_IMPLEMENTED.exception(
-                          "Versioning needs feature level 4. Upgrade the cluster and finalize the upgrade."));
+      var _ = Tolerated.ifSupported(change).orElseThrow(Buckets::belowLevel);
     } catch (LeaseFsException failure) {
       if (failure.reason() == ErrorReason.VERSIONING_STATE) {
         throw S3Error.INVALID_BUCKET_STATE.exception(String.valueOf(failure.getMessage()));

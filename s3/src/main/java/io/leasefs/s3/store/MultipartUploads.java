@@ -5,10 +5,12 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.Tags;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -35,6 +37,7 @@ public final class MultipartUploads {
       String ownPrefix,
       SortedMap<String, String> headers,
       Tags tags,
+      ObjectLock lock,
       Optional<ChecksumAlgorithm> algorithm,
       boolean fullObject) {
     if (key.isDirectory()) {
@@ -46,10 +49,10 @@ public final class MultipartUploads {
             nearest -> {
               Durability durability = nearest.fileDefaults().durability();
               Fields fields =
-                  Upload.toFields(key, headers, tags, algorithm, fullObject, durability);
+                  Upload.toFields(key, headers, tags, lock, algorithm, fullObject, durability);
               return Staging.create(fs, key, ownPrefix, nearest, S3Attributes.ofUpload(fields));
             });
-    return new Upload(key, directory, headers, tags, algorithm, fullObject);
+    return new Upload(key, directory, headers, tags, lock, algorithm, fullObject);
   }
 
   /** Fails with NoSuchUpload or NoSuchBucket. */
@@ -125,7 +128,10 @@ public final class MultipartUploads {
         published =
             Optional.of(
                 publisher.publish(
-                    joined.status(), key, joined.metadata().withTags(upload.tags()), condition));
+                    joined.status(),
+                    key,
+                    joined.metadata().withTags(upload.tags()),
+                    condition.withLock(upload.lockAt(Instant.now()))));
       }
       Staging.abandon(fs, key, upload.directory());
       return published.get();

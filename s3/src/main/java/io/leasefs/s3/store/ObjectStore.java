@@ -52,6 +52,10 @@ public final class ObjectStore {
     return new Buckets(fs, directories);
   }
 
+  public ObjectLocks locks() {
+    return new ObjectLocks(fs, lookup);
+  }
+
   public MultipartUploads uploads() {
     return new MultipartUploads(fs, publisher, directories);
   }

@@ -272,8 +272,9 @@ final class Publisher {
   }
 
   private Target target(ObjectKey key, WriteCondition condition) {
+    PublishOptions options = defaults.withLock(condition.lock());
     if (condition.isNone()) {
-      return new Target(key.path(), true, defaults);
+      return new Target(key.path(), true, options);
     }
     Optional<FileStatus> current = Lookups.find(fs, key.path());
     if (current.filter(FileStatus::isDirectory).isPresent()) {
@@ -284,6 +285,6 @@ final class Publisher {
     }
     condition.check(current.map(status -> StoredObject.of(fs, key.text(), status)));
     return new Target(
-        key.path(), current.isPresent(), current.map(defaults::ifUnchanged).orElse(defaults));
+        key.path(), current.isPresent(), current.map(options::ifUnchanged).orElse(options));
   }
 }

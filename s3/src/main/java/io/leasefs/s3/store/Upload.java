@@ -1,11 +1,17 @@
 package io.leasefs.s3.store;
 
+import com.google.common.base.Enums;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
+import io.leasefs.common.model.Retention;
+import io.leasefs.common.model.RetentionMode;
 import io.leasefs.s3.checksum.Checksum;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.Tags;
+import io.leasefs.s3.protocol.Timestamps;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -23,6 +29,7 @@ public record Upload(
     FileStatus directory,
     SortedMap<String, String> headers,
     Tags tags,
+    ObjectLock lock,
     Optional<ChecksumAlgorithm> algorithm,
     boolean fullObject) {
   /** Returns empty if the entry is not the directory of an upload. */
@@ -36,10 +43,22 @@ public record Upload(
                     directory,
                     fields.headers(),
                     S3Attributes.parseTags(fields.get("tags")),
+                    lockIn(fields),
                     Optional.of(fields.get("algorithm"))
                         .filter(name -> !name.isEmpty())
                         .map(ChecksumAlgorithm::parse),
                     fields.get("type").equals(Checksum.FULL_OBJECT)));
+  }
+
+  private static ObjectLock lockIn(Fields fields) {
+    Optional<Retention> retention =
+        Enums.getIfPresent(RetentionMode.class, fields.get("lock-mode"))
+            .toJavaUtil()
+            .flatMap(
+                mode ->
+                    Timestamps.parseXml(fields.get("lock-until"))
+                        .map(until -> new Retention(mode, until)));
+    return new ObjectLock(retention, fields.get("legal-hold").equals("ON"));
   }
 
   /**
@@ -59,6 +78,7 @@ public record Upload(
       ObjectKey key,
       SortedMap<String, String> headers,
       Tags tags,
+      ObjectLock lock,
       Optional<ChecksumAlgorithm> algorithm,
       boolean fullObject,
       Durability durability) {
@@ -67,6 +87,9 @@ public record Upload(
         .put("key", PercentEncoding.encodePath(key.text()))
         .putHeaders(headers)
         .put("tags", tags.toHeader())
+        .put("lock-mode", lock.retention().map(it -> it.mode().name()).orElse(""))
+        .put("lock-until", lock.retention().map(it -> Timestamps.exactXml(it.until())).orElse(""))
+        .put("legal-hold", lock.legalHold() ? "ON" : "")
         .put("algorithm", algorithm.map(Enum::name).orElse(""))
         .put("type", checksumType(algorithm, fullObject));
   }
@@ -78,6 +101,11 @@ public record Upload(
 
   private static String checksumType(Optional<ChecksumAlgorithm> algorithm, boolean fullObject) {
     return algorithm.map(_ -> fullObject ? Checksum.FULL_OBJECT : Checksum.COMPOSITE).orElse("");
+  }
+
+  /** The lock of the object, without a retention that has ended during the upload. */
+  ObjectLock lockAt(Instant now) {
+    return new ObjectLock(lock.retention().filter(it -> it.until().isAfter(now)), lock.legalHold());
   }
 
   public String id() {

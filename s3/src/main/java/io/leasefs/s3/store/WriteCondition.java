@@ -1,17 +1,29 @@
 package io.leasefs.s3.store;
 
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import java.util.Optional;
 
-/** The If-Match and If-None-Match headers of a write. */
-public record WriteCondition(Optional<String> ifMatch, Optional<String> ifNoneMatch) {
-  static final WriteCondition NONE = new WriteCondition(Optional.empty(), Optional.empty());
+/**
+ * The terms without which a write must not happen: its If-Match and If-None-Match headers, and the
+ * lock of the new object.
+ */
+public record WriteCondition(
+    Optional<String> ifMatch, Optional<String> ifNoneMatch, ObjectLock lock) {
+  static final WriteCondition NONE =
+      new WriteCondition(Optional.empty(), Optional.empty(), ObjectLock.NONE);
 
   public static WriteCondition of(S3Request request) {
-    return new WriteCondition(request.header("if-match"), request.header("if-none-match"));
+    return new WriteCondition(
+        request.header("if-match"), request.header("if-none-match"), ObjectLock.NONE);
   }
 
+  public WriteCondition withLock(ObjectLock added) {
+    return new WriteCondition(ifMatch, ifNoneMatch, added);
+  }
+
+  /** Whether the write does not depend on the current object. */
   public boolean isNone() {
     return ifMatch.isEmpty() && ifNoneMatch.isEmpty();
   }

@@ -45,6 +45,19 @@ class BucketPolicyTest {
   }
 
   @Test
+  void aStoredPolicyMayHaveAStatementThatNeverMatches() {
+    String document =
+        """
+        {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObjectRetention",
+          "Resource": "arn:aws:s3:::data"}}""";
+
+    assertThatThrownBy(() -> BucketPolicy.parse(document, "data")).isInstanceOf(S3Exception.class);
+    assertThat(
+            decide(BucketPolicy.parseStored(document, "data", false), "k", Action.GET_OBJECT, "a"))
+        .isEqualTo(Decision.NONE);
+  }
+
+  @Test
   void aWildcardAllowsNeitherControlNorSnapshots() {
     BucketPolicy policy =
         parse("{'Effect': 'Allow', 'Principal': '*', 'Action': '*', 'Resource': '*'}");
