@@ -169,7 +169,8 @@ final class ChangeService {
         }
         leader.heap.requireRoomForVersions();
       }
-      case PathChange.Delete _ when leader.metadata.read(view -> view.keepsVersions(at.path())) ->
+      case PathChange.Rename _, PathChange.Publish _, PathChange.Delete _
+          when leader.metadata.read(view -> view.keepsVersions(at.path())) ->
           leader.heap.requireRoomForVersions();
       case PathChange.Delete delete when delete.skipTrash() -> {
         return leader.metadata.read(view -> openChunks(view, at.path()));

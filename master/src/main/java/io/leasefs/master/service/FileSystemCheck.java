@@ -141,7 +141,8 @@ final class FileSystemCheck {
   }
 
   private void startTrash() {
-    if (after.isEmpty() && leader.metadata.read(StateView::trashCount) > 0) {
+    if (after.isEmpty()
+        && leader.metadata.read(view -> view.trashCount() + view.oldVersionCount()) > 0) {
       leader.replication.refreshSuspects();
     }
     ChunkSet suspects = leader.replication.suspectsInTrash();

@@ -96,6 +96,7 @@ public final class RandomOperations {
   private final RandomStripes stripes;
   private final RandomMirrors mirrors;
   private final RandomObjectLocks objectLocks;
+  private final RandomVersions versions;
   private final TreeMap<ClientId, Long> sequences = new TreeMap<>();
   private final TreeMap<ClientId, Long> floors = new TreeMap<>();
   private long serial;
@@ -110,6 +111,7 @@ public final class RandomOperations {
     this.state = state;
     this.stripes = new RandomStripes(random, state);
     this.mirrors = new RandomMirrors(random, state);
+    this.versions = new RandomVersions(random, state);
     this.objectLocks = new RandomObjectLocks(random, state, FilePath.ROOT.child(NAMES[1]));
   }
 
@@ -124,6 +126,10 @@ public final class RandomOperations {
     }
     if (mirrors.isDue()) {
       return mirrors.next(call(), someSnapshot(), wall);
+    }
+    if (versions.isDue()) {
+      var batch = new SmallFiles.Batch(List.of(versions.next(path())), List.of(), false);
+      return new Operation.WriteFiles(call(), batch, "", wall, term());
     }
     if (objectLocks.isDue()) {
       var batch = new SmallFiles.Batch(List.of(objectLocks.next(path(), wall)), List.of(), false);

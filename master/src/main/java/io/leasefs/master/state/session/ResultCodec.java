@@ -10,6 +10,8 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.Retention;
+import io.leasefs.common.model.RetentionMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.VersionDetails;
 import io.leasefs.common.model.VersionId;
@@ -33,12 +35,13 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.format.TimesCodec;
 import io.leasefs.master.state.format.VersioningCodec;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Writes and reads the stored results of requests in a checkpoint. */
 final class ResultCodec {
-  /** Before the number of links: the version id and the settings of a bucket come first. */
+  /** Before the number of links: the {@link VersionDetails} come first. */
   private static final int HAS_VERSIONS = -1;
 
   private ResultCodec() {}
@@ -245,12 +248,28 @@ final class ResultCodec {
 
   private static void writeVersions(StateSink sink, VersionDetails versions) {
     sink.text(versions.id().text());
+    ChunkEntryCodec.writeOptional(
+        sink,
+        versions.lock().retention(),
+        retention -> {
+          sink.text(retention.mode().name());
+          sink.number(retention.until().toEpochMilli());
+        });
+    sink.flag(versions.lock().legalHold());
     VersioningCodec.write(sink, versions.versioning());
   }
 
   private static VersionDetails readVersions(StateSource source) {
     return new VersionDetails(
-        new VersionId(source.text()), ObjectLock.NONE, VersioningCodec.read(source));
+        new VersionId(source.text()),
+        new ObjectLock(
+            ChunkEntryCodec.readOptional(
+                source,
+                from ->
+                    new Retention(
+                        RetentionMode.valueOf(from.text()), Instant.ofEpochMilli(from.number()))),
+            source.flag()),
+        VersioningCodec.read(source));
   }
 
   private static OptionalLong readHoleBytes(StateSource source) {
