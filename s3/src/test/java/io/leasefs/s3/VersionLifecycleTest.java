@@ -10,6 +10,7 @@ import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.lifecycle.ExpiryPass;
 import io.leasefs.s3.settings.LifecycleRules;
 import io.leasefs.s3.store.Expirations;
@@ -111,6 +112,20 @@ class VersionLifecycleTest {
     bucket.delete("key", marker);
     assertThat(expirations.deleteOld(listed.getLast().version())).isFalse();
     assertThat(bucket.ids()).containsExactly(id);
+  }
+
+  @Test
+  void aLockedVersionStaysUntilItIsReleased() {
+    fs.versions().enableLock(root, Optional.empty());
+    bucket.put("key", "1");
+    Optional<VersionId> held = Optional.of(VersionId.parse(bucket.put("key", "2")));
+    fs.versions().setLegalHold(root + "/key", held, true);
+    String current = bucket.put("key", "3");
+
+    assertThat(run(OLD, FAR_FUTURE)).isEqualTo(1);
+    assertThat(bucket.ids()).containsExactly(current, held.get().text());
+    fs.versions().setLegalHold(root + "/key", held, false);
+    assertThat(run(OLD, FAR_FUTURE)).isEqualTo(1);
   }
 
   @Test
