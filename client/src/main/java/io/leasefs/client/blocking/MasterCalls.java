@@ -1,6 +1,5 @@
 package io.leasefs.client.blocking;
 
-import io.leasefs.client.change.ReleasedRpcs;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
@@ -70,7 +69,7 @@ public final class MasterCalls {
 
   /** Fails if a master would ignore the options. Adds the time that a retention needs. */
   public PublishOptions prepare(PublishOptions options) {
-    ReleasedRpcs.requireSupport(options, this::greeting);
+    MasterSupport.requireSupport(options, this::greeting);
     return options.lock().isNone() || options.clientMillis() != 0
         ? options
         : options.withLock(options.lock(), wallMillis());

@@ -1,18 +1,16 @@
 package io.leasefs.client.change;
 
 import com.google.common.base.CaseFormat;
+import io.leasefs.client.blocking.MasterSupport;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import java.time.Instant;
@@ -22,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 
 /**
  * Sends changes one by one, each with an RPC of its own. This is all that older masters know, so
@@ -76,22 +73,6 @@ public final class ReleasedRpcs {
     this.session = session;
   }
 
-  /** Fails for a master that would ignore the options. */
-  public static void requireSupport(PublishOptions options, Supplier<MasterApi.Greeting> master) {
-    if (!options.isNone()) {
-      requireFileDetails(master.get());
-    }
-    if (!options.lock().isNone()) {
-      master.get().featureLevel().require(Feature.OBJECT_VERSIONS);
-    }
-  }
-
-  public static void requireFileDetails(MasterApi.Greeting master) {
-    if (!master.fileDetails()) {
-      throw unsupported("extended attributes, symbolic links, holds or conditions");
-    }
-  }
-
   /** Whether an RPC has the same effect as the change would have in a batch. */
   static boolean isExact(PathChange change) {
     return KINDS.contains(change.getClass())
@@ -121,11 +102,11 @@ public final class ReleasedRpcs {
             .thenApply(
                 master -> {
                   master.featureLevel().require(needed);
-                  throw unsupported("'" + describe(at) + "'");
+                  throw MasterSupport.unsupported("'" + describe(at) + "'");
                 });
       }
       if (!KINDS.contains(at.change().getClass())) {
-        throw unsupported("'" + describe(at) + "'");
+        throw MasterSupport.unsupported("'" + describe(at) + "'");
       }
     }
     var last = CompletableFuture.completedFuture(Optional.<FileStatus>empty());
@@ -174,7 +155,7 @@ public final class ReleasedRpcs {
     }
     return router
         .greeting()
-        .thenAccept(ReleasedRpcs::requireFileDetails)
+        .thenAccept(MasterSupport::requireFileDetails)
         .thenCompose(supported -> to.changePath(id, path, change))
         .thenApply(
             result -> {
@@ -193,13 +174,5 @@ public final class ReleasedRpcs {
       return found;
     }
     throw ErrorReason.CONDITION_FAILED.at(found.path().text());
-  }
-
-  private static LeaseFsException unsupported(String features) {
-    return new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            ErrorReason.UNSUPPORTED,
-            "a master does not support " + features)
-        .hinting("upgrade and start all masters");
   }
 }
