@@ -15,6 +15,8 @@ import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.workload.BucketAudit;
+import io.leasefs.simulator.workload.Buckets;
 import io.leasefs.simulator.workload.CellLedger;
 import io.leasefs.simulator.workload.EvictionWorkload;
 import io.leasefs.simulator.workload.RawFile;
@@ -246,6 +248,10 @@ final class Recovery implements RestoreWorkload.Driver {
         && !auditCopies(new SnapshotAudit(world, scenario.snapshots, reader.stack()))) {
       return;
     }
+    if (scenario.buckets != null
+        && !auditBuckets(scenario.buckets, new BucketAudit(world, reader.stack()))) {
+      return;
+    }
     // A chunk that a killed client created but never wrote exists only at its primary until that
     // client's session expires.
     long most = swarm.clientTtlNanos() + 20 * SECOND;
@@ -310,6 +316,11 @@ final class Recovery implements RestoreWorkload.Driver {
     return awaitRead("the snapshots and clones", audit::read)
         && (scenario.streamOf(Scenario.SNAPSHOTS).nextBoolean()
             || awaitRead("the deleted copies", audit::deleteCopies));
+  }
+
+  private boolean auditBuckets(Buckets buckets, BucketAudit audit) {
+    return awaitRead("the buckets", done -> audit.read(buckets, done))
+        && awaitRead("the locked versions", done -> audit.deleteLocked(buckets, done));
   }
 
   @Override

@@ -22,6 +22,8 @@ import io.leasefs.simulator.workload.AclWorkload;
 import io.leasefs.simulator.workload.AllowanceRules;
 import io.leasefs.simulator.workload.AllowanceWorkload;
 import io.leasefs.simulator.workload.AttributeWorkload;
+import io.leasefs.simulator.workload.BucketWorkload;
+import io.leasefs.simulator.workload.Buckets;
 import io.leasefs.simulator.workload.CacheRules;
 import io.leasefs.simulator.workload.CacheWorkload;
 import io.leasefs.simulator.workload.CellLedger;
@@ -38,6 +40,7 @@ import io.leasefs.simulator.workload.FileDefaultsWorkload;
 import io.leasefs.simulator.workload.LinkWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
 import io.leasefs.simulator.workload.MaintenanceWorkload;
+import io.leasefs.simulator.workload.ObjectLockWorkload;
 import io.leasefs.simulator.workload.OpenFileWorkload;
 import io.leasefs.simulator.workload.QuotaRules;
 import io.leasefs.simulator.workload.QuotaWorkload;
@@ -107,6 +110,8 @@ final class Scenario {
   private static final long FILE_DEFAULTS = 0x64656661756c7473L;
   private static final long VERSIONS = 0x76657273696f6e73L;
   private static final long EVICTION = 0x6576696374000000L;
+  private static final long BUCKETS = 0x6275636b65747300L;
+  private static final long OBJECT_LOCKS = 0x6f626a6c6f636b73L;
 
   private static final long MIRROR = 0x6d6972726f720000L;
 
@@ -155,6 +160,7 @@ final class Scenario {
   final SliceTime sliceTime;
   final Optional<MirrorScenario> mirror;
   final Optional<EvictionWorkload> eviction;
+  final @Nullable Buckets buckets;
   private int writers;
   boolean finishing;
 
@@ -252,6 +258,7 @@ final class Scenario {
       world.checks().observe(delegations);
       world.checks().observe(allowances);
     }
+    this.buckets = runs(Workload.BUCKETS) ? new Buckets(loop, world) : null;
     this.eviction =
         runs(Workload.EVICTION)
             ? Optional.of(new EvictionWorkload(loop, world, streamOf(EVICTION)))
@@ -408,6 +415,15 @@ final class Scenario {
       client.run(
           new FileDefaultsWorkload(
               world, client.stack(), delegations, streamOf(FILE_DEFAULTS), runs(Workload.UPGRADE)));
+    }
+    if (buckets != null && position == 0) {
+      client.run(
+          new BucketWorkload(client.stack(), buckets, streamOf(BUCKETS), client::gaveUpOpening));
+    }
+    if (buckets != null && position < 2) {
+      client.run(
+          new ObjectLockWorkload(
+              world, client.stack(), buckets, streamOf(OBJECT_LOCKS), client::gaveUpOpening));
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));

@@ -80,6 +80,7 @@ record PlantedBug(
           Workload.ACLS,
           Workload.FILE_DEFAULTS,
           Workload.EVICTION,
+          Workload.BUCKETS,
           Workload.OVERLOAD);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();

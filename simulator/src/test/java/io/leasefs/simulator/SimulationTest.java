@@ -159,7 +159,8 @@ class SimulationTest {
   @Test
   void everyInvariantIsEvaluated() throws IOException {
     Set<String> missing =
-        new TreeSet<>(Set.of("E1", "CONCAT", "QUOTA", "RESTORE", "RESTORE.mixed"));
+        new TreeSet<>(
+            Set.of("E1", "BUCKETS", "BUCKETS.lock", "CONCAT", "QUOTA", "RESTORE", "RESTORE.mixed"));
     Pattern.compile("(?m)^\\| (I\\d+)")
         .matcher(Files.readString(Path.of("../docs/internals/protocol.md")))
         .results()

@@ -83,11 +83,17 @@ final class Copies {
 
   /** Completes with false if a lock refuses the request. */
   static CompletableFuture<Boolean> unlessLocked(CompletableFuture<?> request) {
+    return unlessRefused(request, ErrorReason.SNAPSHOT_LOCKED);
+  }
+
+  /** Completes with false if the request fails for this reason. */
+  static CompletableFuture<Boolean> unlessRefused(
+      CompletableFuture<?> request, ErrorReason reason) {
     return request
         .thenApply(_ -> true)
         .exceptionallyCompose(
             failure ->
-                Futures.failureOf(failure).reason() == ErrorReason.SNAPSHOT_LOCKED
+                Futures.failureOf(failure).reason() == reason
                     ? CompletableFuture.completedFuture(false)
                     : CompletableFuture.failedFuture(failure));
   }
@@ -97,14 +103,17 @@ final class Copies {
       ClientStack client, Supplier<CompletableFuture<?>> request) {
     return unlessLocked(request.get())
         .thenCompose(
-            done -> {
-              if (done) {
-                return CompletableFuture.completedFuture(true);
-              }
-              CompletableFuture<Boolean> pause = new CompletableFuture<>();
-              var _ = client.process.after(LOCK_POLL_NANOS, () -> pause.complete(true));
-              return pause.thenCompose(_ -> whenUnlocked(client, request));
-            });
+            done ->
+                done
+                    ? CompletableFuture.completedFuture(true)
+                    : pollPause(client).thenCompose(_ -> whenUnlocked(client, request)));
+  }
+
+  /** Waits before the next request that a lock may refuse. */
+  static CompletableFuture<?> pollPause(ClientStack client) {
+    CompletableFuture<Boolean> pause = new CompletableFuture<>();
+    var _ = client.process.after(LOCK_POLL_NANOS, () -> pause.complete(true));
+    return pause;
   }
 
   static boolean hasSchedule(StateView view) {

@@ -45,7 +45,10 @@ public final class RemovalRules implements Checks.LogObserver {
     }
   }
 
+  /** A removal in a versioned bucket leaves an old version instead. */
   private static boolean isUnlink(SmallFiles.Change change) {
-    return change instanceof PathChange.At at && at.change().equals(UNLINK);
+    return change instanceof PathChange.At at
+        && at.change().equals(UNLINK)
+        && !Buckets.contain(at.path());
   }
 }

@@ -205,6 +205,9 @@ public final class RestoreWorkload {
     readOrFindReported(client, files, readable, reported);
     rules.checkMixedAreReported(reportedPaths(client, RestoreWorkload::isMixed));
     deleteScheduledSnapshots(client);
+    await("emptying the buckets", new BucketAudit(world, client).purgeAll());
+    readable.removeIf(RestoreWorkload::isPurged);
+    reported.removeIf(RestoreWorkload::isPurged);
     reported.forEach(file -> delete(client, file.path()));
     emptyTrash(client);
     Collections.shuffle(readable, random);
@@ -232,6 +235,10 @@ public final class RestoreWorkload {
     if (chunks > 0) {
       violated(chunks + " chunks are left after all files were deleted");
     }
+  }
+
+  private static boolean isPurged(FileStatus file) {
+    return Buckets.contain(file.path()) && Trees.snapshotOf(file.path()).isEmpty();
   }
 
   /** A restore stops each mirror, whose directory may be read-only until an operator ends it. */

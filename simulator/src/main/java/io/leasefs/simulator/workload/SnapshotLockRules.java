@@ -29,7 +29,7 @@ public final class SnapshotLockRules implements Checks.LogObserver {
   private record Lock(FilePath path, long endNanos) {}
 
   private final EventLoop loop;
-  private final long milliNanos;
+  private final boolean clocksInBound;
   private final Set<Request> requests = new HashSet<>();
   private final List<Lock> locks = new ArrayList<>();
 
@@ -38,7 +38,12 @@ public final class SnapshotLockRules implements Checks.LogObserver {
 
   public SnapshotLockRules(EventLoop loop, boolean clocksInBound) {
     this.loop = loop;
-    this.milliNanos = clocksInBound ? 1_000_000 : FAST_MILLI_NANOS;
+    this.clocksInBound = clocksInBound;
+  }
+
+  /** The least true time that a lock lasts. The logged clock has a resolution of a millisecond. */
+  static long shortestNanos(long millis, boolean clocksInBound) {
+    return (millis - 1) * (clocksInBound ? 1_000_000 : FAST_MILLI_NANOS);
   }
 
   @Override
@@ -94,9 +99,8 @@ public final class SnapshotLockRules implements Checks.LogObserver {
     return requests.add(new Request(call.id().client(), call.id().sequence()));
   }
 
-  /** The logged clock has a resolution of one millisecond. */
   private void add(FilePath path, long millis) {
-    locks.add(new Lock(path, loop.now() + (millis - 1) * milliNanos));
+    locks.add(new Lock(path, loop.now() + shortestNanos(millis, clocksInBound)));
   }
 
   private static boolean isLocked(StateView view, FilePath path) {

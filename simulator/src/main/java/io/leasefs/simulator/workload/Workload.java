@@ -67,7 +67,9 @@ public enum Workload {
   /** The file defaults of directories, with and without delegations. */
   FILE_DEFAULTS(4),
   /** An operator evicts clients that are frozen or cut off, while the leader changes. */
-  EVICTION(4);
+  EVICTION(4),
+  /** Versioned buckets, and attempts to change their locked files. */
+  BUCKETS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

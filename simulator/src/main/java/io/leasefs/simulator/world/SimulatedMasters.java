@@ -34,6 +34,7 @@ import io.leasefs.simulator.runtime.PausePoint;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +48,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The masters of a world and their log, which is replicated if there are several. */
 public final class SimulatedMasters {
+  /** Short enough for a run to wait until every lock in compliance mode has ended. */
+  public static final Duration MAX_OBJECT_LOCK = Duration.ofSeconds(12);
 
   /** A master's machine. */
   private static final class MasterNode {
@@ -293,7 +296,7 @@ public final class SimulatedMasters {
                 TrashExpiry.of(6 * 3_600_000L),
                 10_000_000_000L,
                 ControlSettings.MAX_SNAPSHOT_LOCK,
-                ObjectLockLimits.DEFAULT),
+                new ObjectLockLimits(List.of(), MAX_OBJECT_LOCK)),
             repairDelays,
             new ControlSettings.Limits(
                 10_000,
