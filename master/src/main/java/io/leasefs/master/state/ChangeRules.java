@@ -185,11 +185,11 @@ public final class ChangeRules {
       case PathChange.SetQuota c ->
           rule(may -> may.checkSetQuota(path), (to, _) -> to.paths.setQuota(path, c.quota()));
       case PathChange.HoldOpen _ ->
-          rule(may -> may.checkHoldOpen(path), (to, in) -> to.paths.holdOpen(path, in.session()));
+          rule(may -> may.checkHoldOpen(path), (to, in) -> to.paths.holdOpen(path, in));
       case PathChange.Hold c ->
           rule(
               c.held() ? may -> may.checkHold(path) : _ -> {},
-              (to, in) -> to.paths.hold(path, c.held(), in.session()));
+              (to, in) -> to.paths.hold(path, c.held(), in));
     };
   }
 

@@ -294,15 +294,17 @@ final class PathChangeApplier {
     return namespace.links().hasSeveralNames(inode) ? namespace.requireEntry(path) : inode;
   }
 
-  Inode holdOpen(FilePath path, SessionId session) {
-    return namespace.removals().holdOpen(path, session);
+  Inode holdOpen(FilePath path, ChangeContext in) {
+    namespace.versions().checkHold(path, in.session(), in.wallMillis());
+    return namespace.removals().holdOpen(path, in.session());
   }
 
-  Inode hold(FilePath path, boolean held, SessionId session) {
+  Inode hold(FilePath path, boolean held, ChangeContext in) {
     Inode.File file = namespace.requireFile(path);
     if (held) {
-      namespace.removals().hold(file, session);
-    } else if (!namespace.removals().release(file.id, session)) {
+      namespace.versions().checkHold(path, in.session(), in.wallMillis());
+      namespace.removals().hold(file, in.session());
+    } else if (!namespace.removals().release(file.id, in.session())) {
       // Also keeps the file's status from a caller who has only guessed its id.
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "is not held by this client");
     }

@@ -364,6 +364,27 @@ class BucketVersionsTest {
   }
 
   @Test
+  void aVersionThatHasBeenOldForAMinuteGetsNoNewHolder() {
+    ok(admin.put("/b/k", 0666, 5), admin.delete("/b/k"));
+    ObjectVersion old = versions("/b/k").getLast();
+    FilePath byId = FilePath.ofId(old.status().id());
+    long late = old.replacedMillis() + 60_001;
+    for (PathChange hold : List.of(new PathChange.Hold(true), new PathChange.HoldOpen())) {
+      assertThat(bob.apply(call -> new Operation.ChangePath(call, byId, hold, late)))
+          .isInstanceOf(OperationResult.Rejected.class);
+    }
+    assertThat(bob.open(byId.text())).isEqualTo("NOT_FOUND");
+
+    for (long millis : List.of(late - 1, late)) {
+      assertThat(
+              ann.apply(
+                  call -> new Operation.ChangePath(call, byId, new PathChange.HoldOpen(), millis)))
+          .isInstanceOf(OperationResult.Applied.class);
+    }
+    ok(ann.open(byId.text()));
+  }
+
+  @Test
   void aVersionIsSeenByThoseWhoCouldAndCanListItsDirectory() {
     ok(ann.mkdir("/b/open", 0755), ann.put("/b/open/k", 0644, 1), ann.put("/b/open/own", 0600, 2));
     ok(ann.mkdir("/b/secret", 0711), ann.put("/b/secret/k", 0644, 3));

@@ -39,6 +39,9 @@ public final class BucketVersions {
     MOVED
   }
 
+  /** A mount holds a file about a second after it has opened it. Logged entries depend on this. */
+  private static final long LATE_HOLD_MILLIS = 60_000;
+
   private static final InodeAttributes MARKER =
       InodeAttributes.ofFile(0444, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
 
@@ -434,6 +437,18 @@ public final class BucketVersions {
             .noneMatch(one -> one.session().equals(session))) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, "file " + id + ": is an old version, which cannot be written");
+    }
+  }
+
+  /** A holder may write, so an old version gets a new holder only just after its removal. */
+  public void checkHold(FilePath path, SessionId session, long wallMillis) {
+    if (!buckets.isEmpty()
+        && namespace.findOrNull(path) instanceof Inode.File file
+        && !namespace.removals().holders(file).contains(session)) {
+      Trash.Entry old = trash.ofInode(namespace.links().mainEntry(file).id);
+      if (old != null && old.isKept() && wallMillis - old.deletedMillis() > LATE_HOLD_MILLIS) {
+        throw ErrorReason.NO_SUCH_PATH.at(path.text());
+      }
     }
   }
 
