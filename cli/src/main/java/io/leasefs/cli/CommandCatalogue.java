@@ -73,6 +73,8 @@ public final class CommandCatalogue {
             "namespace.Restore",
             "namespace.History",
             "namespace.Snapshot",
+            "versions.Versioning",
+            "versions.Retention",
             "namespace.Mkdir",
             "namespace.Rmdir",
             "namespace.Touch",

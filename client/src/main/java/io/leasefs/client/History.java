@@ -1,9 +1,7 @@
 package io.leasefs.client;
 
-import com.google.common.collect.Lists;
 import com.google.common.primitives.Longs;
 import io.leasefs.client.blocking.MasterCalls;
-import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.history.HistoryPlanner;
 import io.leasefs.client.history.Plan;
 import io.leasefs.client.history.StepRunner;
@@ -18,6 +16,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.VersionId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -26,9 +25,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Lists and restores the versions that the trash and snapshots keep. A restore destroys nothing:
- * what it replaces or removes goes to the trash. Applying a plan and purging need feature level 4.
- * Thread-safe.
+ * Lists and restores the versions that the trash, snapshots and versioned buckets keep. A restore
+ * destroys nothing: what it replaces or removes goes to the trash, or becomes an old version.
+ * Applying a plan and purging need feature level 4. Thread-safe.
  *
  * <p>Each plan has a target, which is either the path itself or another path in an existing
  * directory. In place, missing ancestors come back too.
@@ -45,30 +44,34 @@ public final class History {
       String id, String path, boolean directory, Instant removed, long lengthBytes, long entries) {}
 
   private final MasterCalls masters;
+  private final ChangeBatches batches;
 
   History(MasterCalls masters) {
     this.masters = masters;
+    this.batches = new ChangeBatches(masters);
   }
 
   /**
    * Returns the versions of a path that the caller may see, newest first. They include those in the
    * snapshots of ancestors and in removed directories. Of files with the same content and
-   * attributes, only the newest is listed.
+   * attributes, only the newest is listed, but every old version is.
    */
   public List<FileVersion> versions(String path) {
     List<Version> all = source(path).all(FilePath.parse(path));
     all.sort(Version.OLDEST_FIRST.reversed());
     Set<Object> seen = new HashSet<>();
     return all.stream()
-        .filter(version -> version.isDirectory() || seen.add(version.fileKey()))
+        .filter(
+            version ->
+                version.isDirectory() || seen.add(version.fileKey()) || version.store().kept())
         .map(History::describe)
         .toList();
   }
 
   /**
    * Plans to undo the last removal of a path, including a recursive one on a mount. Fails with
-   * NOT_FOUND if the trash does not have the path, and with ALREADY_EXISTS if the target exists. In
-   * place, whole entries leave the trash; everything else is copied and stays there.
+   * NOT_FOUND if neither the trash nor an old version has the path, and with ALREADY_EXISTS if the
+   * target exists. In place, whole entries leave the trash; everything else is copied and stays.
    */
   public RestorePlan planUndelete(String path, String target) {
     return plan(planner(source(path), path, target).lastRemoval());
@@ -77,13 +80,18 @@ public final class History {
   /**
    * Plans to make the target a copy of one version, or fails with NOT_FOUND.
    *
-   * @param id a {@link FileVersion#id}, or the name of a snapshot if only one that has the path has
-   *     that name
+   * @param id a {@link FileVersion#id}, a {@link VersionId}, or the name of a snapshot if only one
+   *     that has the path has that name
    */
   public RestorePlan planVersion(String path, String id, String target) {
     VersionSource source = source(path);
     List<Version> all = source.all(FilePath.parse(path));
-    List<Version> found = all.stream().filter(one -> idOf(one.store()).equals(id)).toList();
+    List<Version> found =
+        all.stream()
+            .filter(one -> idOf(one).equals(id) || hasVersionId(one, id))
+            .max(Version.OLDEST_FIRST)
+            .stream()
+            .toList();
     if (found.isEmpty()) {
       found =
           all.stream()
@@ -116,11 +124,12 @@ public final class History {
     all.addAll(source.versions(Listing.TRASH_BELOW, FilePath.parse(path)));
     return all.stream()
         .filter(version -> version.isWholeEntry() && version.store().own())
+        .filter(version -> !version.store().kept())
         .sorted(Version.OLDEST_FIRST.reversed())
         .map(
             version ->
                 new TrashEntry(
-                    idOf(version.store()),
+                    idOf(version),
                     version.path().text(),
                     version.isDirectory(),
                     Instant.ofEpochMilli(version.store().untilMillis()),
@@ -132,11 +141,9 @@ public final class History {
   /** Permanently deletes trash entries, and returns how many of them were still there. */
   public int purge(List<TrashEntry> entries) {
     List<SmallFiles.Change> changes = entries.stream().map(History::purgeOf).toList();
-    int longest = changes.stream().mapToInt(SmallFiles.Change::pathChars).max().orElse(1);
-    int size = Math.min(SmallFiles.MAX_BATCH, SmallFiles.MAX_BATCH_PATH_CHARS / longest);
     int purged = 0;
-    for (List<SmallFiles.Change> batch : Lists.partition(changes, size)) {
-      for (SmallFiles.Outcome outcome : send("purge trash entries", batch)) {
+    for (List<SmallFiles.Change> batch : ChangeBatches.split(changes)) {
+      for (SmallFiles.Outcome outcome : batches.send("purge trash entries", batch)) {
         if (!(outcome instanceof SmallFiles.Failed failure)) {
           purged++;
         } else if (failure.code() != ErrorCode.NOT_FOUND) {
@@ -169,7 +176,8 @@ public final class History {
       refuseReadOnlyMirror(plan.target());
     }
     return new RestorePlan(
-        plan, () -> new StepRunner(plan, batch -> send("restore " + plan.target(), batch)).run());
+        plan,
+        () -> new StepRunner(plan, batch -> batches.send("restore " + plan.target(), batch)).run());
   }
 
   /** Otherwise every entry of an existing directory would fail with a message of its own. */
@@ -185,26 +193,33 @@ public final class History {
     }
   }
 
-  private List<SmallFiles.Outcome> send(String what, List<SmallFiles.Change> changes) {
-    masters.beforeRequest();
-    SmallFiles.Batch batch = new SmallFiles.Batch(changes, List.of(), false);
-    return Waits.change(masters.router().writeFiles(what, batch)).outcomes();
-  }
-
   private static FileVersion describe(Version version) {
     Store store = version.store();
     if (store.isLive()) {
       return new FileVersion(
-          idOf(store), FileVersion.Source.CURRENT, Optional.empty(), version.status());
+          idOf(version), FileVersion.Source.CURRENT, Optional.empty(), version.status());
     }
+    FileVersion.Source source =
+        store.isTrash() ? FileVersion.Source.TRASH : FileVersion.Source.SNAPSHOT;
     return new FileVersion(
-        idOf(store),
-        store.isTrash() ? FileVersion.Source.TRASH : FileVersion.Source.SNAPSHOT,
+        idOf(version),
+        store.kept() ? FileVersion.Source.OLD_VERSION : source,
         Optional.of(Instant.ofEpochMilli(store.untilMillis())),
         version.status());
   }
 
-  private static String idOf(Store store) {
+  /** Several versions may have the id {@code null}, which then names the newest. */
+  private static boolean hasVersionId(Version version, String id) {
+    return (version.store().kept() || version.store().isLive())
+        && !version.isDirectory()
+        && version.status().versionId().text().equals(id);
+  }
+
+  private static String idOf(Version version) {
+    Store store = version.store();
+    if (store.kept()) {
+      return VersionId.of(version.status().id()).text();
+    }
     if (store.isLive()) {
       return "current";
     }

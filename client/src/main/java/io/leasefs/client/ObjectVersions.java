@@ -1,11 +1,14 @@
 package io.leasefs.client;
 
+import com.google.common.collect.Streams;
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -14,7 +17,10 @@ import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -37,12 +43,38 @@ public final class ObjectVersions {
     }
   }
 
+  /** Names one version or marker. */
+  public record Name(String path, VersionId id) {}
+
   private final LeaseFs fs;
   private final MasterCalls masters;
 
   ObjectVersions(LeaseFs fs, MasterCalls masters) {
     this.fs = fs;
     this.masters = masters;
+  }
+
+  /** Whether a path, which need not exist, is a versioned bucket or lies in one. */
+  public boolean isVersioned(String path) {
+    List<String> names = FilePath.parse(path).names();
+    return !names.isEmpty()
+        && fs.find("/" + names.get(0)).filter(ObjectVersions::isBucket).isPresent();
+  }
+
+  /** The paths of the versioned buckets; none if the caller may not list the root. */
+  public List<String> buckets() {
+    return Tolerated.get(
+            () ->
+                Streams.stream(fs.entries("/"))
+                    .filter(ObjectVersions::isBucket)
+                    .map(bucket -> bucket.path().text())
+                    .toList(),
+            ErrorCode.PERMISSION)
+        .orElse(List.of());
+  }
+
+  private static boolean isBucket(FileStatus status) {
+    return status.versioning().state() != Versioning.State.OFF;
   }
 
   /** Enables or suspends versioning. Only the bucket's owner or an administrator may. */
@@ -129,6 +161,37 @@ public final class ObjectVersions {
     }
     fs.mkdir(FilePath.parse(path).parent().text(), true, 0700);
     return deleteIfPresent(path, delete);
+  }
+
+  /**
+   * Permanently deletes versions and markers in this order, in batches. Unlike {@link #delete}, it
+   * creates no directories.
+   *
+   * @param onlyIfOld refuses those whose deletion would remove a live file or bring an old one back
+   * @return the failure of each one that stays
+   */
+  public Map<Name, LeaseFsException> deleteAll(
+      List<Name> names, boolean bypassGovernance, boolean onlyIfOld) {
+    List<SmallFiles.Change> changes = new ArrayList<>();
+    for (Name name : names) {
+      PathChange delete =
+          new PathChange.DeleteVersion(Optional.of(name.id()), bypassGovernance, onlyIfOld);
+      changes.add(delete.at(FilePath.parse(name.path())));
+    }
+    Map<Name, LeaseFsException> failures = new LinkedHashMap<>();
+    Iterator<Name> next = names.iterator();
+    for (List<SmallFiles.Change> batch : ChangeBatches.split(changes)) {
+      for (SmallFiles.Outcome outcome : new ChangeBatches(masters).send("delete versions", batch)) {
+        Name name = next.next();
+        if (outcome instanceof SmallFiles.Failed failed) {
+          LeaseFsException failure = failed.toException();
+          if (failure.reason() != ErrorReason.NO_SUCH_VERSION) {
+            failures.put(name, failure);
+          }
+        }
+      }
+    }
+    return failures;
   }
 
   private boolean deleteIfPresent(String path, PathChange delete) {

@@ -57,7 +57,15 @@ public final class RestorePlan {
     return problems(plan.doubts());
   }
 
-  /** After a removal on a mount, the number of other trash entries below the directory. */
+  /** The number of directories that are created with mode 0755, because no version is kept. */
+  public long newDirectories() {
+    return plan.steps().stream().filter(Step::makesNewDirectory).count();
+  }
+
+  /**
+   * After a removal on a mount or in a versioned bucket, the number of other trash entries and
+   * other files with old versions below the directory.
+   */
   public long leftInTrash() {
     return plan.leftInTrash();
   }

@@ -19,6 +19,7 @@ final class FileBrowser {
    * @param chunks empty unless the caller is an administrator
    * @param next the {@code cursor} parameter of the following page, if there is one
    * @param partial whether a bound cut the search or the sort short
+   * @param versioned whether the entries of a directory are in a versioned bucket
    */
   record Page(
       Entry status,
@@ -26,7 +27,8 @@ final class FileBrowser {
       List<ReplicaMap.Chunk> chunks,
       List<Quotas.Limit> quotas,
       Optional<String> next,
-      boolean partial) {}
+      boolean partial,
+      boolean versioned) {}
 
   private final Leader leader;
   private final UserClients clients;
@@ -81,7 +83,8 @@ final class FileBrowser {
         List.of(),
         quotas.applyingTo(client, status.path()),
         found.next(),
-        found.partial() || sizes.skipped);
+        found.partial() || sizes.skipped,
+        client.versions().isVersioned(status.path().text()));
   }
 
   private static int offset(AdminRequest request) {
@@ -93,7 +96,7 @@ final class FileBrowser {
         request.caller().map(Identity::isSuperuser).orElse(true) && !status.isSymlink()
             ? ReplicaMap.of(leader, status.id(), request.number("cursor", 0, status.chunkCount()))
             : new ReplicaMap(List.of(), Optional.empty());
-    return new Page(Entry.of(status), List.of(), map.chunks(), List.of(), map.next(), false);
+    return new Page(Entry.of(status), List.of(), map.chunks(), List.of(), map.next(), false, false);
   }
 
   /** The totals of the directories that one request looks at. */

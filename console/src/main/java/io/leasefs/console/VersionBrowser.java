@@ -37,11 +37,16 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
    * What a restore does.
    *
    * @param restored the entries that come back, or get their former attributes
-   * @param trashed the entries that go to the trash
+   * @param trashed the entries that go to the trash, or become old versions
    * @param problems the first of the {@code problemCount} paths that do not come back exactly
+   * @param versioned whether the target is in a versioned bucket
    */
   record Outcome(
-      long restored, long trashed, List<RestorePlan.Problem> problems, int problemCount) {}
+      long restored,
+      long trashed,
+      List<RestorePlan.Problem> problems,
+      int problemCount,
+      boolean versioned) {}
 
   /** Parameters: the {@code path}, which need not exist, and the {@code cursor} of a later page. */
   static SnapshotBrowser.Page<Version> list(LeaseFs client, AdminRequest request) {
@@ -70,7 +75,7 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
         request,
         client -> {
           RestorePlan plan = plan(client, request);
-          return outcome(plan, plan.problems());
+          return outcome(client, request, plan, plan.problems());
         });
   }
 
@@ -85,7 +90,7 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
         client -> {
           RestorePlan plan = plan(client, request);
           try {
-            return outcome(plan, plan.apply());
+            return outcome(client, request, plan, plan.apply());
           } catch (LeaseFsException e) {
             if (e.reason() != ErrorReason.UNSUPPORTED
                 || Stream.of("id", "at", "target")
@@ -94,7 +99,7 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
             }
             // Below feature level 4, a master can restore only the last entry of the path itself.
             client.restore(request.required("path"));
-            return outcome(plan, List.of());
+            return outcome(client, request, plan, List.of());
           }
         });
   }
@@ -122,13 +127,17 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
     }
   }
 
-  /** Estimates the tree from its present and its snapshots, and from the newest of the trash. */
+  /**
+   * Estimates the tree from its present, its snapshots, its old versions and the newest of the
+   * trash.
+   */
   private static void requireSmall(LeaseFs client, FilePath path) {
     List<FileVersion> directories =
         client.history().versions(path.text()).stream()
             .filter(version -> version.status().isDirectory())
             .toList();
-    if (directories.isEmpty()) {
+    long old = countOldVersions(client, path);
+    if (directories.isEmpty() && old == 0) {
       return;
     }
     long largest =
@@ -146,18 +155,43 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
             .limit(DirectoryScan.MAX_SCANNED)
             .filter(entry -> entry.path().isWithin(path))
             .count();
-    if (largest + trashed > MAX_ENTRIES) {
+    if (largest + trashed + old > MAX_ENTRIES) {
       throw LeaseFsException.invalid(
           path + ": has too many entries to be restored in the console", "use 'leasefs restore'");
     }
   }
 
-  private static Outcome outcome(RestorePlan plan, List<RestorePlan.Problem> problems) {
+  /** Counts the old versions and markers below a path, until they exceed the limit. */
+  private static long countOldVersions(LeaseFs client, FilePath path) {
+    if (path.isRoot()) {
+      long count = 0;
+      for (String bucket : client.versions().buckets()) {
+        count += count > MAX_ENTRIES ? 0 : countOldVersions(client, new FilePath(bucket));
+      }
+      return count;
+    }
+    if (!client.versions().isVersioned(path.text())) {
+      return 0;
+    }
+    String bucket = "/" + path.names().getFirst();
+    String prefix = (path + "/").substring(bucket.length() + 1);
+    return client
+        .versions()
+        .listOld(bucket, prefix, "", "", Optional.empty(), MAX_ENTRIES + 1)
+        .versions()
+        .size();
+  }
+
+  private static Outcome outcome(
+      LeaseFs client, AdminRequest request, RestorePlan plan, List<RestorePlan.Problem> problems) {
     long replaced = plan.count(Action.REPLACE);
     return new Outcome(
         plan.count(Action.CREATE) + plan.count(Action.ADJUST) + replaced,
         plan.count(Action.REMOVE) + replaced,
         problems.stream().limit(MAX_PROBLEMS).toList(),
-        problems.size());
+        problems.size(),
+        client
+            .versions()
+            .isVersioned(request.parameter("target").orElse(request.required("path"))));
   }
 }

@@ -186,9 +186,14 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
             .orElse(0L);
     if (trashBytes > 0) {
       note(
-          "%s: the trash holds %s more, before replication; see 'leasefs df --report %s'"
+          "%s: %s %s more, before replication; see 'leasefs df --report %s'"
               .formatted(
-                  directory, Quantities.human(trashBytes), Printable.shellWord(directory.text())));
+                  directory,
+                  client().versions().isVersioned(directory.text())
+                      ? "old versions and the trash hold"
+                      : "the trash holds",
+                  Quantities.human(trashBytes),
+                  Printable.shellWord(directory.text())));
     }
   }
 

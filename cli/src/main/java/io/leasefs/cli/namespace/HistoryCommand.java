@@ -21,12 +21,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "List the versions of a path in the trash and in snapshots.",
+    description = "List the versions of a path in the trash, snapshots and its bucket.",
     footer =
         """
 
         UNTIL is when a version was removed or replaced, or when its snapshot was taken.
-        'leasefs restore PATH --id ID' brings a version back.
+        'leasefs restore PATH --id ID' brings a version back. The ID of an old version in a
+        versioned bucket is its S3 version id.
 
         Examples:
           date | leasefs put -f - /today && leasefs history /today
@@ -45,19 +46,27 @@ final class HistoryCommand extends BaseCommand implements ReadOnlyCommand {
   protected int run() {
     List<FileVersion> versions = client().history().versions(path);
     if (versions.isEmpty()) {
-      throw LeaseFsException.at(
-          path, ErrorCode.NOT_FOUND, "does not exist, and is not in the trash or in a snapshot");
+      LeaseFsException missing =
+          LeaseFsException.at(
+              path,
+              ErrorCode.NOT_FOUND,
+              "does not exist, and is not in the trash or in a snapshot");
+      throw client().versions().isVersioned(path)
+          ? missing.hinting(
+              "if it was a directory, 'leasefs versioning ls -r PATH' lists the old versions below it")
+          : missing;
     }
     Listing listing =
         out().listing("MODIFIED", "UNTIL", ">SIZE", "+MODE", "+OWNER", "SOURCE", "ID");
     for (FileVersion version : versions) {
       FileStatus status = client().withFlushedLength(version.status());
-      String source = version.source().name().toLowerCase(Locale.ROOT);
+      String source = version.source().name().toLowerCase(Locale.ROOT).replace('_', '-');
       listing.add(
           version.id(),
           Json.object(
               "id", version.id(),
               "source", source,
+              "versionId", status.versionId().isNull() ? null : status.versionId().text(),
               "folder", status.isDirectory(),
               "lengthBytes", status.lengthBytes(),
               "modified", Quantities.instant(status.modifiedMillis()),

@@ -29,7 +29,8 @@ import picocli.CommandLine.Parameters;
 final class MvCommand extends BaseCommand {
   @Option(
       names = {"-f", "--force"},
-      description = "Replace an existing file; the old one goes to the trash.")
+      description =
+          "Replace an existing file; the old one goes to the trash, or becomes an old version.")
   private boolean force;
 
   @Option(
@@ -65,7 +66,7 @@ final class MvCommand extends BaseCommand {
               return;
             }
             throw e.code() == ErrorCode.ALREADY_EXISTS && e.hint() == null && !force
-                ? e.hinting("replace a file with -f: the old one goes to the trash")
+                ? e.hinting("replace a file with -f: 'leasefs history' then lists the old one")
                 : e;
           }
         });

@@ -30,8 +30,9 @@ import picocli.CommandLine.Parameters;
 
         Without --at or --id, it undoes the last removal of the path, and replaces nothing.
         With one of them, it makes the file or tree what it was. Whatever it replaces, and
-        whatever was created later, goes to the trash. It lists the paths that it could not
-        bring back exactly, and then exits with 1. If it is interrupted, run it again.
+        whatever was created later, goes to the trash, or in a versioned bucket becomes an old
+        version. It lists the paths that it could not bring back exactly, and then exits with 1.
+        If it is interrupted, run it again.
 
         Examples:
           leasefs touch /a && leasefs rm /a
@@ -53,7 +54,7 @@ class RestoreCommand extends BaseCommand {
       names = "--id",
       paramLabel = "ID",
       description =
-          "The version with this id in 'leasefs history', or in the snapshot of this name.")
+          "The version with this id in 'leasefs history' or S3, or in the snapshot of this name.")
   private @Nullable String id;
 
   @Option(
@@ -133,22 +134,29 @@ class RestoreCommand extends BaseCommand {
       return;
     }
     long trashed = plan.count(Action.REPLACE) + plan.count(Action.REMOVE);
+    String place = client().versions().isVersioned(target.text()) ? "the history" : "the trash";
     if (trashed > (path.equals(target) ? UNASKED_ENTRIES : 0)) {
-      confirm("restore " + target + ", and move " + entries(trashed) + " of it to the trash");
+      confirm("restore " + target + ", and move " + entries(trashed) + " of it to " + place);
     }
     List<RestorePlan.Problem> problems = plan.apply();
     report(problems);
     long restored = plan.count(Action.CREATE) + plan.count(Action.REPLACE);
-    String replaced = at == null && id == null ? "" : ", and moved " + trashed + " to the trash";
+    String replaced = at == null && id == null ? "" : ", and moved " + trashed + " to " + place;
     note(
         problems.isEmpty()
             ? "%s: restored %s%s".formatted(target, entries(restored), replaced)
             : "%s: restored with %s"
                 .formatted(target, Quantities.count(problems.size(), "problem", "problems")));
+    if (plan.newDirectories() > 0) {
+      note(
+          "%s: created %s with mode 0755, because no earlier owner and mode were kept"
+              .formatted(
+                  target, Quantities.count(plan.newDirectories(), "directory", "directories")));
+    }
     if (plan.leftInTrash() > 0) {
       note(
-          "%s: left %s of other removals in the trash; --at TIME restores an earlier state"
-              .formatted(path, entries(plan.leftInTrash())));
+          "%s: left %s of other removals in %s; --at TIME restores an earlier state"
+              .formatted(path, entries(plan.leftInTrash()), place));
     }
     if (out().isJson()) {
       out().changed(client().stat(target.text()));

@@ -3,13 +3,17 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.NamePattern;
+import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,6 +23,9 @@ import picocli.CommandLine.Parameters;
     description = "Move files and directories to the trash.",
     footer =
         """
+
+        In a versioned bucket, files become old versions instead, even with --skip-trash.
+        'leasefs versioning rm' deletes those.
 
         Examples:
           leasefs touch -p /tmp/a /tmp/b
@@ -42,7 +49,7 @@ final class RmCommand extends BaseCommand {
       description = "Include empty directories.")
   private boolean emptyDirectories;
 
-  @Option(names = "--skip-trash", description = "Delete permanently.")
+  @Option(names = "--skip-trash", description = "Delete permanently, except in a versioned bucket.")
   private boolean skipTrash;
 
   @Option(names = "--dry-run", description = "Only show what would be removed.")
@@ -52,6 +59,9 @@ final class RmCommand extends BaseCommand {
 
   @Parameters(paramLabel = "PATH", arity = "0..*", description = "Files and directories.")
   private List<String> paths = new ArrayList<>();
+
+  /** For each top-level directory in which something was removed, whether it is versioned. */
+  private final Map<String, Boolean> versionedBuckets = new HashMap<>();
 
   @Override
   protected int run() throws Exception {
@@ -76,7 +86,8 @@ final class RmCommand extends BaseCommand {
   }
 
   private void remove(FilePath path) {
-    boolean directory = client().stat(path.text()).folder();
+    FileStatus status = client().stat(path.text());
+    boolean directory = status.folder();
     if (directory && !recursive && !emptyDirectories) {
       throw new LeaseFsException(
           ErrorCode.IS_A_DIRECTORY,
@@ -91,9 +102,34 @@ final class RmCommand extends BaseCommand {
       confirm("remove directory " + path + " and its contents");
     }
     client().delete(path.text(), directory && recursive, skipTrash);
+    boolean versioned =
+        path.names().size() > 1
+            && (status.isDirectory() || FileRows.isRegular(status))
+            && versionedBuckets.computeIfAbsent(
+                "/" + path.names().getFirst(), this::tellIfVersioned);
     out()
         .answer(
-            Json.object("removed", path.text(), "trash", !skipTrash),
+            Json.object(
+                "removed",
+                path.text(),
+                "trash",
+                !skipTrash && !versioned,
+                "versioned",
+                versioned ? true : null),
             verbose() ? "removed " + Printable.of(path.text()) : "");
+  }
+
+  private boolean tellIfVersioned(String bucket) {
+    if (!client().versions().isVersioned(bucket)) {
+      return false;
+    }
+    String kept =
+        bucket + " keeps removed files as old versions; 'leasefs versioning rm' deletes them";
+    if (skipTrash) {
+      warn(kept);
+    } else {
+      note(kept);
+    }
+    return true;
   }
 }

@@ -21,7 +21,20 @@ final class StatFormat {
 
   /** The JSON form has these keys only for some entries. */
   private static final Set<String> OPTIONAL =
-      Set.of("entries", "chunks", "linkTarget", "xattrs", "acl");
+      Set.of(
+          "entries",
+          "chunks",
+          "linkTarget",
+          "xattrs",
+          "acl",
+          "versionId",
+          "retentionMode",
+          "retainUntil",
+          "legalHold",
+          "versioning",
+          "objectLock",
+          "defaultMode",
+          "defaultRetentionMillis");
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS Z", Locale.ROOT)

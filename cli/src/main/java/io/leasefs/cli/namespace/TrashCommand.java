@@ -8,6 +8,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.History.TrashEntry;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -34,11 +35,16 @@ import picocli.CommandLine.Parameters;
     footer =
         """
 
+        The old versions of versioned buckets are not in the trash; see 'leasefs versioning'.
+
         Examples:
           leasefs trash ls
           leasefs trash empty --yes
         """)
 final class TrashCommand extends CommandGroup {
+  private static final String OLD_VERSIONS_STAY =
+      "the old versions of a versioned bucket stay; 'leasefs versioning rm' deletes them";
+
   @Command(
       name = "ls",
       description = "List the trash, newest first.",
@@ -132,6 +138,14 @@ final class TrashCommand extends CommandGroup {
       }
       confirm("permanently delete " + total(entries.size(), bytes) + " from the trash");
       int removed = client().history().purge(entries);
+      if (paths.stream()
+          .anyMatch(
+              path ->
+                  path.equals("/")
+                      ? hasVersionedBucket(client())
+                      : client().versions().isVersioned(path))) {
+        note(OLD_VERSIONS_STAY);
+      }
       out()
           .answer(
               Json.object("removed", removed),
@@ -151,7 +165,10 @@ final class TrashCommand extends CommandGroup {
       }
       if (chosen.isEmpty()) {
         throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "no such entry in the trash")
-            .hinting("'leasefs history PATH' lists the ids; a removed directory goes as a whole");
+            .hinting(
+                client().versions().isVersioned(path.text())
+                    ? OLD_VERSIONS_STAY
+                    : "'leasefs history PATH' lists the ids; a removed directory goes as a whole");
       }
       return chosen.stream();
     }
@@ -185,6 +202,10 @@ final class TrashCommand extends CommandGroup {
               Quantities.human(entry.lengthBytes()),
               Quantities.minute(entry.removed().toEpochMilli()));
     }
+  }
+
+  private static boolean hasVersionedBucket(LeaseFs client) {
+    return !client.versions().buckets().isEmpty();
   }
 
   private static String total(long entries, long bytes) {
@@ -234,6 +255,9 @@ final class TrashCommand extends CommandGroup {
           "empty the trash permanently, which deletes "
               + total(lengths.getCount(), lengths.getSum()));
       int removed = client().emptyTrash(millis);
+      if (hasVersionedBucket(client())) {
+        note(OLD_VERSIONS_STAY);
+      }
       out()
           .answer(
               Json.object("removed", removed),

@@ -21,6 +21,7 @@ public final class FileRows {
     if (!status.acl().isEmpty()) {
       object.put("acl", List.of(status.acl().toString().split(",", -1)));
     }
+    object.putAll(VersionFields.of(status));
     return object;
   }
 

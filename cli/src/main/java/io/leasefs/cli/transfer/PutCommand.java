@@ -47,7 +47,7 @@ import picocli.CommandLine.Parameters;
 final class PutCommand extends TransferCommand {
   @Option(
       names = {"-f", "--force"},
-      description = "Replace existing files; the old ones go to the trash.")
+      description = "Replace existing files; the old ones go to the trash, or become old versions.")
   private boolean force;
 
   @Option(

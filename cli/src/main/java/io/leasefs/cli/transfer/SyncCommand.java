@@ -29,9 +29,10 @@ import picocli.CommandLine.Parameters;
         its size and modification time match, so running sync again resumes an interrupted
         copy. Symbolic links are copied as links. -v lists the changes.
 
-        Files that are replaced or deleted in the cluster go to the trash. Local files are
-        deleted permanently, so --get --delete asks for confirmation, as does --delete with an
-        empty SRC. Entries that --include or --exclude leave out are never deleted.
+        Files that are replaced or deleted in the cluster go to the trash, or become old
+        versions. Local files are deleted permanently, so --get --delete asks for confirmation,
+        as does --delete with an empty SRC. Entries that --include or --exclude leave out are
+        never deleted.
 
         Examples:
           mkdir -p site && echo hello > site/index.html

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** What a restore is to put at one path and below it. */
 final class Choice {
   static final String UNLISTED = "not all of its entries could be listed";
+  static final String UNKNOWN = "is not known to have existed then";
   static final String EVICTED =
       "may be incomplete, because entries that were removed below it in the same period were evicted from the trash";
 

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Plans the restore of one path to a target, which may be that path. It changes nothing. */
 public final class HistoryPlanner {
@@ -56,31 +57,57 @@ public final class HistoryPlanner {
         return resume(existing.get(), first, Long.parseUnsignedLong(unfinished.get().group(2), 16));
       }
     }
-    Version top =
-        source.versions(Listing.TRASH, path).stream()
-            .max(Comparator.comparingLong(Version::entry))
-            .orElseThrow(this::notInTrash);
+    Optional<Version> own = newest(source.versions(Listing.TRASH, path).stream());
+    Optional<Version> below = lastOfLostDirectory(own);
+    Version last = below.or(() -> own).orElseThrow(this::notInTrash);
     if (existing.isPresent()) {
       throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
-    List<Version> series = RemovalPolicy.removedWith(source, top);
-    StepPlanner planner = planner(true, top);
+    List<Version> series =
+        below.isPresent()
+            ? RemovalPolicy.endingWith(source, path, last)
+            : RemovalPolicy.removedWith(source, last);
+    Choice choice =
+        below.isPresent()
+            ? RemovalPolicy.with(new Choice(null), path, series)
+            : removal(last, series);
+    StepPlanner planner = planner(true, last.untilMillis());
     int first = planner.steps.size();
     // Below recreated ancestors, a move would take the entry out of their own removal.
     boolean move = inPlace() && first == 0;
-    planner.plan(target, removal(top, series), null, move);
+    planner.plan(target, choice, null, move);
     if (planner.steps.size() > first + 1) {
-      long oldest = series.isEmpty() ? top.entry() : series.get(series.size() - 1).entry();
-      byte[] range = "%x %x".formatted(oldest, top.entry()).getBytes(UTF_8);
+      long oldest = series.isEmpty() ? last.entry() : series.get(series.size() - 1).entry();
+      byte[] range = "%x %x".formatted(oldest, last.entry()).getBytes(UTF_8);
       PathChange mark = new PathChange.SetXattr(Xattrs.NONE.with(UNFINISHED, range), true, true);
       planner.steps.add(first + 1, new Step(Kind.OPTIONAL, target, mark));
       planner.steps.add(unmark());
     }
     long left =
-        top.isDirectory() && top.store().expendable()
-            ? source.versions(Listing.TRASH_BELOW, path).size() - series.size()
+        below.isPresent() || RemovalPolicy.endsSeries(source, last)
+            ? RemovalPolicy.countOthers(source, path, series)
             : 0;
     return new Plan(target, planner.steps, planner.doubts, left);
+  }
+
+  /**
+   * The last old version below the path, if the path was last a directory that has left no trash
+   * entry. Old versions outlive that entry, and a gateway removes emptied directories without one.
+   */
+  private Optional<Version> lastOfLostDirectory(Optional<Version> own) {
+    if (!own.map(Version::isDirectory).orElse(true)
+        || !source.isVersioned(path)
+        || source.current(path).isPresent()) {
+      return Optional.empty();
+    }
+    long after = own.map(Version::entry).orElse(0L);
+    return newest(
+        source.versions(Listing.TRASH_BELOW, path).stream()
+            .filter(entry -> entry.store().kept() && entry.entry() > after));
+  }
+
+  private static Optional<Version> newest(Stream<Version> entries) {
+    return entries.max(Comparator.comparingLong(Version::entry));
   }
 
   /**
@@ -104,7 +131,7 @@ public final class HistoryPlanner {
     if (copied.orElse(existing).lacksEvictedSince(0)) {
       choice.doubting(Choice.EVICTED);
     }
-    StepPlanner planner = new StepPlanner(source, true, inPlace());
+    StepPlanner planner = newPlanner(true);
     planner.plan(target, choice, existing, inPlace() && copied.isEmpty());
     planner.steps.add(unmark());
     return new Plan(target, planner.steps, planner.doubts, 0);
@@ -115,7 +142,7 @@ public final class HistoryPlanner {
     if (top.store().isLive() && !inPlace() && target.isWithin(path)) {
       throw LeaseFsException.invalid(target + ": cannot copy " + path + " into itself");
     }
-    return replacing(removal(top, RemovalPolicy.removedWith(source, top)));
+    return replacing(removal(top, RemovalPolicy.removedWith(source, top)), top.untilMillis());
   }
 
   private Choice removal(Version top, List<Version> series) {
@@ -139,10 +166,10 @@ public final class HistoryPlanner {
         source.all(path).stream()
             .anyMatch(
                 one -> one.createdMillis() <= wallMillis && one.lacksEvictedSince(wallMillis));
-    return replacing(evicted ? choice.doubting(Choice.EVICTED) : choice);
+    return replacing(evicted ? choice.doubting(Choice.EVICTED) : choice, wallMillis);
   }
 
-  private Plan replacing(Choice choice) {
+  private Plan replacing(Choice choice, long wallMillis) {
     Version existing = source.current(target).orElse(null);
     Version top = choice.version;
     if (!inPlace()
@@ -154,32 +181,42 @@ public final class HistoryPlanner {
           .hinting("give the path of the new file");
     }
     StepPlanner planner =
-        existing != null || top == null
-            ? new StepPlanner(source, false, inPlace())
-            : planner(false, top);
+        existing != null
+            ? newPlanner(false)
+            : planner(false, top == null ? wallMillis : top.untilMillis());
     planner.plan(target, choice, existing, false);
     return new Plan(target, planner.steps, planner.doubts, 0);
   }
 
-  /** Returns a planner whose first steps recreate the missing ancestors of a version. */
-  private StepPlanner planner(boolean onlyAdds, Version top) {
+  /** Returns a planner whose first steps recreate the missing ancestors, as they were then. */
+  private StepPlanner planner(boolean onlyAdds, long wallMillis) {
     List<Step> ancestors = new ArrayList<>();
     for (FilePath at = target.parent();
         !at.isRoot() && source.current(at).isEmpty();
         at = at.parent()) {
-      Version directory =
-          (inPlace() ? source.all(at) : List.<Version>of())
-              .stream()
-                  .filter(one -> one.isDirectory() && one.untilMillis() >= top.untilMillis())
-                  .min(Version.OLDEST_FIRST)
-                  .orElseThrow(() -> ErrorReason.NO_PARENT.at(target.text()));
-      PathChange copy =
-          new PathChange.CopyVersion(directory.entry(), directory.path(), false, false);
-      ancestors.add(0, new Step(Kind.CREATE, at, copy).of(directory));
+      ancestors.add(0, recreate(at, wallMillis));
     }
-    StepPlanner planner = new StepPlanner(source, onlyAdds, inPlace());
+    StepPlanner planner = newPlanner(onlyAdds);
     planner.steps.addAll(ancestors);
     return planner;
+  }
+
+  private StepPlanner newPlanner(boolean onlyAdds) {
+    return new StepPlanner(source, onlyAdds, inPlace(), source.isVersioned(path));
+  }
+
+  private Step recreate(FilePath ancestor, long wallMillis) {
+    Optional<Version> former =
+        (inPlace() ? source.all(ancestor) : List.<Version>of())
+            .stream()
+                .filter(one -> one.isDirectory() && one.untilMillis() >= wallMillis)
+                .min(Version.OLDEST_FIRST);
+    if (former.isEmpty() && inPlace() && source.isVersioned(ancestor)) {
+      return StepPlanner.mkdir(ancestor);
+    }
+    Version directory = former.orElseThrow(() -> ErrorReason.NO_PARENT.at(target.text()));
+    PathChange copy = new PathChange.CopyVersion(directory.entry(), directory.path(), false, false);
+    return new Step(Kind.CREATE, ancestor, copy).of(directory);
   }
 
   private Step unmark() {
@@ -187,14 +224,15 @@ public final class HistoryPlanner {
   }
 
   private LeaseFsException notInTrash() {
-    LeaseFsException failure =
-        LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
+    String reason = "not in the trash" + (source.isVersioned(path) ? ", nor an old version" : "");
+    LeaseFsException failure = LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, reason);
     Optional<Version> inSnapshot =
         source.versions(Listing.SNAPSHOTS, path).stream().max(Version.OLDEST_FIRST);
     // The trash comes first, because it may have files that are newer than the snapshot.
     List<String> hints = new ArrayList<>();
     if (!source.versions(Listing.TRASH_BELOW, path).isEmpty()) {
-      hints.add("the trash has entries below it: restore them with --at TIME");
+      String kept = source.isVersioned(path) ? "there are old versions" : "the trash has entries";
+      hints.add(kept + " below it: restore them with --at TIME");
     }
     inSnapshot.ifPresent(
         version ->

@@ -1,5 +1,8 @@
 package io.leasefs.client.history;
 
+import static java.util.stream.Collectors.toCollection;
+import static java.util.stream.Collectors.toSet;
+
 import io.leasefs.common.api.Versions.Listing;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
@@ -11,7 +14,8 @@ import java.util.Set;
 /**
  * Finds the trash entries that went with a directory. A recursive removal on a mount is a series of
  * expendable entries that ends with that of the directory, and nothing marks its beginning. So the
- * series is followed backwards until it pauses, or until files were still being created.
+ * series is followed backwards until it pauses, or until files were still being created. In a
+ * versioned bucket every recursive removal is such a series, whose files are old versions.
  */
 final class RemovalPolicy {
   static final long PAUSE_MILLIS = 10_000;
@@ -20,19 +24,31 @@ final class RemovalPolicy {
 
   /** The entries that were removed with this version, newest first. */
   static List<Version> removedWith(VersionSource source, Version top) {
-    List<Version> series = new ArrayList<>();
-    if (!top.isDirectory() || !top.isWholeEntry() || !top.store().expendable()) {
-      return series;
-    }
+    return endsSeries(source, top) ? endingWith(source, top.path(), top) : List.of();
+  }
+
+  static boolean endsSeries(VersionSource source, Version top) {
+    return top.isDirectory()
+        && top.isWholeEntry()
+        && (top.store().expendable() || source.isVersioned(top.path()));
+  }
+
+  /**
+   * The series below a directory, newest first.
+   *
+   * @param last the directory's own entry or, if that is gone, the last entry below it
+   */
+  static List<Version> endingWith(VersionSource source, FilePath directory, Version last) {
     long previous =
-        source.items(Listing.TRASH, top.path()).stream()
+        source.items(Listing.TRASH, directory).stream()
             .mapToLong(item -> item.store().entry())
-            .filter(entry -> entry < top.entry())
+            .filter(entry -> entry < last.entry())
             .max()
             .orElse(0);
-    long earliestMillis = top.untilMillis() - PAUSE_MILLIS;
-    long createdMillis = top.createdMillis();
-    for (Version entry : between(source, top.path(), previous + 1, top.entry())) {
+    List<Version> series = new ArrayList<>();
+    long earliestMillis = last.untilMillis() - PAUSE_MILLIS;
+    long createdMillis = last.createdMillis();
+    for (Version entry : between(source, directory, previous + 1, last.entry())) {
       if (entry.untilMillis() < Math.max(earliestMillis, createdMillis - PAUSE_MILLIS)) {
         break;
       }
@@ -52,18 +68,19 @@ final class RemovalPolicy {
   }
 
   /**
-   * The last expendable entry of each path below a directory, in a range of ordinals and newest
+   * The last entry of a series for each path below a directory, in a range of ordinals and newest
    * first. Leaves out the entries of an earlier directory with the same path.
    */
   static List<Version> between(VersionSource source, FilePath top, long first, long last) {
     List<Version> entries = new ArrayList<>(source.versions(Listing.TRASH_BELOW, top));
     entries.removeIf(entry -> entry.entry() < first || entry.entry() > last);
     entries.sort(Comparator.comparingLong(Version::entry).reversed());
+    boolean versioned = source.isVersioned(top);
     Set<FilePath> seen = new HashSet<>();
     Set<FilePath> closed = new HashSet<>();
     List<Version> kept = new ArrayList<>();
     for (Version entry : entries) {
-      boolean wanted = seen.add(entry.path()) && entry.store().expendable();
+      boolean wanted = seen.add(entry.path()) && (versioned || entry.store().expendable());
       for (FilePath at = entry.path().parent(); wanted && !at.equals(top); at = at.parent()) {
         wanted = !closed.contains(at);
       }
@@ -75,6 +92,19 @@ final class RemovalPolicy {
       }
     }
     return kept;
+  }
+
+  /** The number of trash entries below a directory, and of files with old versions, not taken. */
+  static long countOthers(VersionSource source, FilePath directory, List<Version> series) {
+    Set<Long> taken = series.stream().map(Version::entry).collect(toSet());
+    Set<FilePath> seen = series.stream().map(Version::path).collect(toCollection(HashSet::new));
+    long others = 0;
+    for (Version entry : source.versions(Listing.TRASH_BELOW, directory)) {
+      if (entry.store().kept() ? seen.add(entry.path()) : !taken.contains(entry.entry())) {
+        others++;
+      }
+    }
+    return others;
   }
 
   /** Adds entries that were removed below {@code top} to its choice. */

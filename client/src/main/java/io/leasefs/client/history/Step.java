@@ -49,6 +49,11 @@ public final class Step {
     return entries;
   }
 
+  /** Whether it creates a directory of which no version is kept. */
+  public boolean makesNewDirectory() {
+    return change instanceof PathChange.Mkdir;
+  }
+
   /** Such as {@code 0640 alice:staff}. */
   static String access(FileStatus status) {
     return "%04o %s:%s%s"

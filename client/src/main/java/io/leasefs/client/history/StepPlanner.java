@@ -46,10 +46,15 @@ final class StepPlanner {
   private final VersionSource source;
   private final boolean onlyAdds;
   private final boolean inPlace;
+  private final boolean versioned;
   private long linkedNames;
 
-  /** With {@code onlyAdds}, whatever exists stays as it is. */
-  StepPlanner(VersionSource source, boolean onlyAdds, boolean inPlace) {
+  /**
+   * With {@code onlyAdds}, whatever exists stays as it is. If the versions are from a {@code
+   * versioned} bucket, which keeps only files, a directory without a version is no problem.
+   */
+  StepPlanner(VersionSource source, boolean onlyAdds, boolean inPlace, boolean versioned) {
+    this.versioned = versioned;
     this.source = source;
     this.onlyAdds = onlyAdds;
     this.inPlace = inPlace;
@@ -63,7 +68,9 @@ final class StepPlanner {
   }
 
   private void visit(FilePath path, Choice choice, @Nullable Version existing, Way way) {
-    choice.doubts.forEach(reason -> doubts.add(new Doubt(path, reason)));
+    choice.doubts.stream()
+        .filter(reason -> !(versioned && reason.equals(Choice.UNKNOWN)))
+        .forEach(reason -> doubts.add(new Doubt(path, reason)));
     Version wanted = choice.version;
     boolean directory = wanted == null || wanted.isDirectory();
     Version present = existing;
@@ -119,10 +126,10 @@ final class StepPlanner {
   private void newDirectory(FilePath path, Choice choice, Way way) {
     Version wanted = choice.version;
     if (wanted == null) {
-      if (choice.doubts.isEmpty()) {
+      if (choice.doubts.isEmpty() && !versioned) {
         doubts.add(new Doubt(path, "its owner and mode were not kept"));
       }
-      steps.add(new Step(Kind.CREATE, path, new PathChange.Mkdir(false, NEW_DIRECTORY_MODE)));
+      steps.add(mkdir(path));
       choice.children.forEach(
           (name, child) -> visit(path.child(name), child, null, new Way(false, false, false)));
       return;
@@ -258,18 +265,28 @@ final class StepPlanner {
 
   private void remove(Version existing) {
     Step step = new Step(Kind.REMOVE, existing.path(), TO_TRASH);
-    step.entries = count(existing);
+    List<FilePath> below = new ArrayList<>();
+    addDescendants(existing, below);
+    step.entries += below.size();
+    if (source.isVersioned(existing.path())) {
+      // The master removes only small trees from a versioned bucket in one change.
+      below.forEach(path -> steps.add(new Step(Kind.SUPPORT, path, TO_TRASH)));
+    }
     steps.add(step);
   }
 
-  private long count(Version version) {
-    long entries = 1;
+  /** Adds each directory after its entries. */
+  private void addDescendants(Version version, List<FilePath> paths) {
     if (version.isDirectory()) {
       for (Version child : source.children(version).orElse(List.of())) {
-        entries += count(child);
+        addDescendants(child, paths);
+        paths.add(child.path());
       }
     }
-    return entries;
+  }
+
+  static Step mkdir(FilePath path) {
+    return new Step(Kind.CREATE, path, new PathChange.Mkdir(false, NEW_DIRECTORY_MODE));
   }
 
   private static Step bring(FilePath path, Version wanted, boolean replace, Way way) {
@@ -284,8 +301,9 @@ final class StepPlanner {
     return new Step(replace ? Kind.REPLACE : Kind.CREATE, path, copy).of(wanted);
   }
 
+  /** An old version is always copied, so that it keeps its id, its place and its lock. */
   private static boolean moves(Version wanted, Way way) {
-    return way.move && wanted.isWholeEntry();
+    return way.move && wanted.isWholeEntry() && !wanted.store().kept();
   }
 
   private static PathChange timeOf(Version directory) {

@@ -141,7 +141,7 @@ final class TimePolicy {
         chosen
             .map(Choice::new)
             .or(() -> earlier.map(TimePolicy::fromEarlierSnapshot))
-            .orElseGet(() -> new Choice(null).doubting("is not known to have existed then"));
+            .orElseGet(() -> new Choice(null).doubting(Choice.UNKNOWN));
     if (unchanged.isEmpty()
         && chosen.isPresent()
         && earlier.filter(then -> !hasSameAccess(then, chosen.get())).isPresent()) {

@@ -7,6 +7,7 @@ import io.leasefs.common.api.Versions.Query;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Versioning;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,6 +40,14 @@ public final class VersionSource {
 
   Optional<Version> current(FilePath path) {
     return versions(Listing.CURRENT, path).stream().findFirst();
+  }
+
+  /** Whether the path is a versioned bucket or lies in one. */
+  boolean isVersioned(FilePath path) {
+    return !path.isRoot()
+        && current(FilePath.ROOT.child(path.names().get(0)))
+            .filter(bucket -> bucket.status().versioning().state() != Versioning.State.OFF)
+            .isPresent();
   }
 
   List<Item> items(Listing listing, FilePath path) {

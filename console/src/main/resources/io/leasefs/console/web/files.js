@@ -68,9 +68,13 @@ const quotaMeters = ({ maxBytes, usedBytes, maxFiles, usedFiles }) => [
 
 /** @param {Entry} file */
 async function remove({ path, folder }) {
-  const text = `Move ${path}${folder ? " and everything in it" : ""} to the trash?`;
-  if (await confirm({ title: "Delete", text, action: "Move to trash" })) {
-    await change({ action: "delete", path }, `Moved ${path} to the trash.`);
+  const what = `${path}${folder ? " and everything in it" : ""}`;
+  const kept = "The bucket keeps removed files as old versions.";
+  const [text, action, done] = state.page.files?.versioned
+    ? [`Remove ${what}? ${kept}`, "Remove", `Removed ${path}. ${kept}`]
+    : [`Move ${what} to the trash?`, "Move to trash", `Moved ${path} to the trash.`];
+  if (await confirm({ title: "Delete", text, action })) {
+    await change({ action: "delete", path }, done);
   }
 }
 

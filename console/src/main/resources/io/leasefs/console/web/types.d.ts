@@ -137,7 +137,7 @@ export interface SpaceReport {
 
 export interface Version {
   id: string;
-  source: "CURRENT" | "TRASH" | "SNAPSHOT";
+  source: "CURRENT" | "TRASH" | "SNAPSHOT" | "OLD_VERSION";
   folder: boolean;
   lengthBytes: number;
   modifiedMillis: number;
@@ -148,6 +148,7 @@ export interface Version {
 export interface RestoreOutcome {
   restored: number;
   trashed: number;
+  versioned: boolean;
   problems: { path: string; reason: string }[];
   problemCount: number;
 }
@@ -286,6 +287,7 @@ export interface FilePage {
   entries: Entry[];
   quotas: Quota[];
   partial: boolean;
+  versioned: boolean;
   chunks: {
     index: number;
     handle: string;

@@ -32,7 +32,8 @@ async function store(upload) {
     await get("check-upload", parameters);
   } catch (error) {
     if (Object(error).status !== 409) throw error;
-    const text = `${path} exists. Move it to the trash and store the new file?`;
+    const fate = state.page.files?.versioned ? "Keep it as an old version" : "Move it to the trash";
+    const text = `${path} exists. ${fate} and store the new file?`;
     if (!(await confirm({ title: "Replace", text, action: "Replace" }))) return false;
     parameters.replace = 1;
     await get("check-upload", parameters);

@@ -1,4 +1,4 @@
-/** Lists the versions of a path in the trash and in snapshots, and restores them. */
+/** Lists the versions of a path in the trash, snapshots and its bucket, and restores them. */
 /** @import { RestoreOutcome, Version } from "./types.js" */
 import { h } from "./preact.js";
 import { get, messageOf, post } from "./api.js";
@@ -28,7 +28,8 @@ async function confirmAndRestore(request) {
   if (plan.restored + plan.trashed === 0) {
     return { notice: `There is nothing to change in ${target}.`, actionError: problemsText(plan) };
   }
-  const trashed = plan.trashed ? `, and moves ${entries(plan.trashed)} to the trash` : "";
+  const place = plan.versioned ? "history" : "trash";
+  const trashed = plan.trashed ? `, and moves ${entries(plan.trashed)} to the ${place}` : "";
   const text = `Restore ${target}? This brings back ${entries(plan.restored)}${trashed}. ${problemsText(plan)}`;
   if (!(await confirm({ title: "Restore", text, action: "Restore" }))) return {};
   /** @type {RestoreOutcome} */
@@ -68,7 +69,7 @@ export const historyLink = (path) =>
 /** @type {(path: string, version: Version) => import("./preact.js").ComponentChild[]} */
 function cells(path, version) {
   const { id, source, folder, lengthBytes, modifiedMillis, untilMillis } = version;
-  const name = source === "SNAPSHOT" ? id : `trash entry ${id}`;
+  const name = source === "SNAPSHOT" ? id : `${source === "TRASH" ? "trash entry" : "old version"} ${id}`;
   /** @param {string} verb */
   const labelled = (verb) => ({
     "aria-label": `${verb} ${printable(name)}`,
@@ -78,7 +79,7 @@ function cells(path, version) {
     span("muted", date(modifiedMillis, true)),
     untilMillis === undefined ? "now" : date(untilMillis, true),
     folder ? "directory" : bytes(lengthBytes),
-    source === "TRASH"
+    source === "TRASH" || source === "OLD_VERSION"
       ? name
       : nameCell(source === "CURRENT" ? "current" : name, link({ files: version.path })),
     mayChange() &&
@@ -132,7 +133,7 @@ export function versionsCard() {
             page.entries.map((version) => cells(path, version)),
           )
         : div("empty", "This path does not exist, and is not in the trash or in a snapshot."),
-      div("actions", "What a restore replaces goes to the trash.", pager(page.next)),
+      div("actions", "What a restore replaces goes to the trash, or becomes an old version.", pager(page.next)),
     ],
   );
 }
