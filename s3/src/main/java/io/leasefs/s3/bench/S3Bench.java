@@ -1,18 +1,23 @@
 package io.leasefs.s3.bench;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Streams;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.ObjectVersions.Name;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Versioning;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -20,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +52,8 @@ final class S3Bench {
 
   /** The objects below this index may exist. */
   private int objects;
+
+  private boolean versioned;
 
   /** Creates the bucket. */
   S3Bench(BenchClient client, int threads, @Nullable LeaseFs cluster) throws IOException {
@@ -83,16 +91,38 @@ final class S3Bench {
    * Fills the bucket to {@code keys} objects, and returns the median milliseconds of a full page.
    */
   double listing(int keys) throws IOException {
-    fill(keys);
+    return listInTurns(List.of(this), keys).getFirst();
+  }
+
+  /** Like {@link #listing} for several buckets, so that a change in speed affects all of them. */
+  static List<Double> listInTurns(List<S3Bench> benches, int keys) throws IOException {
+    for (S3Bench bench : benches) {
+      bench.fill(keys);
+    }
     SplittableRandom random = new SplittableRandom(1);
-    double[] times = new double[2 * LISTED_PAGES];
-    for (int i = 0; i < times.length; i++) {
-      String after = name(random.nextInt(Math.max(1, objects - 1000)));
-      times[i] = seconds(1, 1, _ -> client.list(bucket, after));
+    double[][] times = new double[benches.size()][2 * LISTED_PAGES];
+    for (int page = 0; page < 2 * LISTED_PAGES; page++) {
+      String after = name(random.nextInt(Math.max(1, keys - 1000)));
+      for (int turn = 0; turn < benches.size(); turn++) {
+        int index = (page + turn) % benches.size();
+        S3Bench bench = benches.get(index);
+        times[index][page] = seconds(1, 1, _ -> bench.client.list(bench.bucket, after));
+      }
     }
     // The first half warms up.
-    return 1000
-        * Arrays.stream(times, LISTED_PAGES, times.length).sorted().toArray()[LISTED_PAGES / 2];
+    return Arrays.stream(times)
+        .map(all -> Arrays.stream(all).skip(LISTED_PAGES).sorted().toArray()[LISTED_PAGES / 2])
+        .map(median -> 1000 * median)
+        .toList();
+  }
+
+  /** Turns versioning on, and replaces the first {@code keys} objects in turn with empty ones. */
+  void addOldVersions(int keys, int count) throws IOException {
+    LeaseFs fs = Objects.requireNonNull(cluster);
+    fs.versions().setState(bucket, Versioning.State.ENABLED);
+    versioned = true;
+    fill(keys);
+    putEmpty(fs, 0, count, i -> i % keys);
   }
 
   private void fill(int keys) throws IOException {
@@ -102,10 +132,22 @@ final class S3Bench {
       var _ = seconds(objects - first, threads, i -> client.put(path(first + i), block, 0));
       return;
     }
-    try (BulkWriter bulk = cluster.bulkWriter()) {
-      for (int from = first; from < objects; from += FILL_BATCH) {
-        IntStream.range(from, Math.min(objects, from + FILL_BATCH))
-            .mapToObj(i -> bulk.put(path(i), ByteBuffer.allocate(0), CreateOptions.DEFAULT))
+    putEmpty(cluster, first, objects, i -> i);
+  }
+
+  private void putEmpty(LeaseFs fs, int first, int end, IntUnaryOperator key) {
+    try (BulkWriter bulk = fs.bulkWriter()) {
+      for (int from = first; from < end; from += FILL_BATCH) {
+        IntStream.range(from, Math.min(end, from + FILL_BATCH))
+            .map(key)
+            .mapToObj(
+                i ->
+                    bulk.put(
+                        path(i),
+                        ByteBuffer.allocate(0),
+                        CreateOptions.DEFAULT,
+                        versioned,
+                        Optional.empty()))
             .toList()
             .forEach(LeaseFs::join);
       }
@@ -114,11 +156,44 @@ final class S3Bench {
 
   void deleteBucket() throws IOException {
     if (cluster != null) {
+      if (versioned) {
+        deleteVersions(cluster);
+      }
       cluster.delete(bucket, true, true);
       return;
     }
     var _ = seconds(objects, threads, i -> client.delete(path(i)));
     client.delete(bucket);
+  }
+
+  private void deleteVersions(LeaseFs fs) {
+    // Current files go last, so that no old version takes their place.
+    List<Name> names;
+    do {
+      names =
+          fs
+              .versions()
+              .listOld(bucket, "", "", "", Optional.empty(), FILL_BATCH)
+              .versions()
+              .stream()
+              .filter(version -> !version.latest())
+              .map(version -> new Name(version.status().path().text(), version.id()))
+              .toList();
+      delete(fs, names);
+    } while (!names.isEmpty());
+    delete(
+        fs,
+        Streams.stream(fs.entries(bucket))
+            .map(file -> new Name(file.path().text(), file.versionId()))
+            .toList());
+  }
+
+  private static void delete(LeaseFs fs, List<Name> names) {
+    Optional<LeaseFsException> failure =
+        fs.versions().deleteAll(names, false, false).values().stream().findFirst();
+    if (failure.isPresent()) {
+      throw failure.get();
+    }
   }
 
   private String path(int index) {

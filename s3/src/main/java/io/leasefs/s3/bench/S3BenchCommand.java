@@ -70,6 +70,13 @@ public final class S3BenchCommand extends BaseCommand {
       description = "Instead, time one listing page in buckets of these sizes.")
   private List<Integer> listKeys = new ArrayList<>();
 
+  @Option(
+      names = "--old-versions",
+      paramLabel = "N",
+      description =
+          "Instead, time one listing page in two buckets of --objects keys, of which one has N old versions.")
+  private int oldVersions;
+
   @Override
   protected int run() throws IOException {
     if (objects < 1
@@ -77,6 +84,9 @@ public final class S3BenchCommand extends BaseCommand {
         || threads > 256
         || listKeys.stream().anyMatch(keys -> keys < 2)) {
       throw invalid("--objects must be at least 1, --threads 1 to 256 and --list-keys at least 2");
+    }
+    if (oldVersions < 0 || (oldVersions > 0 && !(endpoints.isEmpty() && listKeys.isEmpty()))) {
+      throw invalid("--old-versions must be positive, and excludes --endpoint and --list-keys");
     }
     long largeBytes = Quantities.parseSize(size);
     // By default the JDK keeps only five idle connections to a server.
@@ -116,7 +126,10 @@ public final class S3BenchCommand extends BaseCommand {
   private void measure(URI endpoint, AccessKey key, long largeBytes, @Nullable LeaseFs cluster) {
     try {
       S3Bench bench = new S3Bench(new BenchClient(endpoint, key), threads, cluster);
-      if (listKeys.isEmpty()) {
+      if (oldVersions > 0) {
+        compareListings(
+            endpoint, bench, new S3Bench(new BenchClient(endpoint, key), threads, cluster));
+      } else if (listKeys.isEmpty()) {
         report(endpoint, "4 KiB", bench.small(objects), 1, "objects/s");
         report(
             endpoint,
@@ -136,6 +149,15 @@ public final class S3BenchCommand extends BaseCommand {
           "check that the endpoint is running",
           e);
     }
+  }
+
+  private void compareListings(URI endpoint, S3Bench plain, S3Bench versioned) throws IOException {
+    versioned.addOldVersions(objects, oldVersions);
+    List<Double> millis = S3Bench.listInTurns(List.of(plain, versioned), objects);
+    report(endpoint, "list page, no versions", millis.getFirst(), "ms");
+    report(endpoint, "list page, " + oldVersions + " old", millis.getLast(), "ms");
+    report(endpoint, "ratio", 100 * millis.getLast() / millis.getFirst(), "%");
+    versioned.deleteBucket();
   }
 
   private void report(
