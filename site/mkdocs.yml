@@ -30,6 +30,7 @@ nav:
       - S3 keys: docs/using/s3-keys.md
       - Get a file back: docs/using/recover-files.md
       - Snapshots: docs/using/snapshots.md
+      - Versioning and object lock: docs/using/versioning.md
       - Java: docs/using/client-api.md
       - Hadoop and Spark: docs/using/hadoop.md
       - Locks: docs/using/locks.md
@@ -55,6 +56,7 @@ nav:
       - Settings: docs/reference/configuration.md
       - Files: docs/reference/files.md
       - History and restore: docs/reference/history.md
+      - Versions and object lock: docs/reference/versions.md
       - Mount: docs/reference/mount.md
       - S3: docs/reference/s3.md
       - Java and Hadoop: docs/reference/java.md

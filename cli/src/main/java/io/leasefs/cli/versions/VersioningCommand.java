@@ -110,7 +110,8 @@ final class VersioningCommand extends CommandGroup {
       if (retain != null && !objectLock && !before.objectLock()) {
         throw usageError("--retain needs --object-lock");
       }
-      Optional<Optional<DefaultRetention>> change = retain == null ? Optional.empty() : Optional.of(parse(retain));
+      Optional<Optional<DefaultRetention>> change =
+          retain == null ? Optional.empty() : Optional.of(parse(retain));
       Optional<DefaultRetention> defaults = change.orElse(Optional.empty());
       if (mode != null && defaults.isEmpty()) {
         throw usageError("--mode needs --retain with a duration");
