@@ -136,15 +136,51 @@ class ObjectLocksTest {
   void aLockWaitsForTheSealOfAFileThatWasJustClosed() {
     MasterApi.OpenFile open = world.create("/b/new", 3);
     world.pass(SECOND);
+    var primary = world.server(world.chunk(open.last().orElseThrow().handle()).active().primary().orElseThrow().name());
+    primary.dropsResponses = true;
     world.get(
         world.client.close(
             world.request(), open.status().id(), open.openNumber(), empty(), empty(), false));
 
     var held = send(new PathChange.SetLegalHold(empty(), true).at(open.status().path()));
+    world.settle();
+    assertThat(held).isNotDone();
+    primary.dropsResponses = false;
     world.pass(2 * SECOND);
 
     assertThat(world.get(held).outcomes().getFirst()).isInstanceOf(SmallFiles.Succeeded.class);
     assertThat(world.state.stat(open.status().path()).objectLock().legalHold()).isTrue();
+  }
+
+  @Test
+  void aLockWaitsUntilNoClientCachesTheStatusWithoutIt() {
+    var mount = new DelegationHolder(world, 7);
+    for (SmallFiles.Change change : List.of(retain(GOVERNANCE, 9_000), new PathChange.SetLegalHold(empty(), true).at(KEY))) {
+      world.pass(3 * SECOND);
+      assertThat(mount.lookUp(KEY.text()).leased()).isTrue();
+
+      var locked = send(change);
+      world.settle();
+
+      assertThat(locked).isNotDone();
+      mount.giveBack();
+      assertThat(locked).isCompleted();
+    }
+  }
+
+  @Test
+  void versioningRecallsADelegationForGood() {
+    FilePath other = FilePath.parse("/other");
+    world.get(world.client.mkdir(world.request(), other.child("d"), true, 0777));
+    var mount = new DelegationHolder(world, 7).holding("/other/d");
+
+    var enabled = send(new PathChange.SetVersioning(Optional.of(Versioning.State.ENABLED), false, empty()).at(other));
+    world.settle();
+
+    assertThat(enabled).isNotDone();
+    mount.giveBack();
+    assertThat(enabled).isCompleted();
+    assertThat(new DelegationHolder(world, 8).obtains("/other/d")).isFalse();
   }
 
   private List<SmallFiles.Change> withLock(PublishOptions options) {

@@ -104,6 +104,9 @@ final class S3Attributes {
         : !present.isEmpty() || status.details().contentVersion() == FileDetails.UNSETTLED) {
       return List.of(set);
     }
+    if (!status.objectLock().isNone()) {
+      return List.of(set); // The master refuses new metadata, so the ETag cannot be kept.
+    }
     // A first attribute changes a file's content version, from which its ETag is derived.
     String stamp = status.isDirectory() ? contentStamp(status) : stamp(0, status.lengthBytes());
     return List.of(
