@@ -8,6 +8,7 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.VersionFields;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
@@ -15,9 +16,12 @@ import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.text.Printable;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -62,6 +66,14 @@ final class WhyCommand extends BaseCommand {
                 ? ""
                 : "(at most " + Quantities.duration(wait.untilNanos()) + " more)");
       }
+    }
+    if (chunk.startsWith("/") && holders.stream().noneMatch(this::forbidsLookup)) {
+      // PATH#INDEX and an unfinished upload have no status.
+      var _ =
+          Tolerated.run(
+              () -> add(listing, client().stat(chunk).objectLock()),
+              ErrorCode.NOT_FOUND,
+              ErrorCode.INVALID_PATH);
     }
     listing.finish();
     if (listing.size() == 0 && !out().isJson()) {
@@ -169,6 +181,20 @@ final class WhyCommand extends BaseCommand {
 
   private static boolean blocks(Caching.Holder holder) {
     return holder.revoked() > 0 || holder.inherited();
+  }
+
+  /** A retention is shown until its date, although the masters may keep it a little longer. */
+  private void add(Listing listing, ObjectLock lock) {
+    if (lock.legalHold()
+        || lock.retention().filter(one -> one.until().isAfter(Instant.now())).isPresent()) {
+      String what = "object lock forbids changing it: " + VersionFields.cell(lock);
+      listing.add(
+          chunk,
+          Json.object("chunk", null, "what", what, "holder", null, "untilNanos", null),
+          chunk + ":",
+          what,
+          "");
+    }
   }
 
   private void add(Listing listing, Caching.Holder holder) {

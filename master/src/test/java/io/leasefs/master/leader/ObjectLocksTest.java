@@ -136,7 +136,14 @@ class ObjectLocksTest {
   void aLockWaitsForTheSealOfAFileThatWasJustClosed() {
     MasterApi.OpenFile open = world.create("/b/new", 3);
     world.pass(SECOND);
-    var primary = world.server(world.chunk(open.last().orElseThrow().handle()).active().primary().orElseThrow().name());
+    var primary =
+        world.server(
+            world
+                .chunk(open.last().orElseThrow().handle())
+                .active()
+                .primary()
+                .orElseThrow()
+                .name());
     primary.dropsResponses = true;
     world.get(
         world.client.close(
@@ -154,16 +161,17 @@ class ObjectLocksTest {
 
   @Test
   void aLockWaitsUntilNoClientCachesTheStatusWithoutIt() {
-    var mount = new DelegationHolder(world, 7);
-    for (SmallFiles.Change change : List.of(retain(GOVERNANCE, 9_000), new PathChange.SetLegalHold(empty(), true).at(KEY))) {
+    for (SmallFiles.Change change :
+        List.of(retain(GOVERNANCE, 9_000), new PathChange.SetLegalHold(empty(), true).at(KEY))) {
       world.pass(3 * SECOND);
-      assertThat(mount.lookUp(KEY.text()).leased()).isTrue();
+      var reader = world.get(world.client.openCacheSession(new ClientId(9, 9), "reader", 10));
+      assertThat(world.get(world.client.cacheLookup(reader, KEY, 0)).leased()).isTrue();
 
       var locked = send(change);
       world.settle();
 
       assertThat(locked).isNotDone();
-      mount.giveBack();
+      world.get(world.client.closeCacheSession(reader));
       assertThat(locked).isCompleted();
     }
   }
@@ -174,7 +182,10 @@ class ObjectLocksTest {
     world.get(world.client.mkdir(world.request(), other.child("d"), true, 0777));
     var mount = new DelegationHolder(world, 7).holding("/other/d");
 
-    var enabled = send(new PathChange.SetVersioning(Optional.of(Versioning.State.ENABLED), false, empty()).at(other));
+    var enabled =
+        send(
+            new PathChange.SetVersioning(Optional.of(Versioning.State.ENABLED), false, empty())
+                .at(other));
     world.settle();
 
     assertThat(enabled).isNotDone();
