@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -86,8 +87,18 @@ class HelpExamplesTest {
       var snapshots = client.snapshots();
       snapshots.schedules("/").forEach(one -> snapshots.clearSchedule(one.directory().text()));
       snapshots.listBelow("/").forEach(one -> snapshots.delete(one.directory().text(), one.name()));
+      client.versions().buckets().forEach(bucket -> deleteVersions(client, bucket));
       client.list("/").forEachRemaining(entry -> client.delete(entry.path().text(), true, true));
     }
+  }
+
+  private static void deleteVersions(LeaseFs client, String bucket) {
+    for (var file : client.entries(bucket)) {
+      if (file.objectLock().legalHold()) {
+        client.versions().setLegalHold(file.path().text(), Optional.empty(), false);
+      }
+    }
+    cluster.shell().run("versioning", "rm", "--all", "-r", "--bypass-governance", "--yes", bucket).mustBe(0);
   }
 
   private static String examplesOf(String page) {
