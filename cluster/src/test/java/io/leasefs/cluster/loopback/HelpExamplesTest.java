@@ -98,7 +98,10 @@ class HelpExamplesTest {
         client.versions().setLegalHold(file.path().text(), Optional.empty(), false);
       }
     }
-    cluster.shell().run("versioning", "rm", "--all", "-r", "--bypass-governance", "--yes", bucket).mustBe(0);
+    cluster
+        .shell()
+        .run("versioning", "rm", "--all", "-r", "--bypass-governance", "--yes", bucket)
+        .mustBe(0);
   }
 
   private static String examplesOf(String page) {

@@ -378,13 +378,7 @@ export interface ClientDetails {
   status: Client;
   holdings: {
     kind:
-      | "WRITER"
-      | "EXCLUSIVE_WRITER"
-      | "DELEGATION"
-      | "FILE_LOCK"
-      | "LOCK"
-      | "PUT"
-      | "REPORTED_OPEN";
+      "WRITER" | "EXCLUSIVE_WRITER" | "DELEGATION" | "FILE_LOCK" | "LOCK" | "PUT" | "REPORTED_OPEN";
     name: string;
   }[];
   activity: Activity;

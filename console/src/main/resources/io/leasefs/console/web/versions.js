@@ -69,7 +69,8 @@ export const historyLink = (path) =>
 /** @type {(path: string, version: Version) => import("./preact.js").ComponentChild[]} */
 function cells(path, version) {
   const { id, source, folder, lengthBytes, modifiedMillis, untilMillis } = version;
-  const name = source === "SNAPSHOT" ? id : `${source === "TRASH" ? "trash entry" : "old version"} ${id}`;
+  const name =
+    source === "SNAPSHOT" ? id : `${source === "TRASH" ? "trash entry" : "old version"} ${id}`;
   /** @param {string} verb */
   const labelled = (verb) => ({
     "aria-label": `${verb} ${printable(name)}`,
@@ -133,7 +134,11 @@ export function versionsCard() {
             page.entries.map((version) => cells(path, version)),
           )
         : div("empty", "This path does not exist, and is not in the trash or in a snapshot."),
-      div("actions", "What a restore replaces goes to the trash, or becomes an old version.", pager(page.next)),
+      div(
+        "actions",
+        "What a restore replaces goes to the trash, or becomes an old version.",
+        pager(page.next),
+      ),
     ],
   );
 }
