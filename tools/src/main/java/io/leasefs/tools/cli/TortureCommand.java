@@ -38,12 +38,13 @@ import picocli.CommandLine.Parameters;
         1,200,000 records.
 
         Beside record appends it runs streams, small files, overwrites, truncates, concats, renames,
-        the trash, quotas, snapshots, locks, range locks, evictions, extended attributes, symbolic
-        links, paths by id, held files, growing files, conditional puts, cached stat, replication
-        changes, disk replacements, a mirror that is killed at random, drains and rebalancing, and
-        with --secure permission checks. The mounts, NIO, S3 and the client change and read the same
-        files. A short run is extended until every fault and operation has run. At the end the
-        master is restored from a backup, and the files are checked again.
+        the trash, versioning, object lock, quotas, snapshots, locks, range locks, evictions,
+        extended attributes, symbolic links, paths by id, held files, growing files, conditional
+        puts, cached stat, replication changes, disk replacements, a mirror that is killed at
+        random, drains and rebalancing, and with --secure permission checks. The mounts, NIO, S3 and
+        the client change and read the same files. A short run is extended until every fault and
+        operation has run. At the end the master is restored from a backup, and the files are
+        checked again.
 
         Normally leases are short, and chunks and heaps are small. With --defaults they are those
         of a real cluster, and processes are killed only in the first third of the run. After

@@ -91,6 +91,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
     workloads.put(RenameWorkload.NAME, new RenameWorkload(clients, upgrade));
     workloads.put(TrashWorkload.NAME, new TrashWorkload());
+    workloads.put(VersioningWorkload.NAME, new VersioningWorkload(clients, upgrade));
     workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload(clients, upgrade));
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
     workloads.put(ScheduleWorkload.NAME, new ScheduleWorkload(clients, upgrade));
