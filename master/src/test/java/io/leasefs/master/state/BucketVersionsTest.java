@@ -258,8 +258,8 @@ class BucketVersionsTest {
                 reason("/b/d/k", rename("/b/.leasefs-s3-x")),
                 reason("/out", new PathChange.Exchange(path("/b/d/k")))))
         .containsOnly("MUST_COPY");
-    assertThat(List.of(admin.concat("/out", "/b/d/k"), admin.rename("/b", "/c")))
-        .containsOnly("INVALID_ARGUMENT");
+    assertThat(admin.concat("/out", "/b/d/k")).isEqualTo("INVALID_ARGUMENT");
+    assertThat(admin.rename("/b", "/c")).isEqualTo("PERMISSION");
     ok(admin.change("/b", lock()), admin.rename("/b/empty", "/b/other"));
     assertThat(List.of(reason("/b/d", rename("/b/e")), reason("/tree", rename("/b/e"))))
         .containsOnly("MUST_COPY");
