@@ -93,7 +93,7 @@ public final class Quantities {
     try {
       return DurationText.parseCapped(text, LONGEST).toNanos();
     } catch (IllegalArgumentException e) {
-      throw invalid("not a duration: '" + text + "'", "write it as 10s, 200ms, 2m or 1h");
+      throw invalid("not a duration: '" + text + "'", "write it as 200ms, 10s, 2m, 1h or 30d");
     }
   }
 

@@ -55,6 +55,10 @@ final class RetentionCommand extends CommandGroup {
     if (time.toSeconds() < 1 || time.toNanosPart() != 0) {
       throw invalid(option + ": must be a whole number of seconds, at least 1", "such as 30d");
     }
+    // Elsewhere a plain number means seconds, but S3 counts retentions in days.
+    if (Character.isDigit(text.strip().charAt(text.strip().length() - 1))) {
+      throw invalid(option + ": needs a unit", "write 30d for 30 days, or 30s for 30 seconds");
+    }
     return time;
   }
 

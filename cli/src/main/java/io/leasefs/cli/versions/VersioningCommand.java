@@ -86,6 +86,7 @@ final class VersioningCommand extends CommandGroup {
 
           Versioning can be suspended, but not turned off. Object lock is permanent, and rules out
           suspending. The command asks before it turns either on, or sets a default in compliance mode.
+          Without --mode, a bucket that has a default retention keeps its mode.
 
           Examples:
             leasefs mkdir -p /versioned && leasefs versioning enable --yes /versioned
@@ -111,7 +112,7 @@ final class VersioningCommand extends CommandGroup {
         throw usageError("--retain needs --object-lock");
       }
       Optional<Optional<DefaultRetention>> change =
-          retain == null ? Optional.empty() : Optional.of(parse(retain));
+          retain == null ? Optional.empty() : Optional.of(parse(retain, before));
       Optional<DefaultRetention> defaults = change.orElse(Optional.empty());
       if (mode != null && defaults.isEmpty()) {
         throw usageError("--mode needs --retain with a duration");
@@ -123,7 +124,8 @@ final class VersioningCommand extends CommandGroup {
       if (objectLock && !before.objectLock()) {
         permanent.add("turn on object lock");
       }
-      if (mode == RetentionMode.COMPLIANCE && !defaults.equals(before.defaultRetention())) {
+      if (defaults.filter(one -> one.mode() == RetentionMode.COMPLIANCE).isPresent()
+          && !defaults.equals(before.defaultRetention())) {
         permanent.add(
             "lock each new version for " + DurationText.print(defaults.orElseThrow().duration()));
       }
@@ -138,12 +140,12 @@ final class VersioningCommand extends CommandGroup {
       return client().apply(List.of(enable.at(bucket.path()))).orElseThrow();
     }
 
-    private Optional<DefaultRetention> parse(String text) {
+    private Optional<DefaultRetention> parse(String text, Versioning before) {
       if (text.equals("none")) {
         return Optional.empty();
       }
       Duration time = RetentionCommand.parseDuration("--retain", text);
-      RetentionMode chosen = mode == null ? RetentionMode.GOVERNANCE : mode;
+      RetentionMode chosen = mode != null ? mode : before.defaultRetention().map(DefaultRetention::mode).orElse(RetentionMode.GOVERNANCE);
       if (time.equals(Duration.ofDays(time.toDays()))) {
         return Optional.of(
             new DefaultRetention(chosen, (int) time.toDays(), DefaultRetention.Unit.DAYS));

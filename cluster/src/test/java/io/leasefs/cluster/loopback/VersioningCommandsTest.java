@@ -162,6 +162,19 @@ class VersioningCommandsTest {
   }
 
   @Test
+  void doesNotWeakenALockByAnOmittedUnitOrMode() {
+    fs.mkdirs("/strict");
+    run("versioning enable --yes --object-lock --retain 30d --mode compliance /strict").mustBe(0);
+    run("versioning enable --yes --retain 30 /strict").mustFail(2, "needs a unit");
+    run("retention set --for 30 /strict/f").mustFail(2, "needs a unit");
+    run("versioning enable --retain 60d /strict").mustFail(2, "nobody can undo");
+    assertThat(run("versioning enable --yes --retain 60d /strict").mustBe(0).out())
+        .contains("compliance", "60d");
+    assertThat(run("versioning enable --retain 60d --mode governance /strict").mustBe(0).out())
+        .contains("governance");
+  }
+
+  @Test
   void reportsLockedVersionsAndDeletesTheRest() {
     fs.mkdirs("/locked");
     run("versioning enable --yes --object-lock --retain 1d /locked").mustBe(0);
