@@ -145,7 +145,13 @@ final class VersioningCommand extends CommandGroup {
         return Optional.empty();
       }
       Duration time = RetentionCommand.parseDuration("--retain", text);
-      RetentionMode chosen = mode != null ? mode : before.defaultRetention().map(DefaultRetention::mode).orElse(RetentionMode.GOVERNANCE);
+      RetentionMode chosen =
+          mode != null
+              ? mode
+              : before
+                  .defaultRetention()
+                  .map(DefaultRetention::mode)
+                  .orElse(RetentionMode.GOVERNANCE);
       if (time.equals(Duration.ofDays(time.toDays()))) {
         return Optional.of(
             new DefaultRetention(chosen, (int) time.toDays(), DefaultRetention.Unit.DAYS));

@@ -146,7 +146,9 @@ public final class BucketVersions {
   public void checkMove(Inode moved, FilePath from, FilePath to) {
     if (buckets.isBucket(moved)) {
       throw LeaseFsException.at(
-          from.text(), ErrorCode.PERMISSION, "a versioned bucket cannot be moved; copy its files to a new bucket instead");
+          from.text(),
+          ErrorCode.PERMISSION,
+          "a versioned bucket cannot be moved; copy its files to a new bucket instead");
     }
     Inode.Directory source = buckets.bucketOf(moved);
     Inode.Directory target = buckets.bucketOf(to);
