@@ -243,6 +243,24 @@ class VersioningTest {
   }
 
   @Test
+  void aCopyThatKeepsAnOldTimeIsNotOlderThanTheVersionBelowIt() {
+    bucket.put("key", "one");
+    String path = "/" + name + "/key";
+    long first = fs.stat(path).modifiedMillis() / 1000;
+    fs.delete(path, false, true);
+    fs.touch(path, CreateOptions.DEFAULT, 1_000);
+    fs.touch(path, CreateOptions.DEFAULT, 1_000); // Only the second call sets the time.
+
+    var latest = s3.listObjectVersions(it -> it.bucket(name)).versions().getFirst();
+    assertThat(latest.isLatest()).isTrue();
+    assertThat(latest.lastModified().getEpochSecond())
+        .isEqualTo(fs.stat(path).createdMillis() / 1000)
+        .isGreaterThanOrEqualTo(first);
+    assertThat(s3.headObject(it -> it.bucket(name).key("key")).lastModified().getEpochSecond())
+        .isEqualTo(latest.lastModified().getEpochSecond());
+  }
+
+  @Test
   void theVersionsInASnapshotCanBeReadButNotDeleted() {
     bucket.put("key", "one");
     fs.snapshots().create("/" + name, "s");

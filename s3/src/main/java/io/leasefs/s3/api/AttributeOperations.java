@@ -44,7 +44,7 @@ final class AttributeOperations {
       xml.add("ObjectSize", object.size());
     }
     return VersionOperations.withVersion(S3Response.of(xml), call, object)
-        .header("Last-Modified", Timestamps.http(object.status().modifiedMillis()));
+        .header("Last-Modified", Timestamps.http(object.lastModifiedMillis()));
   }
 
   private static void addParts(XmlWriter xml, S3Request request, ObjectMetadata metadata) {

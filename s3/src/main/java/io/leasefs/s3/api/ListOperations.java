@@ -172,7 +172,7 @@ final class ListOperations {
 
   private XmlWriter addObject(XmlWriter xml, StoredObject object, boolean withOwner) {
     xml.add("Key", encode(object.key()))
-        .add("LastModified", Timestamps.xml(object.status().modifiedMillis()))
+        .add("LastModified", Timestamps.xml(object.lastModifiedMillis()))
         .add("ETag", object.quotedEtag())
         .add("Size", object.size())
         .add("StorageClass", "STANDARD");

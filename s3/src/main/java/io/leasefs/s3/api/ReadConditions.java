@@ -38,7 +38,7 @@ record ReadConditions(S3Request request, String prefix, StoredObject object) {
         .map(
             value ->
                 value.equals(object.quotedEtag())
-                    || value.equals(Timestamps.http(object.status().modifiedMillis())))
+                    || value.equals(Timestamps.http(object.lastModifiedMillis())))
         .orElse(true);
   }
 
@@ -50,6 +50,6 @@ record ReadConditions(S3Request request, String prefix, StoredObject object) {
     return request
         .header(prefix + header)
         .flatMap(Timestamps::parseHttp)
-        .map(time -> object.status().modifiedMillis() / 1000 > time.getEpochSecond());
+        .map(time -> object.lastModifiedMillis() / 1000 > time.getEpochSecond());
   }
 }

@@ -104,7 +104,7 @@ final class ReadOperations {
     S3Request request = call.request();
     VersionOperations.withVersion(response, call, object)
         .header("ETag", object.quotedEtag())
-        .header("Last-Modified", Timestamps.http(object.status().modifiedMillis()))
+        .header("Last-Modified", Timestamps.http(object.lastModifiedMillis()))
         .header("Accept-Ranges", "bytes")
         .header(
             "content-type",

@@ -92,7 +92,7 @@ final class WriteOperations {
   static XmlWriter copied(String root, StoredObject copy) {
     return new XmlWriter(root)
         .add("ETag", copy.quotedEtag())
-        .add("LastModified", Timestamps.xml(copy.status().modifiedMillis()));
+        .add("LastModified", Timestamps.xml(copy.lastModifiedMillis()));
   }
 
   private static boolean replaces(S3Request request, String directive) {

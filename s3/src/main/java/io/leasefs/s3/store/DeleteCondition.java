@@ -12,7 +12,7 @@ public record DeleteCondition(
       new DeleteCondition(Optional.empty(), Optional.empty(), Optional.empty());
 
   void check(StoredObject object) {
-    long seconds = Math.floorDiv(object.status().modifiedMillis(), 1000);
+    long seconds = Math.floorDiv(object.lastModifiedMillis(), 1000);
     if (!object.matches(ifMatch.orElse("*"))
         || size.orElse(object.size()) != object.size()
         || modified.map(Instant::getEpochSecond).orElse(seconds) != seconds) {

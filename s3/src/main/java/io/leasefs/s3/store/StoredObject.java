@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
 import java.util.Collections;
@@ -107,6 +108,16 @@ public record StoredObject(
     long written = Math.max(status.createdMillis(), status.modifiedMillis());
     boolean tagged = !metadata.tags().isEmpty() && S3Attributes.metadata(status).isPresent();
     return tagged ? written : Math.max(written, status.details().changedMillis());
+  }
+
+  /**
+   * Clients choose among a key's versions by this time. A restored or copied file keeps an old
+   * modification time, so a version counts from its creation at the earliest.
+   */
+  public long lastModifiedMillis() {
+    return status.versionId().equals(VersionId.NULL)
+        ? status.modifiedMillis()
+        : Math.max(status.createdMillis(), status.modifiedMillis());
   }
 
   /** Lifecycle rules leave a directory alone unless it has been put as an object. */
