@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
         """)
 final class RetentionCommand extends CommandGroup {
   static final String MODE_HELP =
-      "governance (the default), which the bucket's owner can bypass, or compliance, which nobody can.";
+      "GOVERNANCE (the default), which the bucket's owner can bypass, or COMPLIANCE, which nobody can.";
   static final String BYPASS_HELP =
       "Override a retention in governance mode, as the bucket's owner or an administrator.";
 
