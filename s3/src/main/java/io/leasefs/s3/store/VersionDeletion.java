@@ -57,7 +57,8 @@ final class VersionDeletion {
     try {
       live.ifPresent(directories::prepareDelete);
       Optional<FileStatus> result = applyCreatingDirectories(key, changes);
-      live.ifPresent(_ -> directories.prune(key.parent()));
+      // Even a version that was old at the lookup may have become the live file since.
+      directories.prune(key.parent());
       return Optional.of(
           target.isEmpty()
               ? new Deletion(result.map(FileStatus::versionId), true)
