@@ -8,8 +8,10 @@ import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -106,6 +108,24 @@ class VersioningCommandsTest {
     assertThat(err.contains("created 4 directories"))
         .isEqualTo(expired || remover.equals("gateway"));
     assertThat(kinds(top + "/a")).containsExactly("current", "marker", "old", "old");
+  }
+
+  @Test
+  void movesOutOfABucketByCopyingUnlessASettingWouldBeLost() {
+    put(bucket("/moves") + "/d/f", "content");
+    FileDefaults defaults = FileDefaults.NONE.withChunkBytes(2 << 20);
+    fs.setFileDefaults("/moves/d", defaults);
+    fs.setQuota("/moves/d", new Quota(Quota.UNLIMITED, 10));
+
+    run("mv /moves/d /moved").mustFail(2, "quota");
+    assertThat(fs.exists("/moved")).isFalse();
+    assertThat(fs.quota("/moves/d").quota().maxFiles()).isEqualTo(10);
+
+    fs.setQuota("/moves/d", Quota.NONE);
+    run("mv /moves/d /moved").mustBe(0);
+    assertThat(cat("/moved/f")).isEqualTo("content");
+    assertThat(fs.stat("/moved").fileDefaults()).isEqualTo(defaults);
+    assertThat(kinds("/moves/d/f")).containsExactly("marker", "old");
   }
 
   @Test
