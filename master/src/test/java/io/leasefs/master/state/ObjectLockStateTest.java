@@ -246,6 +246,17 @@ class ObjectLockStateTest {
   }
 
   @Test
+  void anEditInPlaceDoesNotLockAFileFromBeforeVersioning() {
+    ok(admin.mkdir("/late", 0777), ann.put("/late/file", 0666, 5));
+    var defaults = new DefaultRetention(GOVERNANCE, 1, DefaultRetention.Unit.DAYS);
+    ok(change(admin, "/late", enableLock(Optional.of(defaults))), ann.open("/late/file"));
+
+    endSessionOfWriter("/late/file");
+
+    assertThat(ann.open("/late/file")).isEqualTo("OK");
+  }
+
+  @Test
   void noTreeAvoidsALock() {
     ok(admin.mkdir("/late", 0777), ann.put("/late/tree/file", 0666, 5), ann.delete("/late/tree"));
     ok(ann.put("/out/tree/file", 0666, 5), ann.mkdir("/out/empty", 0777));

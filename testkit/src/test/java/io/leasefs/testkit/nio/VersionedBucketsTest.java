@@ -199,7 +199,7 @@ class VersionedBucketsTest {
   }
 
   @Test
-  void defaultRetentionBeginsOnlyAtTheClose() throws IOException {
+  void defaultRetentionBeginsOnlyAtTheClose() throws Exception {
     versions.enableLock(
         bucket,
         Optional.of(new DefaultRetention(RetentionMode.GOVERNANCE, 1, DefaultRetention.Unit.DAYS)));
@@ -223,7 +223,15 @@ class VersionedBucketsTest {
     assertThat(fs.entries(bucket))
         .extracting(FileStatus::lengthBytes)
         .containsExactly(10L << 20, 20L);
-    assertThat(fs.entries(bucket)).allMatch(file -> file.objectLock().retention().isPresent());
+    for (FileStatus file : fs.entries(bucket)) {
+      String path = file.path().text();
+      assertRefused(ErrorReason.OBJECT_LOCKED, () -> fs.append(path).close());
+      // A lock holds from the close, but the status shows it only once the chunks are sealed.
+      for (int i = 0; i < 600 && fs.stat(path).objectLock().isNone(); i++) {
+        Thread.sleep(50);
+      }
+      assertThat(fs.stat(path).objectLock().retention()).isPresent();
+    }
   }
 
   private FileStatus put(String path, String content) {

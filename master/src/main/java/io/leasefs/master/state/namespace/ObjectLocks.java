@@ -143,13 +143,15 @@ public final class ObjectLocks {
   }
 
   /**
-   * Called when an opening of the file has ended, or the file has got content without one.
+   * Called when an opening of the file has ended, or the file has got content without one. A file
+   * from before versioning is left out, because its writers do not keep it open between writes.
    *
    * @param wallMillis 0 if the entry has no time; the date then counts from the file's last change
    */
   public void closed(FileId id, long wallMillis) {
     if (!namespace.buckets().isEmpty()
         && namespace.find(id) instanceof Inode.File file
+        && file.attributes.named()
         && (namespace.usage(file).lengthBytes() > 0 || !unsettledChunks(file).isEmpty())) {
       bucketsOf(file).forEach(bucket -> applyDefault(file, bucket, wallMillis));
     }
