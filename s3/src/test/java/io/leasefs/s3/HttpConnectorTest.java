@@ -4,9 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.OutputStream;
+import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -69,6 +73,54 @@ class HttpConnectorTest {
       assertThat(accepted.isOutputShutdown()).as("closed once it is idle").isTrue();
     } finally {
       busy.release(THREADS);
+      server.stop();
+    }
+  }
+
+  @Test
+  void aClientThatReadsSlowlyIsNotIdleUntilItStops() throws Exception {
+    Server server = new Server();
+    HttpConnector connector = new HttpConnector(server, null, new HttpConnectionFactory());
+    connector.setHost("127.0.0.1");
+    connector.setIdleTimeout(0);
+    connector.setAcceptedSendBufferSize(200_000);
+    server.addConnector(connector);
+    CompletableFuture<Void> sent = new CompletableFuture<>();
+    server.setHandler(
+        new Handler.Abstract() {
+          @Override
+          public boolean handle(Request request, Response response, Callback callback) {
+            response.write(
+                true,
+                ByteBuffer.allocateDirect(4 << 20),
+                Callback.from(Callback.from(sent), callback));
+            return true;
+          }
+        });
+    server.start();
+    try (Socket client = new Socket()) {
+      client.setReceiveBufferSize(4_096);
+      client.connect(new InetSocketAddress(connector.getHost(), connector.getLocalPort()));
+      client.getOutputStream().write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
+      client.getInputStream().skipNBytes(1);
+      var accepted =
+          (HttpConnector.ClientEndPoint) connector.getConnectedEndPoints().iterator().next();
+      while (!accepted.getWriteFlusher().isPending()) {
+        Thread.sleep(5);
+      }
+
+      // This is less than the third of the send buffer that makes the socket writable.
+      client.getInputStream().skipNBytes(100_000);
+      accepted.onIdleExpired(new TimeoutException());
+      client.getInputStream().skipNBytes(1 << 20);
+      assertThat(sent).isNotDone();
+
+      while (!sent.isDone()) {
+        accepted.onIdleExpired(new TimeoutException());
+        Thread.sleep(5);
+      }
+      assertThat(sent).isCompletedExceptionally();
+    } finally {
       server.stop();
     }
   }
