@@ -3,6 +3,7 @@ package io.leasefs.cluster.loopback;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
@@ -13,6 +14,7 @@ import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Versioning;
 import io.leasefs.csi.volume.RefusedException;
 import io.leasefs.csi.volume.SizeRange;
 import io.leasefs.csi.volume.VolumeLayout;
@@ -21,6 +23,7 @@ import io.leasefs.csi.volume.VolumeRoots;
 import io.leasefs.csi.volume.VolumeStore;
 import io.leasefs.csi.volume.VolumeStore.ContentSource;
 import io.leasefs.csi.volume.VolumeStore.StoredVolume;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -204,6 +207,26 @@ class VolumeStoreTest {
     fs.setQuota("/v", new Quota(Quota.UNLIMITED, 1));
     store.deleteVolume("b");
     assertThat(fs.exists("/v/b")).isFalse();
+  }
+
+  @Test
+  void aLargeVolumeInAVersionedBucketIsDeletedInParts() {
+    fs.mkdir("/kept");
+    fs.versions().setState("/kept", Versioning.State.ENABLED);
+    VolumeStore versioned = new VolumeStore(fs, new VolumeLayout(FilePath.parse("/kept")));
+    var claimed = new VolumeParameters(0777, Quota.UNLIMITED, FileDefaults.NONE, "shop/data");
+    versioned.createVolume("b", new SizeRange(7, 0), claimed, Optional.empty());
+    try (BulkWriter writer = fs.bulkWriter()) {
+      for (int i = 0; i < 1_001; i++) {
+        var _ = writer.put("/kept/b/" + i, ByteBuffer.allocate(0), CreateOptions.DEFAULT);
+      }
+    }
+
+    versioned.deleteVolume("b");
+    assertThat(fs.exists("/kept/b")).isFalse();
+    assertThat(fs.versions().listOld("/kept", "b/", "", "", Optional.empty(), 9_999).versions())
+        .filteredOn(version -> !version.marker())
+        .hasSize(1_001);
   }
 
   @Test
