@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Sends signed requests to an S3 gateway, and requires them to succeed. */
+/** Sends signed requests to an S3 gateway, and checks the status of each answer. */
 public record SigningClient(URI endpoint, AccessKey key) {
   public HttpResponse<String> get(String path, Map<String, String> query)
       throws IOException, InterruptedException {
@@ -25,6 +25,12 @@ public record SigningClient(URI endpoint, AccessKey key) {
 
   public HttpResponse<String> send(
       String method, String path, Map<String, String> query, String body)
+      throws IOException, InterruptedException {
+    return send(method, path, query, body, method.equals("DELETE") ? 204 : 200);
+  }
+
+  public HttpResponse<String> send(
+      String method, String path, Map<String, String> query, String body, int status)
       throws IOException, InterruptedException {
     Instant now = Instant.now();
     SortedMap<String, String> headers = new TreeMap<>();
@@ -48,9 +54,7 @@ public record SigningClient(URI endpoint, AccessKey key) {
             signer.signRequest(method, path, query, headers, SignatureV4.UNSIGNED_PAYLOAD)));
     try (HttpClient http = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build()) {
       var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8));
-      assertThat(response.statusCode())
-          .as(response.body())
-          .isEqualTo(method.equals("DELETE") ? 204 : 200);
+      assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
       return response;
     }
   }

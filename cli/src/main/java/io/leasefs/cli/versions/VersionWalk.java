@@ -35,6 +35,9 @@ import java.util.function.Predicate;
 final class VersionWalk {
   private static final int PAGE = 1_000;
 
+  /** Begins the names of a gateway's unfinished uploads, which have no versions. */
+  private static final String STAGING_PREFIX = ".leasefs-s3-";
+
   private final LeaseFs fs;
   private final FilePath bucket;
   private final Consumer<ObjectVersion> visitor;
@@ -139,6 +142,9 @@ final class VersionWalk {
   }
 
   private void visitPresent(FileStatus entry, SortedSet<FilePath> directories) {
+    if (entry.path().name().startsWith(STAGING_PREFIX)) {
+      return;
+    }
     if (entry.isDirectory()) {
       directories.add(entry.path());
     } else if (FileRows.isRegular(entry)) {

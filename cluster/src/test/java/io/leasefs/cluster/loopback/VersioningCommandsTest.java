@@ -7,15 +7,26 @@ import com.google.common.base.Splitter;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.cluster.SigningClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.VersionId;
+import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.GatewayConfig;
+import io.leasefs.s3.S3Gateway;
+import io.leasefs.s3.lifecycle.ExpiryPass;
+import io.leasefs.s3.settings.LifecycleRules;
+import io.leasefs.s3.store.ObjectStore;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
@@ -24,7 +35,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The commands versioning and retention, and history, restore and rm in a versioned bucket. */
+/**
+ * The commands versioning and retention, and history, restore, rm and a gateway in a versioned
+ * bucket.
+ */
 class VersioningCommandsTest {
   private static InProcessCluster cluster;
 
@@ -219,6 +233,76 @@ class VersioningCommandsTest {
     run("retention set --for 2d /locked/f --id " + id).mustBe(0);
     run("versioning rm --all --yes --bypass-governance /locked/f").mustBe(0);
     run("versioning ls /locked/f").mustFail(3, "has no versions");
+  }
+
+  @Test
+  void thePartsOfAnUploadAreNotVersions() {
+    put(bucket("/upload") + "/f", "content");
+    fs.mkdirs("/upload/.leasefs-s3-0123");
+    put("/upload/.leasefs-s3-0123/1", "part");
+
+    assertThat(kinds("-r /upload")).containsExactly("current");
+    run("versioning rm --all -r --yes /upload").mustBe(0);
+    assertThat(cat("/upload/.leasefs-s3-0123/1")).isEqualTo("part");
+  }
+
+  @Test
+  void aFileIdDoesNotGetAroundAPolicyOnTheNullVersion() throws Exception {
+    put("/policy/f", "original");
+    String fileId = VersionId.of(fs.stat("/policy/f").id()).text();
+    put(bucket("/policy") + "/f", "later");
+    AccessKey key = AccessKey.random();
+    LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress()));
+    try (S3Gateway gateway = S3Gateway.start(GatewayConfig.onLoopback(config, key))) {
+      SigningClient s3 = new SigningClient(gateway.endpoint(), key);
+      String policy =
+          """
+          {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:*ObjectVersion",
+           "Resource": "*", "Condition": {"StringEquals": {"s3:VersionId": "null"}}}}""";
+      s3.send("PUT", "/policy", Map.of("policy", ""), policy, 204);
+
+      s3.send("DELETE", "/policy/f", Map.of("versionId", "null"), "", 403);
+      s3.send("DELETE", "/policy/f", Map.of("versionId", fileId), "");
+      assertThat(kinds("/policy/f")).containsExactly("current", "old");
+      s3.send("GET", "/policy/f", Map.of("versionId", fileId), "", 404);
+    }
+  }
+
+  @Test
+  void aLifecyclePassKeepsTheNewestVersionsIfTheNullVersionIsReplacedBetweenItsSteps() {
+    String path = bucket("/lifecycle") + "/f";
+    try (BulkWriter writer = fs.bulkWriter()) {
+      for (int i = 0; i < 1_005; i++) {
+        var _ =
+            writer.put(
+                path,
+                ByteBuffer.allocate(0),
+                CreateOptions.DEFAULT,
+                true,
+                Optional.empty(),
+                PublishOptions.NONE);
+      }
+    }
+    run("versioning suspend /lifecycle").mustBe(0);
+    put(path, "null");
+    run("versioning enable /lifecycle").mustBe(0);
+    put(path, "kept");
+    put(path, "kept too");
+    String rules =
+        """
+        <LifecycleConfiguration><Rule><Status>Enabled</Status><NoncurrentVersionExpiration>
+        <NewerNoncurrentVersions>2</NewerNoncurrentVersions>
+        </NoncurrentVersionExpiration></Rule></LifecycleConfiguration>""";
+    ExpiryPass pass =
+        new ExpiryPass(
+            new ObjectStore(fs, "", false).expirations(fs.stat("/lifecycle")),
+            LifecycleRules.parse(rules.getBytes(UTF_8)));
+
+    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(997);
+    run("versioning suspend /lifecycle").mustBe(0);
+    put(path, "another null");
+    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(8);
+    assertThat(kinds(path)).containsExactly("current", "old", "old");
   }
 
   private void fillBeyondOneStep(String directory) {

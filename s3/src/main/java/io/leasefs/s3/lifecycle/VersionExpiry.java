@@ -52,7 +52,7 @@ final class VersionExpiry {
         deleted++;
       } else {
         afterKey = listed.key();
-        afterVersion = Optional.of(listed.version().id());
+        afterVersion = Optional.of(lastingId(listed.version()));
         newer += listed.version().latest() ? 0 : 1;
       }
     }
@@ -62,6 +62,11 @@ final class VersionExpiry {
       afterVersion = Optional.empty();
     }
     return deleted;
+  }
+
+  /** The id "null" may pass to a newer version, from which {@link #newer} was not counted. */
+  private static VersionId lastingId(ObjectVersion version) {
+    return version.id().isNull() ? VersionId.of(version.status().id()) : version.id();
   }
 
   private Optional<LifecycleRules.Expiry> expiry(Expirations.Listed listed, boolean oldest) {

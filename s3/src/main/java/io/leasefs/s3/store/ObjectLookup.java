@@ -69,6 +69,19 @@ final class ObjectLookup {
 
   /** Asks a versioned bucket for the key's version, or for its latest. It may be a marker. */
   Optional<ObjectVersion> version(ObjectKey key) {
+    return ask(key).filter(found -> key.version().map(found.id()::equals).orElse(true));
+  }
+
+  /**
+   * Whether the key has the file id of the version "null". The master accepts that id too, but the
+   * gateway must not, or a request could avoid a policy's condition on the version id.
+   */
+  boolean isAliasOfNull(ObjectKey key) {
+    return key.version().filter(id -> !id.isNull()).isPresent()
+        && ask(key).filter(found -> found.id().isNull()).isPresent();
+  }
+
+  private Optional<ObjectVersion> ask(ObjectKey key) {
     return key.isDirectory()
         ? Optional.empty()
         : Lookups.ifPresent(() -> fs.versions().find(key.path(), key.version())).flatMap(it -> it);

@@ -32,6 +32,9 @@ final class VersionDeletion {
   /** Returns empty if the caller must try again. */
   Optional<Deletion> attempt(ObjectKey key, DeleteCondition condition, boolean bypassGovernance) {
     Optional<ObjectVersion> found = lookup.version(key);
+    if (found.isEmpty() && lookup.isAliasOfNull(key)) {
+      return Optional.of(Deletion.of(key));
+    }
     Optional<FileStatus> live =
         found.filter(it -> it.latest() && !it.marker()).map(ObjectVersion::status);
     List<PathChange.At> changes = new ArrayList<>();
