@@ -527,6 +527,9 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
           .move(absolute(source), absolute(target), PathChange.Rename.Mode.INTO_DIRECTORY);
       return true;
     } catch (LeaseFsException failure) {
+      if (Moves.hasStoppedHalfway(failure)) { // Callers take false to mean that nothing has moved.
+        throw Failures.of(failure);
+      }
       return switch (failure.code()) {
         case NOT_FOUND, ALREADY_EXISTS, IS_A_DIRECTORY, INVALID_ARGUMENT -> false;
         default -> throw Failures.of(failure);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RetentionMode;
 import io.leasefs.common.model.Versioning;
 import io.leasefs.testkit.LeaseFsExtension;
@@ -84,6 +85,10 @@ class VersionedBucketsTest {
 
       Path archive = new Path(bucket + "-archive");
       files.mkdirs(archive);
+      write(files, new Path(bucket, "half/limited/file"), "");
+      client.setQuota(bucket + "/half/limited", new Quota(Quota.UNLIMITED, 10));
+      assertThatThrownBy(() -> files.rename(new Path(bucket, "half"), archive))
+          .hasMessageContaining("stopped halfway");
       assertThat(files.rename(output, archive)).isTrue();
       assertThat(files.exists(output)).isFalse();
       assertThat(read(files, new Path(archive, "output/part-0"))).isEqualTo("third");

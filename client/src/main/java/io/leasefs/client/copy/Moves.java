@@ -28,10 +28,18 @@ public final class Moves {
   /** Removes a file or an empty directory as a mount does, so that a full trash cannot stop it. */
   private static final PathChange REMOVE = new PathChange.Delete(false, true, true);
 
+  private static final String HALFWAY = "the move has stopped halfway";
+
   private final LeaseFs client;
 
   public Moves(LeaseFs client) {
     this.client = client;
+  }
+
+  /** Whether a move that failed in this way has already created its target directory. */
+  public static boolean hasStoppedHalfway(LeaseFsException failure) {
+    String hint = failure.hint();
+    return hint != null && hint.startsWith(HALFWAY);
   }
 
   /** Returns the status at the target. */
@@ -110,10 +118,7 @@ public final class Moves {
       remove(original);
     } catch (LeaseFsException failure) {
       throw failure.hinting(
-          "the move has stopped halfway: some entries are in "
-              + to
-              + ", and the others still in "
-              + original.path());
+          HALFWAY + ": some entries are in " + to + ", and the others still in " + original.path());
     }
     return client.setTimes(
         to.text(), new ExactTimes(Optional.empty(), Optional.of(original.modifiedTime())));

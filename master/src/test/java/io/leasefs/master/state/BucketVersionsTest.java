@@ -415,6 +415,16 @@ class BucketVersionsTest {
   }
 
   @Test
+  void aVersionThatReturnsToAMoreOpenDirectoryBecomesPrivate() {
+    ok(ann.mkdir("/b/secret", 0700), ann.put("/b/secret/k", 0644, 1), ann.delete("/b/secret"));
+    ok(ann.mkdir("/b/secret", 0755));
+
+    ok(ann.change("/b/secret/k", deletion(ids("/b/secret/k").getFirst())));
+
+    assertThat(ann.stat("/b/secret/k").mode()).isEqualTo(0600);
+  }
+
+  @Test
   void deletingAVersionNeedsThePermissionToDeleteAtItsPath() {
     ok(ann.mkdir("/b/d", 0755), ann.put("/b/d/k", 0644, 1), ann.put("/b/d/k", 0644, 2));
     PathChange old = deletion(ids("/b/d/k").getLast());
