@@ -152,9 +152,13 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
   private CompletableFuture<?> set(Entry directory) {
     directory.expected = anySettings();
     var change = new PathChange.SetFileDefaults(directory.expected);
-    return (random.nextBoolean() ? mount.namespace : other)
-        .change(directory.status.id(), directory.status.path(), List.of(change))
-        .thenAccept(seen -> check(directory, seen));
+    FilePath path = directory.status.path();
+    // The other client cannot use the id, which the master may not know before a recall.
+    CompletableFuture<FileStatus> changed =
+        random.nextBoolean()
+            ? mount.namespace.change(directory.status.id(), path, List.of(change))
+            : other.apply(path, change).thenApply(Optional::orElseThrow);
+    return changed.thenAccept(seen -> check(directory, seen));
   }
 
   private CompletableFuture<?> mkdir(Entry parent) {
