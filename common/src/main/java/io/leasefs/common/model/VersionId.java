@@ -1,9 +1,9 @@
 package io.leasefs.common.model;
 
+import com.google.common.base.CharMatcher;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.HexFormat;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Names one version of a key in a versioned bucket.
@@ -12,15 +12,21 @@ import java.util.regex.Pattern;
  *     the file's id in 16 hexadecimal digits, after an "m" for the implied marker above that file
  */
 public record VersionId(String text) {
-  private static final Pattern SYNTAX = Pattern.compile("null|m?[0-7][0-9a-f]{15}");
+  private static final int DIGITS = 16;
+  private static final CharMatcher HEX = CharMatcher.anyOf("0123456789abcdef").precomputed();
 
   public static final VersionId NULL = new VersionId("null");
 
   public VersionId {
-    if (!SYNTAX.matcher(text).matches()) {
+    if (!text.equals("null") && !isFileId(text.startsWith("m") ? text.substring(1) : text)) {
       throw LeaseFsException.invalid(
           "not a version id", "a version id is 'null', or 16 hexadecimal digits as listed");
     }
+  }
+
+  /** A regular expression would slow down listings, which check the id of every file. */
+  private static boolean isFileId(String digits) {
+    return digits.length() == DIGITS && digits.charAt(0) < '8' && HEX.matchesAllOf(digits);
   }
 
   public static VersionId of(FileId id) {
