@@ -32,7 +32,7 @@ final class HttpConnector extends ServerConnector {
     return endPoint;
   }
 
-  static final class ClientEndPoint extends SocketChannelEndPoint {
+  static class ClientEndPoint extends SocketChannelEndPoint {
     private volatile boolean progressed;
 
     ClientEndPoint(

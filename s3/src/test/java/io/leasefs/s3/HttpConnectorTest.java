@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -79,49 +81,35 @@ class HttpConnectorTest {
 
   @Test
   void aClientThatReadsSlowlyIsNotIdleUntilItStops() throws Exception {
-    Server server = new Server();
-    HttpConnector connector = new HttpConnector(server, null, new HttpConnectionFactory());
-    connector.setHost("127.0.0.1");
-    connector.setIdleTimeout(0);
-    connector.setAcceptedSendBufferSize(200_000);
-    server.addConnector(connector);
-    CompletableFuture<Void> sent = new CompletableFuture<>();
-    server.setHandler(
-        new Handler.Abstract() {
-          @Override
-          public boolean handle(Request request, Response response, Callback callback) {
-            response.write(
-                true,
-                ByteBuffer.allocateDirect(4 << 20),
-                Callback.from(Callback.from(sent), callback));
-            return true;
-          }
-        });
-    server.start();
-    try (Socket client = new Socket()) {
+    try (ServerSocketChannel listener = ServerSocketChannel.open();
+        Socket client = new Socket()) {
+      listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       client.setReceiveBufferSize(4_096);
-      client.connect(new InetSocketAddress(connector.getHost(), connector.getLocalPort()));
-      client.getOutputStream().write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(UTF_8));
-      client.getInputStream().skipNBytes(1);
-      var accepted =
-          (HttpConnector.ClientEndPoint) connector.getConnectedEndPoints().iterator().next();
-      while (!accepted.getWriteFlusher().isPending()) {
-        Thread.sleep(5);
-      }
+      client.connect(listener.getLocalAddress());
+      try (SocketChannel channel = listener.accept()) {
+        channel.configureBlocking(false);
+        channel.socket().setSendBufferSize(200_000);
+        // As with a slow client, no selector reports that the socket is writable.
+        HttpConnector.ClientEndPoint endPoint =
+            new HttpConnector.ClientEndPoint(channel, null, null, null) {
+              @Override
+              protected void onIncompleteFlush() {}
+            };
+        ByteBuffer body = ByteBuffer.allocate(4 << 20);
+        CompletableFuture<Void> sent = new CompletableFuture<>();
+        endPoint.write(Callback.from(sent), body);
+        int buffered = body.position();
 
-      // This is less than the third of the send buffer that makes the socket writable.
-      client.getInputStream().skipNBytes(100_000);
-      accepted.onIdleExpired(new TimeoutException());
-      client.getInputStream().skipNBytes(1 << 20);
-      assertThat(sent).isNotDone();
+        client.getInputStream().skipNBytes(buffered);
+        endPoint.onIdleExpired(new TimeoutException());
+        assertThat(sent).isNotDone();
+        assertThat(body.position()).isGreaterThan(buffered);
 
-      while (!sent.isDone()) {
-        accepted.onIdleExpired(new TimeoutException());
-        Thread.sleep(5);
+        while (!sent.isDone()) {
+          endPoint.onIdleExpired(new TimeoutException());
+        }
+        assertThat(sent).isCompletedExceptionally();
       }
-      assertThat(sent).isCompletedExceptionally();
-    } finally {
-      server.stop();
     }
   }
 }
