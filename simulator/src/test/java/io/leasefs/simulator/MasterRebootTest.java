@@ -69,6 +69,7 @@ class MasterRebootTest {
 
   @ParameterizedTest
   @CsvSource({"45, false, 0, 3", "240, true, 1, 705"})
+  @Tag("slow")
   void programsLoseNothing(int seconds, boolean writeBack, int chunkServers, int millis) {
     ScriptedMount mount = mount(1, TIMEOUT, writeBack);
     ScriptedMount other = mount(2, TIMEOUT, false);

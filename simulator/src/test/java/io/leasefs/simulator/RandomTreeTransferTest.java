@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -29,6 +30,7 @@ class RandomTreeTransferTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("slow")
   void interruptedRoundsAndRollbacksEndWithEqualTrees(long seed) {
     Random random = new SplitMixRandom(seed);
     try (var script = new TransferScript(seed)) {

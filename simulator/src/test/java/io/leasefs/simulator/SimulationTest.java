@@ -142,6 +142,7 @@ class SimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("slow")
   void nothingAcknowledgedIsLostAndNoInvariantBroken(long seed) {
     Outcome outcome = outcomeOf(seed);
     assertThat(outcome.violation()).as(outcome.drawn()).isEmpty();
@@ -157,6 +158,7 @@ class SimulationTest {
 
   /** Further seeds run only if a change has made those of the other tests miss a rare case. */
   @Test
+  @Tag("slow")
   void everyInvariantIsEvaluated() throws IOException {
     Set<String> missing =
         new TreeSet<>(
@@ -176,6 +178,7 @@ class SimulationTest {
 
   /** The limits assume seeds that nobody has chosen, so this is a whole range. */
   @Test
+  @Tag("slow")
   void noExemptionIsUsedTooOften() {
     ExemptionTally tally = new ExemptionTally();
     LongStream.rangeClosed(1, 30).forEach(seed -> tally.add(outcomeOf(seed).coverage()));

@@ -37,6 +37,7 @@ class StandbyPowerCutTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void aCompleteRoundSurvives(Change change) {
     try (TransferScript script = prepare(1, change)) {
       script.nextRound().finish();

@@ -14,6 +14,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -165,6 +166,7 @@ class LivenessRunTest {
 
   @ParameterizedTest(name = "{1}")
   @MethodSource("rareCombinations")
+  @Tag("slow")
   void rareCombinationRecovers(long seed, String combination, List<String> moments) {
     Outcome run = LivenessRun.run(seed);
 
