@@ -32,7 +32,7 @@ public enum Feature {
   TIMES_SET_WHILE_OPEN(3, "keeping a modification time that was set while the file was open"),
   UNDOABLE_REMOVAL(4, "keeping what a mount removes in the trash"),
   RESTORE_BY_VERSION(4, "restoring or purging a chosen entry of the trash"),
-  READMISSION_ANYWHERE(4, "readmitting a member of a dissolving stripe beside another"),
+  READMISSION_ANYWHERE(4, "readmitting a replica on a server that has a member"),
   SCHEDULE_TIERS(4, "snapshot schedules with several tiers"),
   SNAPSHOT_SHARES(4, "limits on snapshots by owner"),
   RESTORE_KEEPS_SETTINGS(

@@ -42,8 +42,7 @@ import java.util.function.Function;
  *   <li>A member without the seal must leave two intact members.
  *   <li>A damaged member must leave one intact member. If that is the only one left of several, and
  *       the damaged replica has the logged seal or may be on a failed disk, the intact member must
- *       first verify every block. If no member is intact, an intact former replica on the damaged
- *       member's server is enough.
+ *       first verify every block.
  *   <li>An orphan that has blocks of the logged seal must leave two intact members, or a complete
  *       stripe.
  *   <li>An outdated or irreparable orphan must leave a member with the logged seal, verified as for
@@ -127,16 +126,6 @@ public final class RemovalProofs {
   // ---------------------------------------------------------------- members
 
   private Verdict ofDamagedMember(OfReplica one) {
-    // Its server has an intact former replica in its place, which stays as an orphan.
-    if (intact(one.entry(), others(one)).isEmpty()
-        && report(one)
-            .filter(
-                held ->
-                    !held.replica().equals(one.replica())
-                        && ReplicaFacts.isWhole(one.entry(), held))
-            .isPresent()) {
-      return PROVEN;
-    }
     return needsVerification(one) ? leavesVerifiedMember(one) : leaves(one, 1);
   }
 

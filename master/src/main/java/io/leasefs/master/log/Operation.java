@@ -593,7 +593,10 @@ public sealed interface Operation {
       long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces, boolean sealed)
       implements ChunkOperation {}
 
-  /** Makes a former replica a member again, if the chunk is still sealed in this version. */
+  /**
+   * Makes a former replica a member again, if the chunk is still sealed in this version. From
+   * feature level 4, it replaces a member on the same server.
+   */
   record ReadmitReplica(long term, ChunkHandle chunk, long version, Participant replica)
       implements ChunkOperation {}
 

@@ -8,7 +8,6 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ServerRegistry.Server;
-import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.gc.ReplicaVerifier;
@@ -106,9 +105,6 @@ public final class Readmission {
   /** Starts the next readmission, if any. Returns whether repair and collection must wait. */
   boolean check(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, boolean misplaced) {
     ChunkHandle chunk = entry.handle();
-    if (isLastResort(entry, reports)) {
-      dropDisplacedMember(entry, reports);
-    }
     if (!returned.contains(chunk)
         && !(isLastResort(entry, reports) && reconsider(entry, reports))) {
       return false;
@@ -157,22 +153,6 @@ public final class Readmission {
         && replicaFacts.spareMembers(entry.handle()) < 0;
   }
 
-  /**
-   * A disk may return with an intact former replica, which its server keeps instead of a damaged
-   * member. That member must leave the log before the replica can be readmitted.
-   */
-  private void dropDisplacedMember(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
-    for (Member member : entry.active().members()) {
-      ReplicaReport report = reports.get(member.server());
-      if (report != null
-          && !ReplicaHealth.isActive(entry)
-          && entry.active().members().size() > 1
-          && isIntact(entry, member.server(), report)) {
-        membership.remove(entry, member, RemovalReason.DAMAGED);
-      }
-    }
-  }
-
   private boolean lacksReplicas(ChunkEntry entry) {
     return health.lastingMembers(entry) < health.goal(entry);
   }
@@ -216,9 +196,18 @@ public final class Readmission {
     return servers.session(server).isPresent()
         && !deleter.wasOrdered(server, entry.handle())
         && servers.status(server).mayReadmitReplica(() -> !replicaFacts.isHeldWhole(entry))
-        && entry.active().memberAt(server).isEmpty()
+        && (entry.active().memberAt(server).isEmpty() || mayReplaceMember(entry))
         && entry.learnerAt(server).isEmpty()
         && metadata.read(view -> view.stripes().mayReadmit(entry, server));
+  }
+
+  /**
+   * When a disk returns, its server may keep a former replica instead of the member. That member is
+   * gone, but cannot be removed if it is the last one.
+   */
+  private boolean mayReplaceMember(ChunkEntry entry) {
+    return metadata.read(StateView::featureLevel).has(Feature.READMISSION_ANYWHERE)
+        && !replicaFacts.isHeldWhole(entry);
   }
 
   private boolean hasNewSession(ServerId server) {

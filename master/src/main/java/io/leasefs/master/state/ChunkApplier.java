@@ -632,12 +632,16 @@ final class ChunkApplier {
         || chunk.active().version() != operation.version()) {
       throw stale(chunk, "is not sealed in version " + operation.version());
     }
-    if (chunk.active().memberAt(returned.server()).isPresent()
+    Member displaced = chunk.active().memberAt(returned.server()).orElse(null);
+    if ((displaced != null
+            && (displaced.isSameReplica(returned)
+                || !namespace.featureLevel().has(Feature.READMISSION_ANYWHERE)))
         || chunk.learnerAt(returned.server()).isPresent()
         || !StripeReads.mayReadmit(chunks, namespace.featureLevel(), chunk, returned.server())) {
       throw stale(chunk, returned.server() + " has a replica of it or of its stripe already");
     }
     List<Member> members = new ArrayList<>(chunk.active().members());
+    members.remove(displaced);
     members.add(returned);
     chunks.put(chunk.withActive(withMembers(chunk.active(), members), chunk.initialMembers()));
     return Done.DONE;

@@ -3,10 +3,13 @@ package io.leasefs.master.leader;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.master.gc.Removal;
@@ -158,6 +161,26 @@ class RemovalGateTest {
     assertThat(world.chunk(chunk).pending()).isPresent();
     assertThat(cs3.copies).containsKey(chunk);
     assertThat(admits(RemovalReason.FORMER_REPLICA, cs3)).isFalse();
+    assertThat(refusals()).isEmpty();
+  }
+
+  /** A data or parity chunk of a stripe has only one member too. */
+  @Test
+  void intactFormerReplicaThatHasDisplacedTheOnlyMemberIsReadmitted() {
+    var single = new MasterApi.Attributes(Optional.of(1), Optional.empty(), Optional.empty());
+    world.get(world.client.setAttributes(world.request(), FilePath.parse("/f"), single));
+    world.pass(30 * SECOND);
+    FakeServer holder =
+        world.server(
+            Iterables.getOnlyElement(world.chunk(chunk).active().members()).server().toString());
+    holder.copy(chunk).replica = new ReplicaId(1);
+    holder.sendInFull();
+
+    world.pass(30 * SECOND);
+    assertThat(world.chunk(chunk).active().members())
+        .extracting(Member::replica)
+        .containsExactly(new ReplicaId(1));
+    assertThat(holder.copies).containsKey(chunk);
     assertThat(refusals()).isEmpty();
   }
 

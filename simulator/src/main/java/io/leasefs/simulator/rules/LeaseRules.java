@@ -87,6 +87,10 @@ public final class LeaseRules {
 
   private final Map<ChunkHandle, ServerId> newest = new TreeMap<>();
   private final Map<ServerId, Long> terms = new TreeMap<>();
+
+  /** The last terms of servers that have started without a disk, until their first heartbeat. */
+  private final Map<ServerId, Long> termsBeforeStart = new TreeMap<>();
+
   private @Nullable CommittedSince committedSince;
 
   /** Whether a log entry has ended leases since the last check. */
@@ -145,7 +149,10 @@ public final class LeaseRules {
 
   /** A server has started without a disk, which may be the only one that has its highest term. */
   public void lacksDisk(ServerId id) {
-    terms.remove(id);
+    Long term = terms.remove(id);
+    if (term != null) {
+      termsBeforeStart.put(id, term);
+    }
   }
 
   void lostDisk(ServerId id) {
@@ -517,6 +524,10 @@ public final class LeaseRules {
     if (incarnation != null && incarnation > request.incarnation()) {
       loop.violated(
           "I3", request.server() + " is " + request.incarnation() + " after " + incarnation);
+    }
+    Long beforeStart = termsBeforeStart.remove(request.server());
+    if (beforeStart != null && beforeStart > request.highestTerm()) {
+      loop.exempted(Exemption.I3_ABSENT_DISK);
     }
     Long term = terms.put(request.server(), request.highestTerm());
     if (term != null && term > request.highestTerm()) {

@@ -127,6 +127,10 @@ public final class RemovalChecks implements Checks.LogObserver {
     }
   }
 
+  void started(ServerId server) {
+    deletions.started(server);
+  }
+
   void logReplaced() {
     deletions.logReplaced();
   }

@@ -27,6 +27,8 @@ public enum Exemption {
   I2_SEALED("I2.sealed", 0.66),
   /** The holder of a sealed chunk's lease has a corrupt replica, which serves nothing. */
   I2_DAMAGED("I2.damaged", 0.01),
+  /** A server's term has decreased, because it has started without the only disk that had it. */
+  I3_ABSENT_DISK("I3.absent-disk", 0.01),
   /** A replica is corrupt, so its promises and its own invariant are not checked. */
   I3_DAMAGED("I3.damaged", 0.36, 0.6),
   /** A fault has wiped, rolled back or corrupted the disk that stored promises. */

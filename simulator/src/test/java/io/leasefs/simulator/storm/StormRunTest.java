@@ -58,6 +58,14 @@ class StormRunTest {
     assertThat(driver.awaitOnceStarted("adding a disk", answers::next)).isEqualTo("added");
   }
 
+  /**
+   * A broken disk fails a deletion. After a restart, that replica lets the master delete another.
+   */
+  @Test
+  void replicaThatSurvivedItsDeletionCountsAgain() {
+    assertThat(StormRun.run(2001001182).violation()).isEmpty();
+  }
+
   @Test
   void theseSeedsHaveEveryFault() {
     assertThat(outcomes.stream().flatMap(run -> run.struck().stream()).map(Fault::valueOf))
