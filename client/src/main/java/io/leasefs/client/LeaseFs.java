@@ -651,7 +651,8 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Moves a file or directory atomically. Fails with the reason MUST_COPY if that would take it out
-   * of a versioned bucket, or avoid an object lock.
+   * of a versioned bucket, or avoid an object lock. It fails with FILE_IN_USE instead if a copy
+   * would lose a directory's quota, erasure coding policy or snapshot schedule.
    *
    * @param replace whether an existing target file is moved to the trash instead of failing
    */

@@ -175,7 +175,8 @@ public final class ObjectVersions {
     List<SmallFiles.Change> changes = new ArrayList<>();
     for (Name name : names) {
       PathChange delete =
-          new PathChange.DeleteVersion(Optional.of(name.id()), bypassGovernance, onlyIfOld);
+          new PathChange.DeleteVersion(
+              Optional.of(name.id()), bypassGovernance, onlyIfOld, Optional.empty());
       changes.add(delete.at(FilePath.parse(name.path())));
     }
     Map<Name, LeaseFsException> failures = new LinkedHashMap<>();

@@ -88,7 +88,14 @@ class VersionedBucketsTest {
       write(files, new Path(bucket, "half/limited/file"), "");
       client.setQuota(bucket + "/half/limited", new Quota(Quota.UNLIMITED, 10));
       assertThatThrownBy(() -> files.rename(new Path(bucket, "half"), archive))
-          .hasMessageContaining("stopped halfway");
+          .hasMessageContaining("would lose a quota");
+      assertThat(files.exists(new Path(archive, "half"))).isFalse();
+      client.setQuota(bucket + "/half/limited", Quota.NONE);
+      try (var open = client.append(bucket + "/half/limited/file")) {
+        open.write(1);
+        assertThatThrownBy(() -> files.rename(new Path(bucket, "half"), archive))
+            .hasMessageContaining("stopped halfway");
+      }
       assertThat(files.rename(output, archive)).isTrue();
       assertThat(files.exists(output)).isFalse();
       assertThat(read(files, new Path(archive, "output/part-0"))).isEqualTo("third");

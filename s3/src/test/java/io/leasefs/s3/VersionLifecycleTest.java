@@ -108,10 +108,23 @@ class VersionLifecycleTest {
     Expirations expirations = expirations();
     List<Expirations.Listed> listed = expirations.versions("", "", Optional.empty(), 10);
 
-    assertThat(expirations.deleteOld(listed.getFirst().version())).isFalse();
+    assertThat(expirations.deleteOld(listed.getFirst().version(), 0)).isFalse();
     bucket.delete("key", marker);
-    assertThat(expirations.deleteOld(listed.getLast().version())).isFalse();
+    assertThat(expirations.deleteOld(listed.getLast().version(), 0)).isFalse();
     assertThat(bucket.ids()).containsExactly(id);
+  }
+
+  @Test
+  void theMasterKeepsAVersionThatWasPromotedAndReplacedAgain() {
+    String id = bucket.put("key", "1");
+    String second = bucket.put("key", "2");
+    Expirations expirations = expirations();
+    List<Expirations.Listed> listed = expirations.versions("", "", Optional.empty(), 10);
+
+    bucket.delete("key", second);
+    String third = bucket.put("key", "3");
+    assertThat(expirations.deleteOld(listed.getLast().version(), 0)).isFalse();
+    assertThat(bucket.ids()).containsExactly(third, id);
   }
 
   @Test

@@ -56,10 +56,7 @@ final class VersionListCommand extends BaseCommand implements ReadOnlyCommand {
     if (recursive) {
       walk.tree(path, refused::add);
     } else {
-      for (FilePath below : walk.directory(path)) {
-        Map<String, Object> object = Json.object("path", below.text(), "kind", "directory");
-        listing.add(below.text(), object, "-", "-", "directory", "-", "-", below.text());
-      }
+      walk.directory(path, below -> addDirectory(listing, below.text()));
     }
     if (listing.size() == 0 && !client().exists(path.text())) {
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "has no versions");
@@ -67,6 +64,11 @@ final class VersionListCommand extends BaseCommand implements ReadOnlyCommand {
     listing.finish();
     refused.forEach(this::report);
     return refused.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  private static void addDirectory(Listing listing, String path) {
+    Map<String, Object> object = Json.object("path", path, "kind", "directory");
+    listing.add(path, object, "-", "-", "directory", "-", "-", path);
   }
 
   private void add(Listing listing, ObjectVersion version) {

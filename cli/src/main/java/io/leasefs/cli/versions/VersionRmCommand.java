@@ -12,12 +12,10 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -63,12 +61,14 @@ final class VersionRmCommand extends BaseCommand {
   @Parameters(paramLabel = "PATH", description = "A file or directory, which need not exist now.")
   private String typed = "";
 
-  private final List<Name> older = new ArrayList<>();
-  private final List<Name> latestMarkers = new ArrayList<>();
-  private final List<Name> current = new ArrayList<>();
-  private final List<LeaseFsException> failures = new ArrayList<>();
+  private final NameStack older = new NameStack();
+  private final NameStack latestMarkers = new NameStack();
+  private final NameStack current = new NameStack();
+  private final List<LeaseFsException> firstFailures = new ArrayList<>();
   private long bytes;
-  private int removed;
+  private long removed;
+  private long locked;
+  private long failed;
 
   @Override
   protected int run() {
@@ -79,14 +79,16 @@ final class VersionRmCommand extends BaseCommand {
       throw usageError("--id cannot be used with -r");
     }
     FilePath path = FilePath.parse(typed);
-    if (id == null) {
-      removeMany(path);
-    } else {
-      removeOne(path, VersionId.parse(id));
+    try (older;
+        latestMarkers;
+        current) {
+      if (id == null) {
+        removeMany(path);
+      } else {
+        removeOne(path, VersionId.parse(id));
+      }
     }
-    failures.stream().limit(SHOWN).forEach(this::report);
-    long locked = failures.stream().filter(e -> e.reason() == ErrorReason.OBJECT_LOCKED).count();
-    long failed = failures.size() - locked;
+    firstFailures.forEach(this::report);
     out()
         .answer(
             Json.object("removed", removed, "locked", locked, "failed", failed),
@@ -118,7 +120,7 @@ final class VersionRmCommand extends BaseCommand {
     if (recursive) {
       VersionWalk walk = new VersionWalk(client(), path, this::chooseIfWanted);
       walk.file(path);
-      walk.tree(path, failures::add);
+      walk.tree(path, this::addFailure);
     } else {
       requireFile(path);
       new VersionWalk(client(), path, this::chooseIfWanted).file(path);
@@ -126,13 +128,19 @@ final class VersionRmCommand extends BaseCommand {
     if (chosen() > 0) {
       confirmChosen();
     }
-    // The oldest go first, and a marker stays above a version that stays, so that no deleted file
-    // comes back.
-    Set<String> remaining = new HashSet<>();
-    delete(older.reversed(), true).forEach(name -> remaining.add(name.path()));
-    latestMarkers.removeIf(marker -> remaining.contains(marker.path()));
-    var _ = delete(latestMarkers, true);
-    var _ = delete(current, false);
+    // The oldest go first. The master keeps a marker above a version that stays, so that no deleted
+    // file comes back. If that version has been reported, its marker is no further failure.
+    delete(older, true, this::addFailure);
+    boolean someStay = locked + failed > 0;
+    delete(
+        latestMarkers,
+        true,
+        failure -> {
+          if (!someStay || failure.reason() != ErrorReason.CONDITION_FAILED) {
+            addFailure(failure);
+          }
+        });
+    delete(current, false, this::addFailure);
   }
 
   private void requireFile(FilePath path) {
@@ -164,8 +172,8 @@ final class VersionRmCommand extends BaseCommand {
               : "%s: %s %s, %s"
                   .formatted(path, kind, version.id().text(), Quantities.human(length)));
     }
-    List<Name> list = !version.latest() ? older : version.marker() ? latestMarkers : current;
-    list.add(new Name(path, exactId(version)));
+    NameStack names = !version.latest() ? older : version.marker() ? latestMarkers : current;
+    names.push(new Name(path, exactId(version)));
     bytes += length;
   }
 
@@ -184,23 +192,35 @@ final class VersionRmCommand extends BaseCommand {
             .formatted(
                 versions(chosen()),
                 Quantities.human(bytes),
-                current.isEmpty() ? "" : ", including " + files));
+                current.size() == 0 ? "" : ", including " + files));
   }
 
-  /** Returns those that stay. */
-  private Collection<Name> delete(List<Name> names, boolean onlyIfOld) {
-    Map<Name, LeaseFsException> refused =
-        client().versions().deleteAll(names, bypassGovernance, onlyIfOld);
-    removed += names.size() - refused.size();
-    failures.addAll(refused.values());
-    return refused.keySet();
+  private void delete(NameStack names, boolean onlyIfOld, Consumer<LeaseFsException> failures) {
+    while (names.size() > 0) {
+      List<Name> batch = names.popBatch();
+      Map<Name, LeaseFsException> refused =
+          client().versions().deleteAll(batch, bypassGovernance, onlyIfOld);
+      removed += batch.size() - refused.size();
+      refused.values().forEach(failures);
+    }
   }
 
-  private int chosen() {
+  private void addFailure(LeaseFsException failure) {
+    if (failure.reason() == ErrorReason.OBJECT_LOCKED) {
+      locked++;
+    } else {
+      failed++;
+    }
+    if (firstFailures.size() < SHOWN) {
+      firstFailures.add(failure);
+    }
+  }
+
+  private long chosen() {
     return older.size() + latestMarkers.size() + current.size();
   }
 
-  private static String versions(int count) {
+  private static String versions(long count) {
     return Quantities.count(count, "version", "versions");
   }
 }

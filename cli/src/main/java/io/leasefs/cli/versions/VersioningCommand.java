@@ -13,6 +13,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -21,6 +22,7 @@ import io.leasefs.common.model.Versioning;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -117,6 +119,9 @@ final class VersioningCommand extends CommandGroup {
       if (mode != null && defaults.isEmpty()) {
         throw usageError("--mode needs --retain with a duration");
       }
+      if (defaults.isPresent() && !defaults.equals(before.defaultRetention())) {
+        warnOfExistingFiles(bucket.path(), defaults.orElseThrow());
+      }
       List<String> permanent = new ArrayList<>();
       if (before.state() == Versioning.State.OFF) {
         permanent.add("turn on versioning");
@@ -138,6 +143,19 @@ final class VersioningCommand extends CommandGroup {
           new PathChange.SetVersioning(
               Optional.of(Versioning.State.ENABLED), objectLock || retain != null, change);
       return client().apply(List.of(enable.at(bucket.path()))).orElseThrow();
+    }
+
+    private void warnOfExistingFiles(FilePath bucket, DefaultRetention defaults) {
+      // A user who may not list every directory cannot know that the bucket is empty.
+      if (Tolerated.get(() -> client().usage(bucket.text()).files() > 0, ErrorCode.PERMISSION)
+          .orElse(true)) {
+        warn(
+            "the default retention does not lock the files that %s already has; lock each with 'leasefs retention set --for %s --mode %s PATH'"
+                .formatted(
+                    bucket,
+                    DurationText.print(defaults.duration()),
+                    defaults.mode().name().toLowerCase(Locale.ROOT)));
+      }
     }
 
     private Optional<DefaultRetention> parse(String text, Versioning before) {

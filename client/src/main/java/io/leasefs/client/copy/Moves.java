@@ -109,7 +109,6 @@ public final class Moves {
   }
 
   private FileStatus moveDirectory(FileStatus original, FilePath to) {
-    refuseOwnSettings(original.path());
     copy(original, to, false);
     try {
       for (FileStatus entry : client.entries(original.path().text())) {
@@ -122,18 +121,6 @@ public final class Moves {
     }
     return client.setTimes(
         to.text(), new ExactTimes(Optional.empty(), Optional.of(original.modifiedTime())));
-  }
-
-  private void refuseOwnSettings(FilePath directory) {
-    if (!Tolerated.run(
-        () -> apply(directory, new PathChange.RequireUnused()), ErrorCode.ALREADY_EXISTS)) {
-      throw LeaseFsException.at(
-              directory.text(),
-              ErrorCode.INVALID_ARGUMENT,
-              "this move needs a copy, which would lose the directory's quota, erasure coding"
-                  + " policy or snapshot schedule")
-          .hinting("remove the setting, move the directory, and set it again");
-    }
   }
 
   /** A directory that must be copied may have entries that can be renamed. */

@@ -132,6 +132,56 @@ class SecureClusterTest {
   }
 
   @Test
+  void listsAndDeletesVersionsBelowADirectoryThatCannotBeListed() throws IOException {
+    Credentials user = cluster.authority().issue(new Identity("tenant", Role.USER));
+    Files.writeString(home.resolve("text"), "text");
+    as(admin, "mkdir --mode 711 /tenants").mustBe(0);
+    as(admin, "versioning enable --yes /tenants").mustBe(0);
+    as(admin, "mkdir --owner tenant /tenants/own").mustBe(0);
+    for (int i = 0; i < 2; i++) {
+      as(user, "put -f text /tenants/own/f").mustBe(0);
+      as(admin, "put -f text /tenants/notice").mustBe(0);
+    }
+
+    assertThat(as(user, "versioning ls /tenants/own").mustBe(0).out()).contains("current", "old");
+    assertThat(as(user, "versioning ls /tenants/notice").mustBe(0).out())
+        .contains("current")
+        .doesNotContain("old");
+    as(user, "versioning ls /tenants").mustFail(5, "permission denied");
+    assertThat(as(user, "versioning rm --old -r --yes /tenants/own").mustBe(0).out())
+        .contains("removed 1 version");
+  }
+
+  @Test
+  void aUserMovesOutOfAVersionedBucketUnlessAScheduleWouldBeLost() throws IOException {
+    Credentials user = cluster.authority().issue(new Identity("mover", Role.USER));
+    Files.writeString(home.resolve("text"), "text");
+    as(admin, "mkdir --owner mover /move-from /move-to").mustBe(0);
+    as(user, "versioning enable --yes /move-from").mustBe(0);
+    as(user, "put -p text /move-from/d/sub/f").mustBe(0);
+    as(user, "chmod 640 /move-from/d/sub/f").mustBe(0);
+    as(user, "chmod 750 /move-from/d/sub").mustBe(0);
+    as(user, "put -p text /move-from/scheduled/f").mustBe(0);
+    as(user, "snapshot schedule --every 1d --keep 7d /move-from/scheduled").mustBe(0);
+
+    as(user, "mv /move-from/scheduled /move-to").mustFail(4, "snapshot schedule");
+    as(user, "mv /move-from/d /move-to").mustBe(0);
+    assertThat(as(user, "ls -R -1 /move-from /move-to").mustBe(0).outLines())
+        .containsExactly(
+            "/move-from/scheduled",
+            "/move-from/scheduled/f",
+            "/move-to/d",
+            "/move-to/d/sub",
+            "/move-to/d/sub/f");
+    assertThat(as(user, "stat -c {owner}:{mode} /move-to/d/sub /move-to/d/sub/f").outLines())
+        .containsExactly("mover:0750", "mover:0640");
+    assertThat(as(user, "cat /move-to/d/sub/f").mustBe(0).out()).isEqualTo("text");
+    assertThat(as(user, "versioning ls /move-from/d/sub/f").mustBe(0).out())
+        .contains("marker", "old");
+    as(user, "snapshot unschedule /move-from/scheduled").mustBe(0);
+  }
+
+  @Test
   void syncIntoASharedDirectoryOnlyWarnsAboutItsAttributes() throws IOException {
     Credentials member =
         cluster.authority().issue(new Identity("member", Role.USER, List.of("data")));

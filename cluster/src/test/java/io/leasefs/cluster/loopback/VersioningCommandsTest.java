@@ -1,5 +1,6 @@
 package io.leasefs.cluster.loopback;
 
+import static io.leasefs.fuse.kernel.Operations.ROOT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,6 +17,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.VersionId;
+import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
@@ -131,7 +133,7 @@ class VersioningCommandsTest {
     fs.setFileDefaults("/moves/d", defaults);
     fs.setQuota("/moves/d", new Quota(Quota.UNLIMITED, 10));
 
-    run("mv /moves/d /moved").mustFail(2, "quota");
+    run("mv /moves/d /moved").mustFail(4, "quota");
     assertThat(fs.exists("/moved")).isFalse();
     assertThat(fs.quota("/moves/d").quota().maxFiles()).isEqualTo(10);
 
@@ -140,6 +142,29 @@ class VersioningCommandsTest {
     assertThat(cat("/moved/f")).isEqualTo("content");
     assertThat(fs.stat("/moved").fileDefaults()).isEqualTo(defaults);
     assertThat(kinds("/moves/d/f")).containsExactly("marker", "old");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"quota, d", "quota, d/sub", "schedule, d", "schedule, d/sub"})
+  void neitherAMountNorMvBeginsACopyThatWouldLoseASetting(String setting, String directory) {
+    String name = "settings-" + setting + directory.length();
+    put(bucket("/" + name) + "/d/a", "content");
+    fs.mkdirs("/" + name + "/d/sub");
+    try (KernelStandIn mount = new KernelStandIn(cluster)) {
+      long bucket = mount.fs.lookUp(ROOT, name).inode();
+      Runnable rename = () -> mount.fs.rename(bucket, "d", ROOT, name + "-out", true);
+      assertThat(mount.errno(rename)).isEqualTo(Errno.EXDEV);
+
+      String path = "/" + name + "/" + directory;
+      if (setting.equals("quota")) {
+        fs.setQuota(path, new Quota(Quota.UNLIMITED, 10));
+      } else {
+        run("snapshot schedule --every 1d --keep 7d " + path).mustBe(0);
+      }
+      assertThat(mount.errno(rename)).isEqualTo(Errno.EBUSY);
+    }
+    run("mv /" + name + "/d /" + name + "-out").mustFail(4, setting);
+    assertThat(fs.exists("/" + name + "-out")).isFalse();
   }
 
   @Test
@@ -196,6 +221,23 @@ class VersioningCommandsTest {
   }
 
   @Test
+  void listsPresentAndFormerDirectoriesOnceInTheOrderOfNames() {
+    bucket("/order");
+    for (String key : List.of("a/f", "a/f", "a.b/f", "a.b/f", "b/f", "c", "d/f", "e/f", "f")) {
+      put("/order/" + key, "");
+    }
+    run("rm -rf /order/b /order/d").mustBe(0);
+    put("/order/d", "a file where a directory was");
+
+    assertThat(run("versioning ls -o name /order").mustBe(0).outLines())
+        .map(path -> path.substring("/order/".length()))
+        .containsExactly("a", "a.b", "b", "c", "d", "d", "e", "f");
+    assertThat(run("versioning rm --all -r --yes /order").mustBe(0).out())
+        .contains("removed 12 versions");
+    assertThat(kinds("-r /order")).isEmpty();
+  }
+
+  @Test
   void doesNotWeakenALockByAnOmittedUnitOrMode() {
     fs.mkdirs("/strict");
     run("versioning enable --yes --object-lock --retain 30d --mode compliance /strict").mustBe(0);
@@ -206,6 +248,29 @@ class VersioningCommandsTest {
         .contains("compliance", "60d");
     assertThat(run("versioning enable --retain 60d --mode governance /strict").mustBe(0).out())
         .contains("governance");
+  }
+
+  @Test
+  void warnsThatANewDefaultRetentionLeavesExistingFilesAsTheyAre() {
+    put("/had/d/f", "before");
+    String enable = "versioning enable --yes --object-lock --retain 30d /had";
+    assertThat(run(enable).mustBe(0).err().lines())
+        .containsExactly(
+            "leasefs: versioning enable: the default retention does not lock the files that /had"
+                + " already has; lock each with"
+                + " 'leasefs retention set --for 30d --mode governance PATH'");
+    assertThat(run(enable).mustBe(0).err()).isEmpty();
+    assertThat(run("versioning enable --retain none /had").mustBe(0).err()).isEmpty();
+    assertThat(run("versioning enable -q --retain 1h /had").mustBe(0).err()).contains("--for 1h");
+    assertThat(
+            cluster
+                .shell()
+                .answer("n", "versioning", "enable", "--retain=2d", "--mode=compliance", "/had")
+                .err())
+        .containsSubsequence("--for 2d --mode compliance", "[y/N]");
+
+    fs.mkdirs("/had-none/d");
+    assertThat(run(enable + "-none").mustBe(0).err()).isEmpty();
   }
 
   @Test
@@ -271,8 +336,48 @@ class VersioningCommandsTest {
   @Test
   void aLifecyclePassKeepsTheNewestVersionsIfTheNullVersionIsReplacedBetweenItsSteps() {
     String path = bucket("/lifecycle") + "/f";
+    putVersions(path, 1_005);
+    run("versioning suspend /lifecycle").mustBe(0);
+    put(path, "null");
+    run("versioning enable /lifecycle").mustBe(0);
+    put(path, "kept");
+    put(path, "kept too");
+    ExpiryPass pass = passThatKeepsTwo("/lifecycle");
+
+    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(997);
+    run("versioning suspend /lifecycle").mustBe(0);
+    put(path, "another null");
+    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(8);
+    assertThat(kinds(path)).containsExactly("current", "old", "old");
+  }
+
+  @Test
+  void aLifecyclePassKeepsAVersionThatHasBecomeOneOfTheNewestSinceItCounted() {
+    String path = bucket("/recount") + "/f";
+    putVersions(path, 1_005);
+    ExpiryPass pass = passThatKeepsTwo("/recount");
+    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(997);
+
+    var left = fs.versions().listOld("/recount", "", "", "", Optional.empty(), 3).versions();
+    fs.versions().delete(path, left.get(1).id(), false);
+    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(4);
+    assertThat(kinds(path)).containsExactly("current", "old", "old");
+  }
+
+  private ExpiryPass passThatKeepsTwo(String bucket) {
+    String rules =
+        """
+        <LifecycleConfiguration><Rule><Status>Enabled</Status><NoncurrentVersionExpiration>
+        <NewerNoncurrentVersions>2</NewerNoncurrentVersions>
+        </NoncurrentVersionExpiration></Rule></LifecycleConfiguration>""";
+    return new ExpiryPass(
+        new ObjectStore(fs, "", false).expirations(fs.stat(bucket)),
+        LifecycleRules.parse(rules.getBytes(UTF_8)));
+  }
+
+  private void putVersions(String path, int count) {
     try (BulkWriter writer = fs.bulkWriter()) {
-      for (int i = 0; i < 1_005; i++) {
+      for (int i = 0; i < count; i++) {
         var _ =
             writer.put(
                 path,
@@ -283,26 +388,6 @@ class VersioningCommandsTest {
                 PublishOptions.NONE);
       }
     }
-    run("versioning suspend /lifecycle").mustBe(0);
-    put(path, "null");
-    run("versioning enable /lifecycle").mustBe(0);
-    put(path, "kept");
-    put(path, "kept too");
-    String rules =
-        """
-        <LifecycleConfiguration><Rule><Status>Enabled</Status><NoncurrentVersionExpiration>
-        <NewerNoncurrentVersions>2</NewerNoncurrentVersions>
-        </NoncurrentVersionExpiration></Rule></LifecycleConfiguration>""";
-    ExpiryPass pass =
-        new ExpiryPass(
-            new ObjectStore(fs, "", false).expirations(fs.stat("/lifecycle")),
-            LifecycleRules.parse(rules.getBytes(UTF_8)));
-
-    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(997);
-    run("versioning suspend /lifecycle").mustBe(0);
-    put(path, "another null");
-    assertThat(pass.step(Long.MAX_VALUE).versions()).isEqualTo(8);
-    assertThat(kinds(path)).containsExactly("current", "old", "old");
   }
 
   private void fillBeyondOneStep(String directory) {

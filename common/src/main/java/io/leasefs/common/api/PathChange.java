@@ -340,16 +340,22 @@ public sealed interface PathChange {
    *     delete marker, whose status is the result
    * @param onlyIfOld fails like {@link Require} if the version is the live file, or if an old file
    *     would become the latest
+   * @param age if present, fails like {@link Require} unless the version is an old file of this age
    */
-  record DeleteVersion(Optional<VersionId> version, boolean bypassGovernance, boolean onlyIfOld)
+  record DeleteVersion(
+      Optional<VersionId> version, boolean bypassGovernance, boolean onlyIfOld, Optional<Age> age)
       implements PathChange {
-    public DeleteVersion(Optional<VersionId> version, boolean bypassGovernance) {
-      this(version, bypassGovernance, false);
-    }
+    /**
+     * How old a version was in a listing. It gets younger if newer versions are deleted.
+     *
+     * @param replacedMillis when it ceased to be the latest
+     * @param minNewer how many old versions and old markers of its key must be newer. The master
+     *     requires at most 1,000.
+     */
+    public record Age(long replacedMillis, int minNewer) {}
 
-    /** Deletes a version only if that leaves the live tree as it is. */
-    public static DeleteVersion ifOld(VersionId version) {
-      return new DeleteVersion(Optional.of(version), false, true);
+    public DeleteVersion(Optional<VersionId> version, boolean bypassGovernance) {
+      this(version, bypassGovernance, false, Optional.empty());
     }
   }
 

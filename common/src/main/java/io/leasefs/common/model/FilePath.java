@@ -1,6 +1,7 @@
 package io.leasefs.common.model;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -26,6 +27,9 @@ public record FilePath(String text) implements Comparable<FilePath> {
    * session that created them ends, unless they have been renamed.
    */
   public static final String HIDDEN_PREFIX = ".leasefs-put-";
+
+  /** The name prefix of an S3 gateway's unfinished uploads, which have no versions. */
+  public static final String S3_STAGING_PREFIX = ".leasefs-s3-";
 
   /** Begins a path by id. The name is reserved, so it hides no file. */
   private static final String ID_PREFIX = "/" + HIDDEN_PREFIX + "id-";
@@ -85,7 +89,15 @@ public record FilePath(String text) implements Comparable<FilePath> {
   }
 
   private static LeaseFsException invalid(String text, String why) {
-    return new LeaseFsException(ErrorCode.INVALID_PATH, text + ": not a valid path", why);
+    // The master parses a failure's path if it is absolute, so only a relative one is attached.
+    String path = text.startsWith("/") ? "" : text;
+    return new LeaseFsException(
+        ErrorCode.INVALID_PATH,
+        ErrorReason.UNSPECIFIED,
+        path,
+        text + ": not a valid path",
+        why,
+        null);
   }
 
   /** Parses user input. Trailing slashes are removed; nothing else is normalized. */

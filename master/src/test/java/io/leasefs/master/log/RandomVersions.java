@@ -65,7 +65,10 @@ final class RandomVersions {
       return new PathChange.Delete(false, true, true).at(otherwise);
     }
     ObjectVersion one = all.get(random.nextInt(all.size()));
-    return new PathChange.DeleteVersion(Optional.of(one.id()), false, onlyIfOld)
+    var age =
+        Optional.of(new PathChange.DeleteVersion.Age(one.replacedMillis(), all.size() % 2))
+            .filter(_ -> onlyIfOld && !one.marker());
+    return new PathChange.DeleteVersion(Optional.of(one.id()), false, onlyIfOld, age)
         .at(one.status().path());
   }
 

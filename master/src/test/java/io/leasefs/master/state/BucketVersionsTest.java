@@ -13,6 +13,8 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.ErasurePolicy;
+import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectLock;
@@ -234,6 +236,16 @@ class BucketVersionsTest {
   }
 
   @Test
+  void aRenameInASuspendedBucketReplacesAnOldNullVersionOnlyWithAnother() {
+    ok(put("/s/k", 1), admin.change("/s", state(State.ENABLED)), put("/s/k", 2), put("/s/l", 3));
+    VersionId id = admin.stat("/s/l").versionId();
+    ok(admin.change("/s", state(State.SUSPENDED)), admin.change("/s/l", rename("/s/k")));
+    assertThat(ids("/s/k")).hasSize(3).startsWith(id).endsWith(VersionId.NULL);
+    ok(put("/s/m", 4), admin.change("/s/m", rename("/s/k")));
+    assertThat(chain("/s/k")).isEqualTo("4 3 2");
+  }
+
+  @Test
   void aRenameMovesOnlyTheCurrentVersion() {
     ok(put("/b/d/k", 1), put("/b/d/k", 2), put("/b/d/l", 3), put("/b/d/l", 4), put("/b/new", 5));
     VersionId id = admin.stat("/b/d/k").versionId();
@@ -246,6 +258,35 @@ class BucketVersionsTest {
         .containsExactly("- 1", "- 3", "");
     assertThat(ids("/b/d/k").getFirst().isImplied()).isFalse();
     assertThat(ids("/b/d/l").getFirst().isImplied()).isTrue();
+  }
+
+  @Test
+  void aDeletionCanRequireTheAgeOfAnOldFile() {
+    ok(put("/b/k", 1), put("/b/k", 2), admin.change("/b/k", MARK));
+    ObjectVersion oldest = versions("/b/k").getLast();
+    long replaced = oldest.replacedMillis();
+
+    assertThat(reason("/b/k", deletion(oldest.id(), replaced - 1, 0)))
+        .isEqualTo("CONDITION_FAILED");
+    // The latest marker does not count.
+    assertThat(reason("/b/k", deletion(oldest.id(), replaced, 2))).isEqualTo("CONDITION_FAILED");
+    ok(put("/b/k", 3));
+    assertThat(reason("/b/k", deletion(oldest.id(), replaced, 3))).isEqualTo("CONDITION_FAILED");
+    ok(admin.change("/b/k", deletion(oldest.id(), replaced, 2)));
+    assertThat(chain("/b/k")).isEqualTo("3 - 2");
+  }
+
+  @Test
+  void noCopyIsSuggestedThatWouldLoseAnErasureCodingPolicy() {
+    var policy = Optional.of(new ErasurePolicy(new ErasureScheme(2, 2), 0, 1));
+    ok(put("/b/d/cold/k", 1), put("/b/e/sub/k", 2), put("/tree/cold/k", 3));
+    ok(admin.run(_ -> new Operation.SetErasurePolicy(path("/b/d/cold"), policy)));
+    ok(admin.run(_ -> new Operation.SetErasurePolicy(path("/tree/cold"), policy)));
+
+    assertThat(admin.rename("/b/d", "/d")).isEqualTo("FILE_IN_USE");
+    assertThat(reason("/b/e", rename("/e"))).isEqualTo("MUST_COPY");
+    ok(admin.rename("/b/d", "/b/renamed"), admin.change("/b", lock()));
+    assertThat(admin.rename("/tree", "/b/tree")).isEqualTo("FILE_IN_USE");
   }
 
   @Test
@@ -531,6 +572,11 @@ class BucketVersionsTest {
 
   private static PathChange deletion(VersionId id) {
     return new PathChange.DeleteVersion(Optional.of(id), false);
+  }
+
+  private static PathChange deletion(VersionId id, long replacedMillis, int minNewer) {
+    var age = new PathChange.DeleteVersion.Age(replacedMillis, minNewer);
+    return new PathChange.DeleteVersion(Optional.of(id), false, true, Optional.of(age));
   }
 
   private static PathChange rename(String target) {

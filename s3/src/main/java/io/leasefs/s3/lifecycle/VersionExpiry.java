@@ -48,7 +48,7 @@ final class VersionExpiry {
       }
       boolean oldest = i + 1 == page.size() || !page.get(i + 1).key().equals(listed.key());
       if (ExpiryPass.isDue(expiry(listed, oldest), nowMillis)
-          && bucket.deleteOld(listed.version())) {
+          && bucket.deleteOld(listed.version(), rules.newerNeeded(newer))) {
         deleted++;
       } else {
         afterKey = listed.key();

@@ -96,6 +96,17 @@ public final class LifecycleRules {
                             .orElse(replacedMillis)));
   }
 
+  /** The fewest newer old versions with which the same rules apply as with {@code newer}. */
+  public int newerNeeded(long newer) {
+    return Math.toIntExact(
+        rules.stream()
+            .flatMap(rule -> rule.noncurrent().stream())
+            .mapToLong(LifecycleRule.Noncurrent::kept)
+            .filter(kept -> kept <= newer)
+            .max()
+            .orElse(0));
+  }
+
   /** For a delete marker that is its key's only version. */
   public Optional<Expiry> ofLoneMarker(String key, long createdMillis) {
     return earliest(

@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.PathChange.DeleteVersion;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
@@ -76,15 +77,21 @@ public final class Expirations {
 
   /**
    * Permanently deletes an old version or a marker, and returns whether it did. It keeps one that
-   * is locked, has changed or has become current, and a marker that hides a version.
+   * is locked, has changed or has been current since it was listed, and a marker that hides a
+   * version.
+   *
+   * @param minNewer a file also stays unless its key has this many newer old versions
    */
-  public boolean deleteOld(ObjectVersion version) {
+  public boolean deleteOld(ObjectVersion version, int minNewer) {
     FileStatus file = version.status();
     List<PathChange.At> changes = new ArrayList<>(List.of(sameSettings));
+    Optional<DeleteVersion.Age> age = Optional.empty();
     if (!version.marker()) {
       changes.add(GuardedChanges.unchanged(file, FilePath.ofId(file.id())));
+      age = Optional.of(new DeleteVersion.Age(version.replacedMillis(), minNewer));
     }
-    changes.add(PathChange.DeleteVersion.ifOld(VersionId.of(file.id())).at(file.path()));
+    changes.add(
+        new DeleteVersion(Optional.of(VersionId.of(file.id())), false, true, age).at(file.path()));
     return unlessForbidden(() -> GuardedChanges.apply(fs, changes));
   }
 

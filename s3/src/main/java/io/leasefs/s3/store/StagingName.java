@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Names the entries that the gateway keeps for unfinished work. Listings leave them out. */
 final class StagingName {
-  static final String PREFIX = ".leasefs-s3-";
+  static final String PREFIX = FilePath.S3_STAGING_PREFIX;
 
   /** Sorts after all staging names. */
   static final String END = PREFIX + "~";

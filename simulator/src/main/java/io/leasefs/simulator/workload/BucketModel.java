@@ -75,6 +75,16 @@ final class BucketModel {
     return !live.containsKey(key) && !old(key).isEmpty() && !old(key).getFirst().isMarker();
   }
 
+  /** A version as it is now, because its id may have changed. Empty if it has left the key. */
+  Optional<Version> find(String key, Version version) {
+    return versions(key).stream().filter(one -> one.number == version.number).findFirst();
+  }
+
+  /** How many old versions and markers are above an old file. The latest marker is not old. */
+  int newerOld(String key, Version file) {
+    return versions(key).indexOf(file) - (hasImpliedMarker(key) ? 0 : 1);
+  }
+
   void setState(State next) {
     state = next;
   }

@@ -7,6 +7,7 @@ import static io.leasefs.simulator.workload.ModeledBucket.NAME;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.PathChange.DeleteVersion.Age;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
@@ -109,7 +110,7 @@ public final class BucketWorkload extends SteppedWorkload {
     }
     String live = pick(List.copyOf(model.liveKeys()));
     List<String> withOld = KEYS.stream().filter(one -> !model.old(one).isEmpty()).toList();
-    return switch (random.nextInt(withOld.isEmpty() ? 16 : 22)) {
+    return switch (random.nextInt(withOld.isEmpty() ? 16 : 25)) {
       case 0, 1 -> put(key);
       case 2 -> put(live);
       case 3 -> overwrite(live);
@@ -124,6 +125,7 @@ public final class BucketWorkload extends SteppedWorkload {
       case 15 -> deleteVersion(live);
       case 16, 17, 18 -> deleteVersion(pick(withOld));
       case 19, 20 -> restore(pick(withOld));
+      case 21, 22, 23 -> expire(pick(withOld));
       default -> requests.provokeEviction(bucket.root, pause(EVICTION_NANOS));
     };
   }
@@ -231,7 +233,10 @@ public final class BucketWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> deleteVersion(String key) {
     List<Version> versions = bucket.model().versions(key);
-    Version version = random.nextBoolean() ? versions.getFirst() : pick(versions);
+    return deleteVersion(key, random.nextBoolean() ? versions.getFirst() : pick(versions));
+  }
+
+  private CompletableFuture<?> deleteVersion(String key, Version version) {
     VersionId id =
         random.nextInt(4) == 0
             ? VersionId.of(bucket.fileId(version))
@@ -260,6 +265,61 @@ public final class BucketWorkload extends SteppedWorkload {
                 done
                     ? CompletableFuture.allOf()
                     : makeParent(key).thenCompose(_ -> delete.get()).thenRun(() -> {}));
+  }
+
+  /** Deletes an old file as a lifecycle pass does, whose listing other changes may outdate. */
+  private CompletableFuture<?> expire(String key) {
+    List<Version> files = bucket.model().old(key).stream().filter(one -> !one.isMarker()).toList();
+    if (files.isEmpty()) {
+      return put(key);
+    }
+    Version file = pick(files);
+    Age listed = bucket.age(key, file);
+    Age age = random.nextBoolean() ? listed : new Age(listed.replacedMillis(), 0);
+    CompletableFuture<?> meanwhile =
+        switch (random.nextInt(5)) {
+          case 0 -> CompletableFuture.allOf();
+          case 1 -> put(key);
+          case 2, 3 -> deleteVersion(key);
+          default -> promote(key, file).thenCompose(_ -> put(key));
+        };
+    return meanwhile.thenCompose(_ -> check()).thenCompose(_ -> deleteIfAsOld(key, file, age));
+  }
+
+  /** Deletes the latest version until this file is live. */
+  private CompletableFuture<Void> promote(String key, Version file) {
+    BucketModel model = bucket.model();
+    if (isFinishing() || model.live(key).equals(model.find(key, file))) {
+      return CompletableFuture.allOf();
+    }
+    CompletableFuture<?> deleted =
+        model.hasImpliedMarker(key)
+            ? deleteImpliedMarker(key)
+            : deleteVersion(key, model.versions(key).getFirst());
+    return deleted.thenCompose(_ -> check()).thenCompose(_ -> promote(key, file));
+  }
+
+  private CompletableFuture<?> deleteIfAsOld(String key, Version file, Age age) {
+    Optional<VersionId> id = Optional.of(VersionId.of(bucket.fileId(file)));
+    var delete =
+        new PathChange.DeleteVersion(
+            id, false, /* onlyIfOld= */ random.nextBoolean(), Optional.of(age));
+    Optional<ErrorReason> refusal = bucket.refusal(key, file, age);
+    if (refusal.isEmpty()) {
+      return change(
+          "expire",
+          key,
+          delete,
+          model -> model.deleteVersion(key, model.find(key, file).orElseThrow()));
+    }
+    return Copies.unlessRefused(requests.change(bucket.path(key), delete), refusal.get())
+        .thenAccept(
+            deleted -> {
+              loop.reached(NAME + " outdated expiry");
+              if (deleted) {
+                client.violated(NAME, delete + " at " + key + " must fail with " + refusal.get());
+              }
+            });
   }
 
   /** The history must have each old file, and no marker. */

@@ -2,6 +2,8 @@ package io.leasefs.simulator.workload;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.common.api.PathChange.DeleteVersion.Age;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectVersion;
@@ -37,6 +39,9 @@ final class ModeledBucket {
   /** The file id of each version's number, from when the version was first seen. */
   private final Map<Integer, FileId> ids = new HashMap<>();
 
+  /** When each old file was replaced, from the first listing since the model made it old. */
+  private final Map<FileId, Long> replacedMillis = new HashMap<>();
+
   private BucketModel model = new BucketModel();
   private Optional<BucketModel> unconfirmed = Optional.empty();
 
@@ -67,6 +72,26 @@ final class ModeledBucket {
         : VersionId.of(file);
   }
 
+  Age age(String key, Version oldFile) {
+    return new Age(
+        requireNonNull(replacedMillis.get(fileId(oldFile))), model.newerOld(key, oldFile));
+  }
+
+  /** Why the master must refuse to delete a file that had this age. Empty if it must delete it. */
+  Optional<ErrorReason> refusal(String key, Version file, Age listed) {
+    Optional<Version> now = model.find(key, file);
+    if (now.isEmpty()) {
+      return Optional.of(ErrorReason.NO_SUCH_VERSION);
+    }
+    if (now.equals(model.live(key))) {
+      return Optional.of(ErrorReason.CONDITION_FAILED);
+    }
+    Age age = age(key, now.get());
+    return age.replacedMillis() == listed.replacedMillis() && age.minNewer() >= listed.minNewer()
+        ? Optional.empty()
+        : Optional.of(ErrorReason.CONDITION_FAILED);
+  }
+
   /** Sends a request, which must have the given effect if it succeeds. */
   CompletableFuture<?> change(
       String what, Consumer<BucketModel> effect, Supplier<CompletableFuture<?>> request) {
@@ -94,6 +119,7 @@ final class ModeledBucket {
               if (!settle(found)) {
                 return CompletableFuture.allOf();
               }
+              checkReplacementTimes(found);
               List<Version> files =
                   KEYS.stream()
                       .flatMap(key -> model.versions(key).stream())
@@ -102,6 +128,24 @@ final class ModeledBucket {
                       .toList();
               return BucketClient.forAll(files, file -> read(requests, file));
             });
+  }
+
+  /** A file keeps its time for as long as it is old. The listing must match the model. */
+  private void checkReplacementTimes(List<ObjectVersion> found) {
+    for (ObjectVersion version : found) {
+      FileId file = version.status().id();
+      if (version.marker()) {
+        continue;
+      }
+      if (version.latest()) {
+        replacedMillis.remove(file);
+        continue;
+      }
+      long known = replacedMillis.computeIfAbsent(file, _ -> version.replacedMillis());
+      if (known != version.replacedMillis()) {
+        loop.violated(NAME, version + " was listed as replaced at " + known);
+      }
+    }
   }
 
   /** Adds the live files of the keys without old versions, which a listing leaves out. */

@@ -72,6 +72,9 @@ public final class VersioningCodec {
         PathChangeProto.DeleteVersion.newBuilder()
             .setBypassGovernance(value.bypassGovernance())
             .setOnlyIfOld(value.onlyIfOld());
+    value
+        .age()
+        .ifPresent(it -> to.setReplacedMillis(it.replacedMillis()).setMinNewer(it.minNewer()));
     value.version().map(VersionId::text).ifPresent(to::setVersion);
     return to.build();
   }
@@ -131,7 +134,11 @@ public final class VersioningCodec {
     return new PathChange.DeleteVersion(
         version(from.hasVersion(), from.getVersion()),
         from.getBypassGovernance(),
-        from.getOnlyIfOld());
+        from.getOnlyIfOld(),
+        from.hasReplacedMillis()
+            ? Optional.of(
+                new PathChange.DeleteVersion.Age(from.getReplacedMillis(), from.getMinNewer()))
+            : Optional.empty());
   }
 
   static PathChange toModel(PathChangeProto.SetRetention from) {

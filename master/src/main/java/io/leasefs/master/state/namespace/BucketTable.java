@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * under which a client stages an upload is outside its bucket.
  */
 public final class BucketTable {
-  private static final List<String> STAGING = List.of(FilePath.HIDDEN_PREFIX, ".leasefs-s3-");
+  private static final List<String> STAGING =
+      List.of(FilePath.HIDDEN_PREFIX, FilePath.S3_STAGING_PREFIX);
 
   private final Namespace namespace;
   private final NavigableMap<Long, Versioning> rows = new TreeMap<>();

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,23 +154,43 @@ public final class BucketVersions {
     Inode.Directory source = buckets.bucketOf(moved);
     Inode.Directory target = buckets.bucketOf(to);
     if (source != null && source != target) {
-      throw mustCopy(from, "cannot be moved out of its versioned bucket");
+      throw mustCopy(moved, from, "cannot be moved out of its versioned bucket");
     }
     namespace.lockGuard.checkMove(moved, from);
     if (target != null
         && buckets.of(target).objectLock()
         && moved instanceof Inode.Directory directory
         && directory.children.size() > 0) {
-      throw mustCopy(from, "only an empty directory can be moved in a bucket with object lock");
+      throw mustCopy(
+          moved, from, "only an empty directory can be moved in a bucket with object lock");
     }
   }
 
-  private static LeaseFsException mustCopy(FilePath path, String why) {
+  /** Clients answer MUST_COPY with a copy, so it is not given where that would lose a setting. */
+  private LeaseFsException mustCopy(Inode moved, FilePath path, String why) {
+    if (moved instanceof Inode.Directory top && hasSettingWithin(top)) {
+      return LeaseFsException.at(
+          path.text(),
+          ErrorCode.FILE_IN_USE,
+          "this move needs a copy, which would lose a quota, erasure coding policy or snapshot"
+              + " schedule at or below it; remove that, and set it again after the move");
+    }
     return LeaseFsException.at(
         path.text(),
         ErrorCode.INVALID_ARGUMENT,
         ErrorReason.MUST_COPY,
         why + "; copy it and delete the original");
+  }
+
+  /** Visits the directories that have a setting, and never the tree. */
+  private boolean hasSettingWithin(Inode.Directory top) {
+    if (top.usage.folders() == 1) {
+      return namespace.removals().isInUse(top);
+    }
+    return namespace.schedules().isSetWithin(top)
+        || Stream.concat(namespace.inodes.limited(), namespace.erasurePolicies().directories())
+            .map(namespace::known)
+            .anyMatch(one -> one.isWithin(top) && !namespace.snapshots().isReadOnly(one));
   }
 
   /** Also checks that the bucket has room for all the entries that a rename adds. */
@@ -486,7 +507,8 @@ public final class BucketVersions {
     if (version == null) {
       throw noSuchVersion(path, change.version().get());
     }
-    if (change.onlyIfOld() && deletionChangesLiveTree(key, version)) {
+    if ((change.onlyIfOld() && deletionChangesLiveTree(key, version))
+        || change.age().filter(age -> !key.hasAge(version, age)).isPresent()) {
       throw ErrorReason.CONDITION_FAILED.at(path.text());
     }
     if (version.id().isImplied()) {

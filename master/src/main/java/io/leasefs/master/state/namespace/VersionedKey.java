@@ -1,6 +1,7 @@
 package io.leasefs.master.state.namespace;
 
 import com.google.common.collect.Iterables;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
@@ -100,6 +101,18 @@ final class VersionedKey {
         old,
         isNull ? VersionId.NULL : VersionId.of(new FileId(entry.named().id)),
         live == null && old.isMarker() && kept.newerThan(old) == null);
+  }
+
+  /** Whether this is an old file of that age. It visits at most a step of newer versions. */
+  boolean hasAge(Version version, PathChange.DeleteVersion.Age age) {
+    Trash.Entry at = version.old;
+    if (at == null || version.isMarker() || at.deletedMillis() != age.replacedMillis()) {
+      return false;
+    }
+    for (int left = Math.min(age.minNewer(), Removals.STEP); at != null && left > 0; left--) {
+      at = kept.newerThan(at);
+    }
+    return at != null && !of(at).latest;
   }
 
   Trash.@Nullable Entry newestBelow(long ordinal) {
