@@ -57,7 +57,7 @@ final class Leader implements AutoCloseable {
 
   /** For a client that acts as this master. */
   LeaseFsConfig clientConfig() {
-    LeaseFsConfig config = LeaseFsConfig.of(allMasters());
+    LeaseFsConfig config = LeaseFsConfig.of(allMasters()).withProgram(new Program("console", ""));
     return tls.map(Tls::credentials).map(config::withCredentials).orElse(config);
   }
 
@@ -66,7 +66,6 @@ final class Leader implements AutoCloseable {
     LeaseFsConfig config =
         clientConfig()
             .withTimeout(CLIENT_TIMEOUT)
-            .withProgram(new Program("console", ""))
             .withWriteWindowBytes(WRITE_WINDOW_BYTES)
             .withReadAheadParts(READ_AHEAD_PARTS);
     if (user.isEmpty()) {

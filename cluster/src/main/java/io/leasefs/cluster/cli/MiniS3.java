@@ -2,6 +2,8 @@ package io.leasefs.cluster.cli;
 
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Output;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.AccessKeys;
@@ -20,9 +22,13 @@ final class MiniS3 implements AutoCloseable {
     this.key = key;
     SavedPorts ports = new SavedPorts(cluster.directory());
     ServerAddress address = ports.choose("s3");
-    this.gateway =
-        S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), key, address.port()));
+    this.gateway = S3Gateway.start(config(cluster.clientConfig(), key, address));
     ports.save("s3", address);
+  }
+
+  static GatewayConfig config(LeaseFsConfig cluster, AccessKey key, ServerAddress address) {
+    Program program = new Program("leasefs mini --s3", address.toString());
+    return GatewayConfig.onLoopback(cluster.withProgram(program), key, address.port());
   }
 
   /** Returns the key from the environment, or a new one. */

@@ -8,6 +8,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.cluster.init.ClusterCertificates.Renewal;
 import io.leasefs.cluster.init.Inventory.Host;
 import io.leasefs.common.config.Credentials;
@@ -198,6 +199,7 @@ public final class InitCommand extends BaseCommand {
     LeaseFsConfig config =
         LeaseFsConfig.of(String.join(",", masters))
             .withCredentials(administrator)
+            .withProgram(new Program("leasefs " + commandName(), ""))
             .withShortLived(true);
     Set<String> servers = new HashSet<>();
     try (LeaseFs cluster = LeaseFs.connect(config)) {

@@ -2,6 +2,7 @@ package io.leasefs.tools.demo;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -49,7 +50,8 @@ final class HolderProcess implements AutoCloseable {
    * @param certificates the directory of the administrator's certificate; empty for plaintext
    */
   static LeaseFs connect(String master, String certificates) {
-    LeaseFsConfig config = LeaseFsConfig.of(master);
+    LeaseFsConfig config =
+        LeaseFsConfig.of(master).withProgram(new Program("leasefs demo", "holder"));
     LeaseFs client =
         LeaseFs.connect(
             certificates.isEmpty()

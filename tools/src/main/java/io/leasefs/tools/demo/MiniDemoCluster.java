@@ -1,6 +1,7 @@
 package io.leasefs.tools.demo;
 
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
@@ -25,7 +26,7 @@ public final class MiniDemoCluster implements DemoCluster {
 
   @Override
   public LeaseFsConfig clientConfig() {
-    return cluster.clientConfig();
+    return cluster.clientConfig().withProgram(new Program("leasefs demo", ""));
   }
 
   private ServerChild server(String name) {
