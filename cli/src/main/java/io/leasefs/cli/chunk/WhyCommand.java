@@ -22,7 +22,9 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.text.Printable;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -38,6 +40,13 @@ import picocli.CommandLine.Parameters;
           leasefs why /hello.txt#0 --json
         """)
 final class WhyCommand extends BaseCommand {
+  /**
+   * Holdings for which a program may be waiting although the master lists no wait. File locks have
+   * no queue, and a mount grants them itself in a delegated directory.
+   */
+  private static final Set<Clients.Kind> EXCLUDING =
+      Set.of(Clients.Kind.FILE_LOCK, Clients.Kind.EXCLUSIVE_WRITER, Clients.Kind.DELEGATION);
+
   @Parameters(paramLabel = "CHUNK", description = "Handle, PATH#INDEX, or PATH for all its chunks.")
   private String chunk = "";
 
@@ -76,25 +85,40 @@ final class WhyCommand extends BaseCommand {
               ErrorCode.INVALID_PATH);
     }
     listing.finish();
-    if (listing.size() == 0 && !out().isJson()) {
-      out()
-          .line(
-              handles.isEmpty()
-                  ? "nothing is blocked at this path, which has no chunks; 'leasefs fsck' checks the files in a directory"
-                  : "nothing is blocked: "
-                      + Quantities.count(handles.size(), "chunk", "chunks")
-                      + " can be read and written, and replication is complete"
-                      + describeCoding(handles));
-    }
-    if (!out().isJson() && chunk.startsWith("/")) {
-      holders.stream().filter(holder -> !blocks(holder)).forEach(this::describe);
-      FilePath file = FilePath.parse(chunk);
-      Clients.Holders found =
-          HolderLines.fetchIfSupported(this, file).orElse(new Clients.Holders(List.of(), 0));
-      describeLocks(file, found);
-      HolderLines.openers(found).forEach(out()::line);
+    if (!out().isJson()) {
+      describe(holders, handles, listing.size() > 0);
     }
     return ExitCode.DONE;
+  }
+
+  private void describe(List<Caching.Holder> holders, List<ChunkHandle> handles, boolean blocked) {
+    Clients.Holders found = new Clients.Holders(List.of(), 0);
+    List<String> locks = List.of();
+    if (chunk.startsWith("/")) {
+      FilePath file = FilePath.parse(chunk);
+      found = HolderLines.fetchIfSupported(this, file).orElse(found);
+      locks = describeLocks(file, found);
+    }
+    locks.forEach(out()::line);
+    if (!blocked) {
+      boolean held =
+          !locks.isEmpty()
+              || found.holders().stream().anyMatch(one -> EXCLUDING.contains(one.held().kind()));
+      out().line(summary(handles, held));
+    }
+    holders.stream().filter(holder -> !blocks(holder)).forEach(this::describe);
+    HolderLines.openers(found).forEach(out()::line);
+  }
+
+  private String summary(List<ChunkHandle> handles, boolean held) {
+    if (handles.isEmpty()) {
+      return (held ? "this path" : "nothing is blocked at this path, which")
+          + " has no chunks; 'leasefs fsck' checks the files in a directory";
+    }
+    return (held ? "" : "nothing is blocked: ")
+        + Quantities.count(handles.size(), "chunk", "chunks")
+        + " can be read and written, and replication is complete"
+        + describeCoding(handles);
   }
 
   private String describeCoding(List<ChunkHandle> handles) {
@@ -137,25 +161,26 @@ final class WhyCommand extends BaseCommand {
     return " [client " + client + "]";
   }
 
-  private void describeLocks(FilePath file, Clients.Holders found) {
+  private List<String> describeLocks(FilePath file, Clients.Holders found) {
+    List<String> lines = new ArrayList<>();
     for (ClientLease lock : ClientLeaseRows.fetchIfSupported(this, ClientLease.Kind.RANGE_LOCK)) {
       if (lock.path().filter(file::equals).isPresent()) {
-        out()
-            .line(
-                Printable.of(lock.holder())
-                    + " has locked "
-                    + Quantities.count(lock.count(), "range", "ranges")
-                    + " of this file (expires in "
-                    + Quantities.duration(lock.remainingNanos())
-                    + " unless renewed)"
-                    + found.holders().stream()
-                        .filter(holder -> holder.session().equals(lock.session()))
-                        .flatMap(holder -> holder.client().stream())
-                        .findFirst()
-                        .map(client -> idOf(client.client()))
-                        .orElse(""));
+        lines.add(
+            Printable.of(lock.holder())
+                + " has locked "
+                + Quantities.count(lock.count(), "range", "ranges")
+                + " of this file, for which other programs may be waiting (expires in "
+                + Quantities.duration(lock.remainingNanos())
+                + " unless renewed)"
+                + found.holders().stream()
+                    .filter(holder -> holder.session().equals(lock.session()))
+                    .flatMap(holder -> holder.client().stream())
+                    .findFirst()
+                    .map(client -> idOf(client.client()))
+                    .orElse(""));
       }
     }
+    return lines;
   }
 
   private static String count(Caching.Holder holder, int leases) {

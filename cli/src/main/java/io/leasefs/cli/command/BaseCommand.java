@@ -89,7 +89,7 @@ public abstract class BaseCommand implements Callable<Integer> {
         return ExitCode.INTERRUPTED;
       }
       abandonClient();
-      throw failure;
+      throw withMountHint(failure);
     }
   }
 
@@ -103,6 +103,13 @@ public abstract class BaseCommand implements Callable<Integer> {
     return MasterRouter.isUnanswered(failure)
         ? settings().contextHint().map(failure::hinting).orElse(failure)
         : failure;
+  }
+
+  private LeaseFsException withMountHint(LeaseFsException failure) {
+    List<String> typed =
+        ClusterUris.typedPaths(
+            Objects.requireNonNull(spec).positionalParameters(), this::isClusterPath);
+    return MountHint.addTo(failure, typed, streams().directory());
   }
 
   private LeaseFsException explained(LeaseFsException failure) {
@@ -361,7 +368,7 @@ public abstract class BaseCommand implements Callable<Integer> {
 
   /** Prints the error for one of several paths. */
   protected void report(LeaseFsException error) {
-    new ErrorReport(error, commandName()).print(streams().err(), out().isJson());
+    new ErrorReport(withMountHint(error), commandName()).print(streams().err(), out().isJson());
   }
 
   /** Warns if more replicas are requested than there are live servers. */

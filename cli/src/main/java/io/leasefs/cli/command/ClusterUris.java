@@ -40,6 +40,20 @@ final class ClusterUris {
         .map(it -> "paths begin with '/'; for a saved cluster, pass --context " + it.group(1));
   }
 
+  /** The values of these arguments that are paths in the cluster, as they were typed. */
+  static List<String> typedPaths(List<? extends ArgSpec> arguments, Selector selector) {
+    List<String> paths = new ArrayList<>();
+    for (ArgSpec argument : arguments) {
+      List<String> values = argument.originalStringValues();
+      for (int i = 0; i < values.size(); i++) {
+        if (selector.isClusterPath(argument.paramLabel(), i, values.size())) {
+          paths.add(values.get(i));
+        }
+      }
+    }
+    return paths;
+  }
+
   static void resolve(List<ArgSpec> arguments, Selector selector, GlobalOptions options) {
     for (ArgSpec argument : arguments) {
       Object value = argument.originalStringValues().isEmpty() ? null : argument.getValue();

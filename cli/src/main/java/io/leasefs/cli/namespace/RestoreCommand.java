@@ -80,16 +80,7 @@ class RestoreCommand extends BaseCommand {
       throw usageError("--to takes only one PATH");
     }
     Optional<Instant> time = Optional.ofNullable(at).map(at -> PastTime.parse(at, Instant.now()));
-    int exit =
-        eachArgument(
-            paths,
-            typed -> {
-              try {
-                restore(FilePath.parse(typed), time);
-              } catch (LeaseFsException e) {
-                throw MountHint.addTo(e, typed);
-              }
-            });
+    int exit = each(paths, path -> restore(path, time));
     return inexact ? ExitCode.FAILED : exit;
   }
 

@@ -61,8 +61,8 @@ final class SnapshotCommand extends CommandGroup {
     @Parameters(index = "0", paramLabel = "DIR", description = "The directory.")
     String directory = "";
 
-    @Parameters(index = "1", paramLabel = "NAME", description = "The name of the snapshot.")
-    String name = "";
+    @Parameters(index = "1", paramLabel = "NAME", description = "The snapshot's name or path.")
+    private String nameOrPath = "";
 
     @Override
     protected boolean isClusterPath(String label, int index, int count) {
@@ -70,7 +70,17 @@ final class SnapshotCommand extends CommandGroup {
     }
 
     final FilePath snapshotPath() {
-      return SnapshotApi.path(FilePath.parse(directory), name);
+      return SnapshotApi.path(FilePath.parse(directory), name());
+    }
+
+    final String name() {
+      return nameOf(nameOrPath);
+    }
+
+    /** Also accepts the path of one of the directory's snapshots, as {@code ls} prints it. */
+    final String nameOf(String argument) {
+      String prefix = FilePath.parse(directory).child(SnapshotApi.DIRECTORY_NAME).text() + "/";
+      return argument.startsWith(prefix) ? argument.substring(prefix.length()) : argument;
     }
 
     /** Prints the path of a snapshot's root. */
@@ -96,7 +106,7 @@ final class SnapshotCommand extends CommandGroup {
   static final class Create extends OnSnapshot {
     @Override
     protected int run() {
-      return print(client().snapshots().create(directory, name));
+      return print(client().snapshots().create(directory, name()));
     }
   }
 
@@ -213,11 +223,13 @@ final class SnapshotCommand extends CommandGroup {
     private Stream<SnapshotChange> changes(Snapshots snapshots) {
       if (renames) {
         return later == null
-            ? snapshots.changes(directory, name)
-            : snapshots.changes(directory, name, later);
+            ? snapshots.changes(directory, name())
+            : snapshots.changes(directory, name(), nameOf(later));
       }
       Stream<Difference> byPath =
-          later == null ? snapshots.diff(directory, name) : snapshots.diff(directory, name, later);
+          later == null
+              ? snapshots.diff(directory, name())
+              : snapshots.diff(directory, name(), nameOf(later));
       return byPath.map(
           one ->
               new SnapshotChange(
@@ -267,7 +279,7 @@ final class SnapshotCommand extends CommandGroup {
   static final class Restore extends OnSnapshot {
     @Override
     protected int run() {
-      FileStatus restored = client().snapshots().restore(directory, name);
+      FileStatus restored = client().snapshots().restore(directory, name());
       out().jsonAnswer("restored", restored.path().text(), "snapshot", snapshotPath().text());
       return ExitCode.DONE;
     }
@@ -290,7 +302,7 @@ final class SnapshotCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      return print(client().snapshots().rename(directory, name, newName));
+      return print(client().snapshots().rename(directory, name(), nameOf(newName)));
     }
   }
 
@@ -313,7 +325,7 @@ final class SnapshotCommand extends CommandGroup {
       if (streams().inIsTerminal()) {
         confirm("delete the snapshot " + snapshotPath() + " permanently");
       }
-      client().snapshots().delete(directory, name);
+      client().snapshots().delete(directory, name());
       out().jsonAnswer("removed", snapshotPath().text());
       return ExitCode.DONE;
     }

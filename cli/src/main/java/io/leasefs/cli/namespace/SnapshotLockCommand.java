@@ -41,11 +41,11 @@ final class SnapshotLockCommand extends SnapshotCommand.OnSnapshot {
   protected int run() {
     String path = snapshotPath().text();
     Duration time = confirmed(duration, path, this::confirm);
-    client().snapshots().lock(directory, name, time);
+    client().snapshots().lock(directory, name(), time);
     long leftMillis =
         Tolerated.get(() -> client().snapshots().list(directory), ErrorCode.PERMISSION).stream()
             .flatMap(List::stream)
-            .filter(snapshot -> snapshot.name().equals(name))
+            .filter(snapshot -> snapshot.name().equals(name()))
             .mapToLong(SnapshotStatus::lockedMillis)
             .sum();
     out().answer(Json.object("locked", path), Printable.of(path) + " " + outcome(time, leftMillis));

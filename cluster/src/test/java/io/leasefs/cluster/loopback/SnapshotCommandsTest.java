@@ -209,6 +209,25 @@ class SnapshotCommandsTest {
   }
 
   @Test
+  void snapshotIsAlsoNamedByThePathThatLsPrints() {
+    put("/pasted/file", "first");
+    ok("snapshot create /pasted a");
+    put("/pasted/file", "second");
+    ok("snapshot create /pasted b");
+
+    ok("snapshot restore /pasted/ /pasted/.snapshot/a");
+    assertThat(ok("cat /pasted/file").out()).isEqualTo("first");
+    assertThat(ok("snapshot diff /pasted /pasted/.snapshot/a /pasted/.snapshot/b").out())
+        .contains("file");
+    ok("snapshot rename /pasted /pasted/.snapshot/b c");
+    ok("snapshot lock /pasted /pasted/.snapshot/c --for 1h --yes");
+    run("snapshot rm /pasted /other/.snapshot/a").mustFail(2, "not a valid snapshot name");
+    ok("snapshot rm /pasted /pasted/.snapshot/a");
+    assertThat(ok("snapshot ls /pasted -o name").out().lines())
+        .containsExactly("/pasted/.snapshot/c");
+  }
+
+  @Test
   void badInputGetsOneLineAndItsExitCode() {
     put("/bad/file", "f");
     ok("snapshot create /bad s");
