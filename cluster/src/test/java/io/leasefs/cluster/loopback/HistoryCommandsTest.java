@@ -15,7 +15,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -241,7 +240,7 @@ class HistoryCommandsTest {
   @Test
   @Tag("slow")
   @Tag("nightly")
-  void bringsBack100000FilesWithin30Seconds() throws Exception {
+  void bringsBack100000FilesInBatches() throws Exception {
     List<Callable<String>> removals = new ArrayList<>();
     try (BulkWriter writer = fs.bulkWriter()) {
       for (int directory = 0; directory < 1000; directory++) {
@@ -258,11 +257,11 @@ class HistoryCommandsTest {
       }
     }
     removeAsAMount("/many");
-    long start = System.nanoTime();
+    long before = LeaseFs.join(fs.admin().status()).logIndex();
     run("restore /many").mustBe(0);
-    Duration took = Duration.ofNanos(System.nanoTime() - start);
-    System.out.println("restored 100,000 files in " + took);
-    assertThat(took).isLessThan(Duration.ofSeconds(30));
+    assertThat(LeaseFs.join(fs.admin().status()).logIndex() - before)
+        .as("log entries, fewer than there are directories")
+        .isLessThan(1000);
     assertThat(fs.usage("/many").files()).isEqualTo(100_000);
   }
 
