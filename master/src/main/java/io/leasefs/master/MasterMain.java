@@ -542,7 +542,8 @@ public final class MasterMain {
         group.api(side),
         master.identities(group.api(side)),
         master.staleReaders(side),
-        () -> group.redirect(side));
+        () -> group.redirect(side),
+        () -> group.members(side));
   }
 
   private static Health health(Master master, String cluster) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps this client in the leader's list of clients. It announces the client shortly after the
  * router has found a leader, and then as often as that leader asks. A client that is closed sooner,
- * as a short command's is, sends nothing.
+ * as a short command's is, sends nothing. Each answer tells the router the group's present masters.
  *
  * <p>Thread-safe; never blocks.
  */
@@ -82,7 +82,10 @@ public final class Announcer {
     }
     Futures.onDone(
         router.askQuietly("announce the client", master -> master.announce(announcement(false))),
-        interval -> ended(true, Math.max(interval, FIRST_ANNOUNCEMENT_NANOS)),
+        answer -> {
+          router.learn(answer.masters());
+          ended(true, Math.max(answer.intervalNanos(), FIRST_ANNOUNCEMENT_NANOS));
+        },
         failure -> ended(false, RETRY_NANOS));
   }
 

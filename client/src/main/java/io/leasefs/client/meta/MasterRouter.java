@@ -70,6 +70,7 @@ public final class MasterRouter {
   private static final Set<ErrorCode> NO_REPLY =
       Set.of(ErrorCode.TIMED_OUT, ErrorCode.UNREACHABLE, ErrorCode.OUTCOME_UNKNOWN);
 
+  private final KnownMasters known;
   private final List<ServerAddress> masters;
   private final ClientId client;
   private final ClientEdges edges;
@@ -114,20 +115,17 @@ public final class MasterRouter {
       ClientEdges edges,
       RetryPolicy policy,
       long timeoutNanos) {
-    this(masters, new RequestIds(client), edges, policy, timeoutNanos);
+    this(new KnownMasters(masters), new RequestIds(client), edges, policy, timeoutNanos);
   }
 
   private MasterRouter(
-      List<ServerAddress> masters,
+      KnownMasters known,
       RequestIds ids,
       ClientEdges edges,
       RetryPolicy policy,
       long timeoutNanos) {
-    if (masters.isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "no master address", "give one as HOST:PORT");
-    }
-    this.masters = List.copyOf(masters);
+    this.known = known;
+    this.masters = known.listed();
     this.client = ids.client();
     this.edges = edges;
     this.policy = policy;
@@ -168,7 +166,7 @@ public final class MasterRouter {
   }
 
   private MasterRouter child(RequestIds other) {
-    MasterRouter child = new MasterRouter(masters, other, edges, policy, timeoutNanos);
+    MasterRouter child = new MasterRouter(known, other, edges, policy, timeoutNanos);
     child.current = current;
     child.patience = patience;
     child.description = description;
@@ -231,6 +229,11 @@ public final class MasterRouter {
 
   ClientDescription description() {
     return description.get();
+  }
+
+  /** Takes the addresses of the group's present members from its leader. */
+  void learn(List<ServerAddress> group) {
+    known.learn(group);
   }
 
   /** Sets who is told of the first answer, and of each that may be from a new leader. */
@@ -619,10 +622,8 @@ public final class MasterRouter {
     /** The number of consecutive NOT_LEADER answers. */
     private int followers;
 
-    /** The index in {@code masters} of the last master tried in round-robin order. */
-    private int cursor = masters.indexOf(current);
-
     private ServerAddress target = current;
+    private final KnownMasters.Rotation rotation = known.rotationFrom(target);
     private boolean followingHint;
 
     /** The latest NOT_LEADER answer. */
@@ -718,7 +719,10 @@ public final class MasterRouter {
       }
       CompletableFuture<T> bounded = new CompletableFuture<>();
       // A paused master accepts connections, so the others are tried early in the first round.
-      boolean brief = waitNanos > 0 || (masters.size() > 1 && failures < masters.size());
+      boolean brief =
+          waitNanos > 0
+              || rotation.isGuessing()
+              || (masters.size() > 1 && failures < masters.size());
       long patience =
           Math.max(1, Math.min(remaining, brief ? waitNanos + LATE_NANOS : ATTEMPT_NANOS));
       Scheduler.Cancellable timer = limit(bounded, asked, 0, patience);
@@ -892,12 +896,8 @@ public final class MasterRouter {
     private void turn(ServerAddress asked, LeaseFsException failure) {
       Optional<ServerAddress> leader = leaderHint(failure).filter(hint -> !hint.equals(asked));
       followingHint = leader.isPresent() && !followingHint;
-      if (followingHint) {
-        target = leader.orElseThrow();
-      } else {
-        cursor = (cursor + 1) % masters.size();
-        target = masters.get(cursor);
-      }
+      rotation.failed(asked, failure.code() == ErrorCode.NOT_LEADER || isWaitingAtLeader(failure));
+      target = followingHint ? leader.orElseThrow() : rotation.next();
       if (current.equals(asked)) {
         current = target;
       }

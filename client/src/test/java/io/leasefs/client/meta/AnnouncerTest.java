@@ -39,7 +39,8 @@ class AnnouncerTest {
   private final Announcer announcer = Announcer.of(edges, router);
   private final List<String> heard = new ArrayList<>();
   private String leader = "m1";
-  private CompletableFuture<Long> answer = completedFuture(40 * SECOND);
+  private CompletableFuture<Clients.Announced> answer =
+      completedFuture(new Clients.Announced(40 * SECOND, List.of()));
 
   private final class Member extends FakeMaster {
     private final String name;
@@ -54,7 +55,7 @@ class AnnouncerTest {
     }
 
     @Override
-    public CompletableFuture<Long> announce(Clients.Announcement announcement) {
+    public CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
       if (!name.equals(leader)) {
         return notLeader();
       }

@@ -494,6 +494,49 @@ class MasterRouterTest {
     assertThat(answer).isCompleted();
   }
 
+  /** The second listed master and an unlisted one are the group. */
+  private void learnOfAThirdMaster() {
+    network.masters.put("m3:9000", new Answering("m3"));
+    router.learn(List.of(new ServerAddress("m2", 9000), new ServerAddress("m3", 9000)));
+  }
+
+  @Test
+  void anUnlistedMasterIsAskedWhenAllListedOnesAreDown() {
+    MasterRouter child = router.forSpareClient();
+    learnOfAThirdMaster();
+    first.silent = true;
+    second.failures.add(failure(ErrorCode.UNREACHABLE));
+    CompletableFuture<FileStatus> answer = child.ask("stat", master -> master.stat(Layouts.PATH));
+    time.runUntil(answer::isDone, 3 * SECOND);
+    assertThat(answer).isCompleted();
+    assertThat(asked).containsExactly("m1", "m2", "m3");
+  }
+
+  @Test
+  void anUnlistedMasterIsNotAskedDuringAnElection() {
+    learnOfAThirdMaster();
+    for (int round = 0; round < 3; round++) {
+      first.failures.add(failure(ErrorCode.UNREACHABLE));
+      second.failures.add(failure(ErrorCode.NOT_LEADER));
+    }
+    CompletableFuture<FileStatus> answer = stat();
+    time.runUntil(answer::isDone, 5 * SECOND);
+    assertThat(answer).isCompleted();
+    assertThat(asked).hasSize(7).doesNotContain("m3");
+  }
+
+  @Test
+  void aSilentUnlistedMasterIsSoonLeftForTheListedOnes() {
+    learnOfAThirdMaster();
+    ((Answering) network.masters.get("m3:9000")).silent = true;
+    first.failures.add(failure(ErrorCode.UNREACHABLE));
+    second.failures.add(failure(ErrorCode.UNREACHABLE));
+    CompletableFuture<FileStatus> answer = stat();
+    time.runUntil(answer::isDone, 3 * SECOND);
+    assertThat(answer).isCompleted();
+    assertThat(asked).containsExactly("m1", "m2", "m3", "m1");
+  }
+
   @Test
   void anUnreachableHintDoesNotHideAListedMaster() {
     Answering hidden = new Answering("private");

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.Program;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Copies;
@@ -110,6 +112,22 @@ class ThreeMastersTest {
     run(follower, "masters", "transfer-leader", "9").mustFail(3, "no such master");
     run(follower, "masters", "add", "nine").mustFail(2, "ID=HOST:PORT");
     run(follower, "masters", "add", "9=" + follower.address()).mustFail(2, "not the Raft port");
+  }
+
+  @Test
+  void aRunningClientOutlivesTheOnlyMasterOnItsList() {
+    ServerChild listed = cluster.leader();
+    LeaseFsConfig config =
+        LeaseFsConfig.of(listed.address().toString()).withProgram(new Program("one-address", ""));
+    try (LeaseFs running = LeaseFs.connect(config)) {
+      assertThat(running.exists("/")).isTrue(); // A lookup sends no greeting.
+      while (!run(listed, "client", "ls").mustBe(0).out().contains("one-address")) {
+        LockSupport.parkNanos(100_000_000);
+      }
+      listed.kill();
+      running.mkdirs("/outlived");
+    }
+    assertThat(client.exists("/outlived")).isTrue();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,14 @@ public final class Clients {
    * @param closing whether this is its last request
    */
   public record Announcement(ClientKey client, ClientDescription description, boolean closing) {}
+
+  /**
+   * The answer to an announcement.
+   *
+   * @param intervalNanos when to announce again
+   * @param masters the addresses at which the group's members serve clients
+   */
+  public record Announced(long intervalNanos, List<ServerAddress> masters) {}
 
   /** Whether a client is in contact with the leader. */
   public enum State {

@@ -47,9 +47,9 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
     return greet(client, locality);
   }
 
-  /** Keeps a client in the leader's list. Returns the nanoseconds until the next announcement. */
+  /** Keeps a client in the leader's list. */
   @Internal
-  default CompletableFuture<Long> announce(Clients.Announcement announcement) {
+  default CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
     return CompletableFuture.failedFuture(new UnsupportedOperationException("announce"));
   }
 

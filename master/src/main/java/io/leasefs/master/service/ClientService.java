@@ -166,8 +166,11 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
-  public CompletableFuture<Long> announce(Clients.Announcement announcement) {
-    return contacts.announced(announcement);
+  public CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
+    // MasterGroupServer adds the masters, as it adds the leader's address to a refusal.
+    return contacts
+        .announced(announcement)
+        .thenApply(nanos -> new Clients.Announced(nanos, List.of()));
   }
 
   @Override

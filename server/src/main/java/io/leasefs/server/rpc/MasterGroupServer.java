@@ -22,6 +22,7 @@ import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.table.IdentityRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MastersRpcs;
+import io.leasefs.proto.v1.AnnounceResponse;
 import io.leasefs.proto.v1.HeartbeatResponse;
 import io.leasefs.proto.v1.HeartbeatStatusProto;
 import java.util.List;
@@ -50,6 +51,7 @@ public final class MasterGroupServer extends RpcService {
   private final IdentityApi identities;
   private final ServerServiceDefinition staleReads;
   private final Supplier<LeaseFsException> notLeader;
+  private final Supplier<List<ServerAddress>> members;
   private final LockClientInterceptor lockClients = new LockClientInterceptor();
 
   /**
@@ -57,18 +59,22 @@ public final class MasterGroupServer extends RpcService {
    *
    * @param staleReads answers lookups from local state
    * @param notLeader replaces every NOT_LEADER error; its hint, if any, is the leader's address
+   * @param members the addresses of the group's masters, which clients get when they announce
+   *     themselves
    */
   public MasterGroupServer(
       MasterServer master,
       MastersApi group,
       IdentityApi identities,
       MasterApi staleReads,
-      Supplier<LeaseFsException> notLeader) {
+      Supplier<LeaseFsException> notLeader,
+      Supplier<List<ServerAddress>> members) {
     this.master = master;
     this.group = group;
     this.identities = identities;
     this.staleReads = MasterRpcs.TABLE.bind(staleReads).build();
     this.notLeader = notLeader;
+    this.members = members;
   }
 
   @Override
@@ -106,10 +112,20 @@ public final class MasterGroupServer extends RpcService {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // R is HeartbeatResponse
+    @SuppressWarnings("unchecked") // R is the type of the message
     public void sendMessage(R message) {
       super.sendMessage(
-          message instanceof HeartbeatResponse response ? (R) hinted(response) : message);
+          switch (message) {
+            case HeartbeatResponse response -> (R) hinted(response);
+            case AnnounceResponse response -> (R) withMembers(response);
+            default -> message;
+          });
+    }
+
+    private AnnounceResponse withMembers(AnnounceResponse response) {
+      AnnounceResponse.Builder builder = response.toBuilder();
+      members.get().forEach(member -> builder.addMasters(ProtoCodec.toProto(member)));
+      return builder.build();
     }
 
     private HeartbeatResponse hinted(HeartbeatResponse response) {

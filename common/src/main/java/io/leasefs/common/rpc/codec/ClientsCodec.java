@@ -5,6 +5,7 @@ import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.AnnounceResponse;
 import io.leasefs.proto.v1.ClientDescriptionProto;
 import io.leasefs.proto.v1.ClientStateProto;
 import io.leasefs.proto.v1.ClientStatusProto;
@@ -60,6 +61,19 @@ public final class ClientsCodec {
   public static Clients.Announcement toModel(AnnounceRequest proto) {
     return new Clients.Announcement(
         new ClientKey(proto.getClient()), toModel(proto.getDescription()), proto.getClosing());
+  }
+
+  public static AnnounceResponse toProto(Clients.Announced answer) {
+    AnnounceResponse.Builder proto =
+        AnnounceResponse.newBuilder().setIntervalNanos(answer.intervalNanos());
+    answer.masters().forEach(master -> proto.addMasters(ProtoCodec.toProto(master)));
+    return proto.build();
+  }
+
+  public static Clients.Announced toModel(AnnounceResponse proto) {
+    return new Clients.Announced(
+        proto.getIntervalNanos(),
+        proto.getMastersList().stream().map(ProtoCodec::toModel).toList());
   }
 
   public static ListClientsRequest toProto(Clients.Query query) {

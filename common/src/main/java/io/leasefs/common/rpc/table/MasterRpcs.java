@@ -50,7 +50,6 @@ import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
 import io.leasefs.proto.v1.AllocateSpareRequest;
 import io.leasefs.proto.v1.AnnounceRequest;
-import io.leasefs.proto.v1.AnnounceResponse;
 import io.leasefs.proto.v1.AttachSpareRequest;
 import io.leasefs.proto.v1.AttachSpareResponse;
 import io.leasefs.proto.v1.CacheChangePathRequest;
@@ -155,16 +154,16 @@ public interface MasterRpcs extends MasterApi {
             .build());
   }
 
-  Rpc<AnnounceRequest, Long> ANNOUNCE =
+  Rpc<AnnounceRequest, Clients.Announced> ANNOUNCE =
       TABLE.add(
           MasterServiceGrpc.getAnnounceMethod(),
           Access.CLIENTS,
           (master, request) -> master.announce(ClientsCodec.toModel(request)),
-          interval -> AnnounceResponse.newBuilder().setIntervalNanos(interval).build(),
-          AnnounceResponse::getIntervalNanos);
+          ClientsCodec::toProto,
+          ClientsCodec::toModel);
 
   @Override
-  default CompletableFuture<Long> announce(Clients.Announcement announcement) {
+  default CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
     return ANNOUNCE.call(calls(), ClientsCodec.toProto(announcement));
   }
 

@@ -187,6 +187,11 @@ public final class MasterGroup {
     return rows;
   }
 
+  /** The addresses of the masters that have told this one where they serve. */
+  public List<ServerAddress> members(Function<Endpoints, ServerAddress> side) {
+    return peers.list(side).stream().flatMap(master -> master.address().stream()).toList();
+  }
+
   /** The NOT_LEADER error for a client: it has the leader's address or says why there is none. */
   public LeaseFsException redirect(Function<Endpoints, ServerAddress> side) {
     for (MasterStatus master : peers.list(side)) {
