@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,15 +181,14 @@ public final class BucketVersions {
         why + "; copy it and delete the original");
   }
 
-  /** Visits the directories that have a setting, and never the tree. */
+  /** Visits the tree's directories, but neither its files nor its snapshots. */
   private boolean hasSettingWithin(Inode.Directory top) {
-    if (top.usage.folders() == 1) {
-      return namespace.removals().isInUse(top);
-    }
-    return namespace.schedules().isSetWithin(top)
-        || Stream.concat(namespace.inodes.limited(), namespace.erasurePolicies().directories())
-            .map(namespace::known)
-            .anyMatch(one -> one.isWithin(top) && !namespace.snapshots().isReadOnly(one));
+    Traverser<Inode> directories =
+        Traverser.forTree(
+            one ->
+                Iterables.filter(
+                    ((Inode.Directory) one).subdirectories(), below -> !below.holdsSnapshots()));
+    return Iterables.any(directories.depthFirstPreOrder(top), namespace.removals()::isInUse);
   }
 
   /** Also checks that the bucket has room for all the entries that a rename adds. */

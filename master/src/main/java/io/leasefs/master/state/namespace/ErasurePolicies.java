@@ -53,10 +53,6 @@ public final class ErasurePolicies {
     return byDirectory.containsKey(directory.id);
   }
 
-  Stream<Long> directories() {
-    return byDirectory.keySet().stream();
-  }
-
   void move(Inode.Directory from, Inode.Directory to) {
     ErasurePolicy policy = byDirectory.remove(from.id);
     if (policy != null) {

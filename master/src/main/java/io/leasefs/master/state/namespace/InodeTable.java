@@ -16,7 +16,6 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,10 +92,6 @@ public final class InodeTable {
   /** The lowest id above this one of a directory that may have a quota. */
   @Nullable Long limitedAfter(long id) {
     return limited.higher(id);
-  }
-
-  Stream<Long> limited() {
-    return limited.stream();
   }
 
   /** Must be called after a directory's quota has changed. */
