@@ -199,7 +199,7 @@ public final class Mirror {
     return Pairing.find(one, other, ifNew, options.settings())
         .thenCompose(
             states -> admit(attempt, one, other, states, options.settingsAfter(states.settings())))
-        .thenCompose(Direction::endUnwantedLease)
+        .thenCompose(direction -> direction.endUnwantedLease(attempt))
         .thenApply(direction -> rounds(attempt, direction));
   }
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -152,6 +154,19 @@ abstract class MirrorFixture {
     slow.await(1, MirrorEvent.RoundStarted.class);
     script.main.pass(4 * SECOND);
     assertThat(names(drUser, DATA)).filteredOn(name -> name.length() == 1).hasSizeBetween(1, 7);
+  }
+
+  /** As if a mirror had died right after it started the lease. Rounds fail on a quota. */
+  void expireALeaseWithoutARound() {
+    script.await(drUser.mkdirs(DATA));
+    limitStandby(FILE_BYTES / 2);
+    Program first = new Program(OPTIONS.withMaxLag(Duration.ofSeconds(60)));
+    assertThat(script.failureOf(first.once()).code()).isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+    var mirrors = new RoutedMirrors(mainUser.stack.router);
+    var restrict = new MirrorStep.Restrict(60 * SECOND, script.await(mirrors.tickets()));
+    script.await(mirrors.step(status(mainUser).state(), restrict));
+    script.main.pass(60 * SECOND);
+    assertReadOnly(mainUser);
   }
 
   void limitStandby(long bytes) {

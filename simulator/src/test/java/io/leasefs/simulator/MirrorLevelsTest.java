@@ -2,8 +2,14 @@ package io.leasefs.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.mirror.MirrorEvent;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
@@ -81,6 +87,26 @@ class MirrorLevelsTest {
       round();
 
       assertHolds(mainUser, "first", "other");
+    }
+
+    @Test
+    void leaseWithoutARoundStaysUntilTheUpgradeIsFinalized() {
+      expireALeaseWithoutARound();
+      var withdraw = new MirrorStep.Restrict(0, List.of());
+      Program command = new Program(OPTIONS.withMaxLag(Duration.ZERO));
+      assertThat(script.failureOf(command.once()).code()).isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+      assertThat(command.told(MirrorEvent.Notice.class))
+          .anyMatch(notice -> notice.text().contains("upgrade finalize"));
+      var mirrors = new RoutedMirrors(mainUser.stack.router);
+      assertThat(script.failureOf(mirrors.step(status(mainUser).state(), withdraw)))
+          .hasMessageContaining("level");
+      assertReadOnly(mainUser);
+
+      finalizeUpgrade();
+
+      assertThat(script.failureOf(new Program(OPTIONS).once()).code())
+          .isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+      delete(mainUser, "first");
     }
   }
 

@@ -220,6 +220,20 @@ class MirrorProceduresTest extends MirrorFixture {
     assertHolds(drUser, "first");
   }
 
+  @Test
+  void siteLeaseCanBeTurnedOffBeforeTheFirstRoundIsComplete() {
+    expireALeaseWithoutARound();
+
+    Program command = new Program(OPTIONS.withMaxLag(Duration.ZERO));
+    assertThat(script.failureOf(command.once()).code()).isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+
+    delete(mainUser, "first");
+    assertThat(script.failureOf(new Program(OPTIONS).mirror.promote(command.dr)))
+        .hasMessageContaining("has not completed a round");
+    script.await(new Program(OPTIONS.withMaxLag(Duration.ofSeconds(60))).once());
+    assertThat(status(mainUser).state().leaseNanos()).isEqualTo(60 * SECOND);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void unreadableFileStopsRoundsOnlyUntilItIsDeleted(boolean asService) {

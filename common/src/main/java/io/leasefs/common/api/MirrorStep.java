@@ -69,6 +69,10 @@ public sealed interface MirrorStep {
    * the lease starts at the tickets. Otherwise the tickets are ignored, so this never lets a source
    * write for longer. It succeeds only once no earlier chunk lease can outlast the lease that this
    * round will grant.
+   *
+   * <p>The exception is a length of 0, which needs feature level 4. It withdraws the lease of a
+   * directory that has no round, and so can take no {@link Grant}, provided that the settings ask
+   * for none. The caller must have been admitted by the standby, and have seen no round there.
    */
   record Restrict(long leaseNanos, List<Ticket> tickets) implements MirrorStep {
     public Restrict {

@@ -45,6 +45,7 @@ public enum Feature {
   FILE_DEFAULTS(4, "the defaults of a directory for its new files"),
   WHITEOUTS(4, "renames that leave a whiteout"),
   MIRROR_GAPS(4, "rounds of a mirror that leave out unreadable files"),
+  SITE_LEASE_WITHDRAWAL(4, "turning a site lease off before the first round is complete"),
   CLIENTS_OF_LOCKS(4, "recording which client has a lock session"),
   CLIENT_EVICTION(4, "evicting clients"),
   OBJECT_VERSIONS(4, "versioned buckets and object lock");

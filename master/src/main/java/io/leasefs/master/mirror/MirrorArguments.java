@@ -48,7 +48,9 @@ public final class MirrorArguments {
       case MirrorStep.SetGaps gaps -> checkGaps(gaps.paths());
       case MirrorStep.Restrict restrict -> {
         // The standby's wait must cover the chunk leases that have already been renewed.
-        checkTime(restrict.leaseNanos(), minLeaseNanos / MIN_LEASE_TTLS);
+        if (restrict.leaseNanos() != 0) {
+          checkTime(restrict.leaseNanos(), minLeaseNanos / MIN_LEASE_TTLS);
+        }
         checkTickets(restrict.tickets());
       }
       case MirrorStep.Complete complete -> {

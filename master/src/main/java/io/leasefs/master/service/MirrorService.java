@@ -65,7 +65,8 @@ final class MirrorService implements MirrorApi {
             find(leader, transition.directory())
                 .ifPresent(mirror -> leader.mirrors.heard(mirror, Optional.empty()));
           }
-          if (transition.step() instanceof MirrorStep.Restrict restrict) {
+          if (transition.step() instanceof MirrorStep.Restrict restrict
+              && restrict.leaseNanos() > 0) {
             find(leader, transition.directory())
                 .ifPresent(mirror -> requireRestricted(leader, mirror, restrict));
           }
@@ -77,9 +78,7 @@ final class MirrorService implements MirrorApi {
       LeaderState leader, Operation.ClientCall call, Transition transition) {
     FilePath directory = transition.directory();
     leader.features.require(Feature.MIRRORS, call);
-    if (transition.step() instanceof MirrorStep.SetGaps) {
-      leader.features.require(Feature.MIRROR_GAPS, call);
-    }
+    leader.features.require(MirrorRules.featureOf(transition.step()), call);
     Optional<MirrorEntry> present = find(leader, directory);
     new MirrorArguments(directory, leader.settings.terms()).check(transition.step(), present);
     if (transition.step() instanceof MirrorStep.Promote) {

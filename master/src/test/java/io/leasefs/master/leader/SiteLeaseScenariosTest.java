@@ -298,6 +298,25 @@ class SiteLeaseScenariosTest {
   }
 
   @Test
+  void aLeaseIsWithdrawnOnlyWithTheSettingsAndBeforeARound() {
+    mirror.pair(Role.SOURCE, LEASED);
+    mirror.take(new MirrorStep.Restrict(MAX_LAG, mirror.tickets()));
+    world.pass(MAX_LAG);
+    var withdraw = new MirrorStep.Restrict(0, List.of());
+    assertThat(world.refusal(mirror.attempt(withdraw))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+
+    mirror.admit(UNLEASED);
+    assertThat(mirror.status().writable()).isFalse();
+    mirror.take(withdraw);
+    world.get(user.mkdir("/data/d"));
+
+    mirror.admit(LEASED);
+    mirror.grant(mirror.tickets(), 0);
+    mirror.admit(UNLEASED);
+    assertThat(world.refusal(mirror.attempt(withdraw))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+  }
+
+  @Test
   void aPromotionWaitsForTheLastRoundsLeaseAndItsMargin() {
     mirror.pair(Role.STANDBY, LEASED);
     mirror.complete(MAX_LAG);

@@ -48,9 +48,7 @@ public final class MirrorApplier {
     if (transition.step() instanceof MirrorStep.Pair pair) {
       return store(pair(operation, pair, ordinal));
     }
-    if (transition.step() instanceof MirrorStep.SetGaps) {
-      namespace.featureLevel().require(Feature.MIRROR_GAPS);
-    }
+    namespace.featureLevel().require(MirrorRules.featureOf(transition.step()));
     MirrorEntry mirror = require(path);
     MirrorRules.checkCurrent(mirror, transition);
     if (transition.step() instanceof MirrorStep.End) {

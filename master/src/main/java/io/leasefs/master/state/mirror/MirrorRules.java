@@ -8,6 +8,7 @@ import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
 import java.util.List;
@@ -51,6 +52,15 @@ public final class MirrorRules {
           };
       throw LeaseFsException.at(mirror.directory().text(), ErrorCode.FENCED, is);
     }
+  }
+
+  /** The feature that a step needs. */
+  public static Feature featureOf(MirrorStep step) {
+    return switch (step) {
+      case MirrorStep.SetGaps _ -> Feature.MIRROR_GAPS;
+      case MirrorStep.Restrict it when it.leaseNanos() == 0 -> Feature.SITE_LEASE_WITHDRAWAL;
+      default -> Feature.MIRRORS;
+    };
   }
 
   /** Notes that a standby may have ACLs from now on, or refuses a mirror that would ignore them. */
@@ -136,7 +146,17 @@ public final class MirrorRules {
 
   private MirrorEntry restrict(MirrorStep.Restrict step) {
     requireRole(mirror, Role.SOURCE, Role.FROZEN);
-    return mirror.withLease(mirror.lease().restricted(step.leaseNanos(), step.tickets(), ordinal));
+    return step.leaseNanos() == 0
+        ? withdrawLease()
+        : mirror.withLease(mirror.lease().restricted(step.leaseNanos(), step.tickets(), ordinal));
+  }
+
+  /** After a round, the standby may have promised to wait, so only a grant ends the lease. */
+  private MirrorEntry withdrawLease() {
+    if (mirror.wantsLease() || mirror.lastRound().isPresent()) {
+      throw refusal("its site lease cannot be withdrawn after a round, or against its settings");
+    }
+    return source(mirror.withLease(SiteLease.NONE));
   }
 
   private MirrorEntry complete(MirrorStep.Complete step) {
