@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,12 +56,7 @@ public final class VolumeSet implements IncarnationStore {
   private volatile Incarnation incarnation;
   private volatile List<ChunkStore> volumes;
   private volatile KnownDisks known;
-
-  /** The incarnation of the last registration before this process started. */
-  private final long confirmedAtStart;
-
-  /** Whether this process has started from an old image. */
-  private volatile boolean restored;
+  private volatile AbsentDisks absent;
 
   /** The volume that is about to return to service. No other may create a replica that it has. */
   private final AtomicReference<@Nullable ChunkStore> returning = new AtomicReference<>();
@@ -76,9 +72,8 @@ public final class VolumeSet implements IncarnationStore {
   }
 
   /**
-   * Combines volumes that have just been opened. A volume that missed a registration with the
-   * master was either absent or restored from an older image, so its open replicas are marked as
-   * failed.
+   * Combines volumes that have just been opened. The open replicas of a volume that may be an old
+   * image are marked as failed.
    */
   public VolumeSet(
       List<ChunkStore> volumes,
@@ -104,7 +99,9 @@ public final class VolumeSet implements IncarnationStore {
                 Comparator.comparingLong((Incarnation one) -> one.lineage().confirmed())
                     .thenComparingLong(Incarnation::number))
             .orElseThrow();
-    this.confirmedAtStart = incarnation.lineage().confirmed();
+    Set<AbsentDisks> copies = ConcurrentHashMap.newKeySet();
+    onEachWorking(volume -> copies.add(AbsentDisks.read(volume.progress().watchedDisk())));
+    this.absent = AbsentDisks.newest(copies, lineage().confirmed());
     onEachWorking(
         volume -> {
           if (mayBeOldImage(volume)) {
@@ -117,14 +114,41 @@ public final class VolumeSet implements IncarnationStore {
     }
     keepFailedOut();
     store(incarnation.raised(1, random));
+    store(absentBesides(working()));
   }
 
   /**
-   * Judges a volume that this process has not used yet. The registrations of this process do not
-   * count, because it cannot have acknowledged or promised anything for that volume.
+   * Judges a volume that this process has not used yet. The registrations during its absence do not
+   * count, because the server cannot have acknowledged or promised anything for that volume.
    */
   boolean mayBeOldImage(ChunkStore volume) {
-    return restored || volume.incarnation().number() < confirmedAtStart;
+    return volume.incarnation().number() < absent.lowestOf(volume.diskId(), lineage().confirmed());
+  }
+
+  private AbsentDisks absentBesides(List<ChunkStore> present) {
+    Set<DiskId> disks = new LinkedHashSet<>(known.paths().keySet());
+    disks.addAll(diskIds());
+    present.forEach(volume -> disks.remove(volume.diskId()));
+    return absent.of(disks, incarnation.number(), lineage().confirmed());
+  }
+
+  /** Gives a volume the incarnation, and ends its absence before it takes any write. */
+  private void catchUp(ChunkStore volume) throws IOException {
+    host.call(volume, () -> volume.storeIncarnation(incarnation));
+    List<ChunkStore> working = working();
+    AbsentDisks next = absentBesides(Stream.concat(working.stream(), Stream.of(volume)).toList());
+    if (needsWriting(next)) {
+      host.call(volume, () -> next.write(volume.progress().watchedDisk()));
+    }
+    if (working.isEmpty()) {
+      absent = next;
+    } else {
+      store(next);
+    }
+  }
+
+  private boolean needsWriting(AbsentDisks next) {
+    return !next.lowest().isEmpty() || !absent.lowest().isEmpty();
   }
 
   /** A volume that has missed a check of its replicas must not return without that check. */
@@ -261,12 +285,8 @@ public final class VolumeSet implements IncarnationStore {
 
   /** Writes what a returning volume has missed, and puts it back in service. */
   void restore(ChunkStore volume) throws IOException {
-    host.call(
-        volume,
-        () -> {
-          volume.storeIncarnation(incarnation);
-          known.write(volume.progress().watchedDisk());
-        });
+    catchUp(volume);
+    host.call(volume, () -> known.write(volume.progress().watchedDisk()));
     if (returning.get() != volume) {
       throw new IOException("another disk has begun to return");
     }
@@ -299,7 +319,7 @@ public final class VolumeSet implements IncarnationStore {
   void add(String path, ChunkStore volume) throws IOException {
     DiskId disk = volume.diskId();
     List<ChunkStore> next = Stream.concat(volumes.stream(), Stream.of(volume)).toList();
-    host.call(volume, () -> volume.storeIncarnation(incarnation));
+    catchUp(volume);
     if (known.pathOf(disk).equals(path)) {
       volumes = next;
     } else {
@@ -406,6 +426,7 @@ public final class VolumeSet implements IncarnationStore {
 
   @Override
   public void confirmIncarnation() throws IOException {
+    store(absentBesides(working()));
     store(incarnation.confirmed());
   }
 
@@ -416,9 +437,16 @@ public final class VolumeSet implements IncarnationStore {
 
   @Override
   public void markOpenReplicasFailed() throws IOException {
-    restored = true;
     onEachWorking(ChunkStore::markOpenReplicasFailed);
     keepFailedOut();
+    store(absentBesides(working()).distrusted());
+  }
+
+  private void store(AbsentDisks next) throws IOException {
+    if (needsWriting(next)) {
+      onEachWorking(volume -> next.write(volume.progress().watchedDisk()));
+    }
+    absent = next;
   }
 
   private void store(Incarnation next) throws IOException {

@@ -12,6 +12,7 @@ import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.chunkserver.store.directory.DiskProgress;
 import io.leasefs.chunkserver.store.directory.Incarnation;
+import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.chunkserver.volume.DiskAdministration;
 import io.leasefs.chunkserver.volume.KnownDisks;
 import io.leasefs.chunkserver.volume.VolumeHost;
@@ -274,6 +275,97 @@ class SeveralVolumesTest {
 
     assertThat(volumes.get(slow.diskId()).chunk(OPEN).orElseThrow().image().certainty())
         .isEqualTo(expected);
+  }
+
+  /** Registers a server that knows both disks, and has opened only the given ones. */
+  private VolumeSet registerKnowing(DiskId other, StoreFixture... disks) throws IOException {
+    second.disk.killProcess();
+    List<ChunkStore> stores = new ArrayList<>();
+    for (StoreFixture disk : disks) {
+      disk.disk.killProcess();
+      stores.add(disk.open());
+    }
+    KnownDisks known = new KnownDisks(List.of(), List.of("/other")).opened("/other", other);
+    var volumes =
+        new VolumeSet(stores, known, new LateHost(), random::nextLong, (_, _, _, _, _) -> {});
+    volumes.confirmIncarnation();
+    return volumes;
+  }
+
+  private DiskAdministration administrationOf(VolumeSet volumes) throws IOException {
+    return new DiskAdministration(
+        volumes, ServerRecord.open(first.disk), Runnable::run, Runnable::run, new LateHost());
+  }
+
+  private static DiskId withOpenReplica(VolumeSet volumes) throws IOException {
+    ChunkStore last = volumes.all().getLast();
+    var _ = last.create(chunk(1, 0).spec(), new ReplicaId(1), Certainty.CERTAIN);
+    return last.diskId();
+  }
+
+  private static Certainty certaintyOn(VolumeSet volumes, DiskId disk) throws IOException {
+    return volumes.get(disk).chunk(OPEN).orElseThrow().image().certainty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aVolumeKeepsItsOpenReplicasThroughRestartsWithoutIt(boolean late) throws IOException {
+    DiskId away = withOpenReplica(register(first, second));
+    var _ = registerKnowing(away, first);
+    var _ = registerKnowing(away, first);
+
+    VolumeSet volumes = late ? registerKnowing(away, first) : start(first, second);
+    if (late) {
+      assertThat(administrationOf(volumes).openLate(away)).isCompleted();
+    }
+
+    assertThat(certaintyOn(volumes, away)).isEqualTo(Certainty.CERTAIN);
+  }
+
+  @Test
+  void aVolumeThatFailedBeforeARegistrationKeepsItsOpenReplicasAtTheNextStart() throws IOException {
+    VolumeSet volumes = register(first, second);
+    DiskId away = withOpenReplica(volumes);
+    volumes.get(away).health().fail("it hangs");
+    var _ = volumes.raiseIncarnation(1);
+    volumes.confirmIncarnation();
+
+    assertThat(certaintyOn(start(first, second), away)).isEqualTo(Certainty.CERTAIN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "older than the absence",
+        "returned at start",
+        "returned late",
+        "returned under a release without the list",
+        "server restored",
+        "list corrupt"
+      })
+  void anImageOfAnAbsentVolumeLosesItsOpenReplicas(String history) throws IOException {
+    DiskId away = withOpenReplica(register(first, second));
+    var image = second.disk.image();
+    if (history.equals("older than the absence")) {
+      var _ = register(first, second);
+    }
+    VolumeSet without = registerKnowing(away, first);
+    switch (history) {
+      case "returned at start" -> assertThat(start(first, second).working()).hasSize(2);
+      case "returned late" -> assertThat(administrationOf(without).openLate(away)).isCompleted();
+      case "returned under a release without the list" -> {
+        byte[] list = first.disk.bytes("absent");
+        var _ = register(first, second);
+        WholeFile.replace(first.disk, "absent", ByteBuffer.wrap(list));
+      }
+      case "server restored" -> without.markOpenReplicasFailed();
+      case "list corrupt" -> WholeFile.replace(first.disk, "absent", ByteBuffer.allocate(60));
+      default -> {}
+    }
+    second.disk.killProcess();
+    second.disk.restore(image);
+
+    assertThat(certaintyOn(start(first, second), away)).isEqualTo(Certainty.DAMAGED);
   }
 
   private final class LateHost implements VolumeHost, DiskAdministration.Listener {

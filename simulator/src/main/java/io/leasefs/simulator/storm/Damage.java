@@ -101,16 +101,6 @@ final class Damage {
     return true;
   }
 
-  /**
-   * Whether one of a server's disks may go out of service. If the server then registers without it
-   * and restarts, it cannot tell that disk from an old image, and gives up the open replicas on it.
-   */
-  boolean mayHideDisk(ChunkNode node) {
-    return node.stores().size() < 2
-        || Inventory.chunks(world).stream().noneMatch(chunk -> Inventory.isOpenAt(chunk, node))
-        || Inventory.without(node, world).holdsOpenChunksOf(node);
-  }
-
   /** Kills a server that will never start again. */
   boolean loseForGood(ChunkNode node) {
     if (!isDispensable(node, Sources.MEMBERS)) {

@@ -49,7 +49,7 @@ final class Injector {
       case CUT_OFF -> partitions.cutOffFromMasters(node);
       case SLOW_PEERS -> partitions.slowPeers(node);
       case WRONG_BYTES -> partitions.garble(node);
-      case DISK_OUT -> damage.mayHideDisk(node) && disks.takeOut(node);
+      case DISK_OUT -> disks.takeOut(node);
       case DISK_ERRORS -> Outages.runs(node) && damage.risk(node) && disks.failOperations(node);
       case DISK_STALL -> disks.stall(node);
       case DISK_FULL -> disks.fill(node);

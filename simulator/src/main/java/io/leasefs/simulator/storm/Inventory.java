@@ -78,10 +78,6 @@ final class Inventory {
     return true;
   }
 
-  static boolean isOpenAt(ChunkEntry chunk, ChunkNode node) {
-    return isOpen(chunk) && chunk.active().memberAt(node.id()).isPresent();
-  }
-
   private static boolean isOpen(ChunkEntry chunk) {
     return !chunk.isSealed() || chunk.pending().isPresent();
   }
