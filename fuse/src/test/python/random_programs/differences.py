@@ -77,7 +77,7 @@ def may_see_closed_lock(opening: Opening) -> bool:
 def unknown_attributes(process: str, file: File | None) -> set[str]:
     """Writes that are not flushed "reach the cluster after about a second".
 
-    A mount "stores the time of its last write in the cluster when it has finished writing".
+    "The length and the modification time of a file that another mount is writing can lag."
 
     POSIX itself leaves open when a store through a mapping sets the modification time.
     """

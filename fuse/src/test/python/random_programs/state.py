@@ -23,6 +23,8 @@ class File:
     # The mount that knows the time of the last write, while the master may not. A writer's close on that mount sends
     # the time, and setting a time replaces it.
     unsent_time_in: str | None = None
+    # The mounts that have written to it since a writer's last close there.
+    writing_in: set[str] = field(default_factory=set)
     # The mounts that have given up an open file description with a lock.
     closed_locks_in: set[str] = field(default_factory=set)
     # Whether it has been changed in a way that may or may not set its modification time.
@@ -100,7 +102,11 @@ class State:
     def changed(self, process: str, file: File, buffered: bool) -> None:
         if buffered:
             file.unflushed_in = file.unsent_time_in = mount_of(process)
+            file.writing_in.add(mount_of(process))
         old_length, file.length = file.length, file.status().st_size
+        # A mount adds a few zeros as it adds other bytes, so the master does not learn of them at once.
+        if file.length > old_length and mount_of(process) in file.writing_in:
+            file.unsent_time_in = mount_of(process)
         for opening in self._in_other_mount(process, file):
             opening.stale = True
             opening.shortened |= file.length < old_length
@@ -111,6 +117,7 @@ class State:
     def written(self, opening: Opening) -> None:
         self.changed(opening.process, opening.file, buffered=not opening.flags & {"DIRECT", "SYNC", "DSYNC"})
         opening.file.unsent_time_in = mount_of(opening.process)
+        opening.file.writing_in.add(mount_of(opening.process))
 
     def flushed(self, opening: Opening) -> None:
         if "PATH" not in opening.flags and opening.file.is_settled_for(opening.process):
@@ -119,6 +126,8 @@ class State:
     def closed(self, opening: Opening) -> None:
         if opening.can_write() and opening.file.unsent_time_in == mount_of(opening.process):
             opening.file.unsent_time_in = None
+        if opening.can_write():
+            opening.file.writing_in.discard(mount_of(opening.process))
         self.released(opening)
 
     def locked(self, opening: Opening, kind: str) -> None:
