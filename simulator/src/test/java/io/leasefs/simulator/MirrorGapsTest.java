@@ -279,6 +279,27 @@ class MirrorGapsTest extends MirrorFixture {
     assertSidesAreEqual();
   }
 
+  /** The copy does not count as lost, because its last server may only be restarting. */
+  @Test
+  void newClonesOfACopyThatTurnsOutToBeUnreadableAreSentOnce() {
+    clone(mainUser, "first", "other");
+    script.await(new Program(OPTIONS).once());
+    List<ChunkNode> nodes = script.dr.world.chunkServers().nodes();
+    script.dr.pass(3 * SECOND);
+    script.dr.world.kill(nodes.getFirst().host());
+    nodes.subList(1, 3).forEach(script.dr.world.disks()::wipe);
+    script.dr.pass(10 * SECOND);
+    nodes.subList(1, 3).forEach(script.dr::restart);
+    script.dr.pass(20 * SECOND);
+    List.of("x", "y", "z").forEach(name -> clone(mainUser, "first", name));
+
+    Program command = new Program(OPTIONS);
+    assertThat(script.failureOf(command.once())).hasMessageContaining("first");
+
+    assertThat(command.bytesSent()).isEqualTo(FILE_BYTES);
+    assertThat(names(drUser, DATA)).contains("x", "y", "z");
+  }
+
   @Test
   void skippedFileThatIsReplacedByACloneIsNotSent() {
     skipAFile();

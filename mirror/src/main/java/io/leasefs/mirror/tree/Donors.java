@@ -1,11 +1,14 @@
 package io.leasefs.mirror.tree;
 
+import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.mirror.tree.Steps.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.RangeMap;
 import com.google.common.collect.TreeRangeMap;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.api.SnapshotApi.SharerQuery;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Comparator;
@@ -33,6 +36,7 @@ final class Donors {
   private final Suspects suspects;
   private final TreeTransfer.Phase phase;
   private final Set<FilePath> unreadable = new HashSet<>();
+  private boolean baseInDoubt;
 
   Donors(Transfer transfer, Suspects suspects, TreeTransfer.Phase phase) {
     this.transfer = transfer;
@@ -46,15 +50,45 @@ final class Donors {
     return phase.isByPath() ? search(wanted, List.of(), MAX_SEARCHES) : completedFuture(NONE);
   }
 
-  /** Notes a new file that has no copy, because the source cannot read it. */
+  /** Notes a file whose copy is lost, or is absent because the source cannot read the file. */
   void markUnreadable(FilePath donor) {
     unreadable.add(donor);
   }
 
   boolean isUnusable(FilePath donor) {
-    return isNew(donor)
-        ? unreadable.contains(donor)
-        : job.base().orElseThrow().unusable().contains(Transfer.relative(job.baseRoot(), donor));
+    return unreadable.contains(donor) || (!isNew(donor) && isUnusableInBase(donor));
+  }
+
+  private boolean isUnusableInBase(FilePath donor) {
+    return job.base().orElseThrow().unusable().contains(Transfer.relative(job.baseRoot(), donor));
+  }
+
+  /** Call it when a file could not be put together. The base may have lost copies meanwhile. */
+  CompletableFuture<Void> doubt(List<FilePath> sharers) {
+    baseInDoubt = true;
+    return examine(sharers);
+  }
+
+  /** Costs a round trip, so donors are trusted until one has failed. */
+  private CompletableFuture<Void> examine(List<FilePath> files) {
+    if (!baseInDoubt || job.base().isEmpty()) {
+      return done();
+    }
+    return ForEach.run(
+        transfer.steps(),
+        Cursor.of(files.stream().filter(file -> !isNew(file) && !isUnusable(file)).iterator()),
+        LOOKUPS_IN_FLIGHT,
+        file ->
+            tolerate(
+                    transfer.target().damagedChunks(job.inBase(file)),
+                    ErrorCode.NOT_FOUND,
+                    ErrorCode.NOT_A_DIRECTORY)
+                .thenAccept(
+                    damaged -> {
+                      if (damaged.filter(Set::isEmpty).isEmpty()) {
+                        markUnreadable(file);
+                      }
+                    }));
   }
 
   /**
@@ -71,6 +105,7 @@ final class Donors {
             .limit(SharerQuery.MAX_EXCLUDED)
             .toList();
     return addPages(wanted, from, without, NONE)
+        .thenCompose(found -> examine(found.files()).thenApply(_ -> found))
         .thenCompose(
             found -> {
               List<FilePath> usable =
@@ -110,6 +145,12 @@ final class Donors {
   /** Plans with the file's previous version and with other files, as far as the target has them. */
   CompletableFuture<ClonePlan> plan(
       ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
+    return examine(previous.map(old -> old.status().path()).stream().toList())
+        .thenCompose(_ -> planWithUsable(wanted, previous, others));
+  }
+
+  private CompletableFuture<ClonePlan> planWithUsable(
+      ChunkMap wanted, Optional<ChunkMap> previous, List<FilePath> others) {
     // Of equal offers, one from the base needs no other file to be provided first.
     NavigableMap<FilePath, List<ClonePlan.Offer>> offers =
         new TreeMap<>(Comparator.comparing(this::isNew).thenComparing(Comparator.naturalOrder()));
@@ -140,7 +181,10 @@ final class Donors {
   }
 
   private boolean mayUse(FileStatus donor) {
-    return isNew(donor.path()) || (job.base().isPresent() && !suspects.isUnusable(donor));
+    return isNew(donor.path())
+        || (job.base().isPresent()
+            && !suspects.isUnusable(donor)
+            && !unreadable.contains(donor.path()));
   }
 
   /** Whether this run or an earlier one of the job must provide the donor's copy. */

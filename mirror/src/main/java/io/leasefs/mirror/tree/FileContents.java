@@ -357,7 +357,7 @@ final class FileContents {
           .thenCompose(
               plan ->
                   patch(present, plan)
-                      .thenCompose(patched -> orElse(patched, () -> assemble(plan))));
+                      .thenCompose(patched -> orElse(patched, () -> assemble(plan, sharers))));
     }
 
     /** Writing in place needs no room for a second version, so it wins unless it sends more. */
@@ -375,10 +375,14 @@ final class FileContents {
           .thenApply(verified -> present.filter(_ -> verified));
     }
 
-    private CompletableFuture<Optional<FileStatus>> assemble(ClonePlan plan) {
-      return plan.hasDonors()
-          ? new Assembly(transfer, sender, now, plan, share).run(FileContents.this::copyOf)
-          : completedFuture(Optional.empty());
+    private CompletableFuture<Optional<FileStatus>> assemble(
+        ClonePlan plan, List<FilePath> sharers) {
+      if (!plan.hasDonors()) {
+        return completedFuture(Optional.empty());
+      }
+      return new Assembly(transfer, sender, now, plan, share)
+          .run(FileContents.this::copyOf)
+          .thenCompose(file -> orElse(file, () -> donors.doubt(sharers).thenApply(_ -> file)));
     }
   }
 
