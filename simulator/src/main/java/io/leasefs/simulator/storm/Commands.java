@@ -4,6 +4,7 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.DiskChange;
+import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.SnapshotApi;
@@ -53,10 +54,27 @@ final class Commands {
     this.operator = new PlainClient(world, driver.newProcess(Driver.User.OPERATOR));
   }
 
+  /** The command asks before it gives up writes, and this operator says no. */
   boolean drain(ChunkNode node) {
+    if (mayBeAwaited(node)) {
+      return false;
+    }
     world.masters().drain(node, /* undo= */ false);
     timers.undoLater(() -> world.masters().drain(node, /* undo= */ true));
     return true;
+  }
+
+  /** Whether a change of a chunk may need this member, because another has had a power cut. */
+  private boolean mayBeAwaited(ChunkNode node) {
+    return Inventory.chunks(world).stream()
+        .filter(chunk -> chunk.pending().isPresent())
+        .filter(chunk -> chunk.active().memberAt(node.id()).isPresent())
+        .anyMatch(
+            chunk ->
+                world.chunkServers().nodes().stream()
+                    .filter(other -> other != node)
+                    .flatMap(other -> StoredReplica.inMemory(other, chunk.handle()).stream())
+                    .anyMatch(copy -> copy.core().certainty() == Certainty.UNCERTAIN));
   }
 
   boolean drainDisk(ChunkNode node) {

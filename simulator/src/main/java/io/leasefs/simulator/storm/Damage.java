@@ -2,6 +2,7 @@ package io.leasefs.simulator.storm;
 
 import static io.leasefs.simulator.workload.Driver.MILLI;
 
+import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.storm.Inventory.Sources;
@@ -10,6 +11,7 @@ import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -26,6 +28,10 @@ final class Damage {
   private final Driver driver;
   private final SimulatedWorld world;
   private final Outages outages;
+
+  /** Files with a flipped bit that no scan finds, such as one in a write that is not committed. */
+  private final List<String> hiddenFlips = new ArrayList<>();
+
   private long noticedNanos;
 
   Damage(Driver driver, Outages outages) {
@@ -50,9 +56,13 @@ final class Damage {
     String name = driver.pick(names);
     long position = driver.random.nextLong(node.disk().length(name));
     flip(node, name, position);
-    if (others.with(node).lostBlock(Sources.MEMBERS).isPresent()) {
+    Inventory after = others.with(node);
+    if (after.lostBlock(Sources.MEMBERS).isPresent()) {
       flip(node, name, position);
       return false;
+    }
+    if (!after.hasUnknownDamage()) {
+      hiddenFlips.add(name);
     }
     done("FLIP at " + node.id() + " in " + name + " at " + position);
     world.checks().replicas.forgetsPromises(node.id());
@@ -130,7 +140,14 @@ final class Damage {
     return driver.loop.now() > noticedNanos
         && (!world.masters().areSeveral() || world.masters().group().isApplied())
         && world.checks().cluster.isNewest()
-        && world.state().read(StateView::reservedCopies).isEmpty();
+        && world.state().read(StateView::reservedCopies).isEmpty()
+        && hiddenFlips.stream().noneMatch(this::isDataOfAnOpenChunk);
+  }
+
+  private boolean isDataOfAnOpenChunk(String name) {
+    return Inventory.chunks(world).stream()
+        .anyMatch(
+            chunk -> !chunk.isSealed() && name.endsWith(new ChunkNames(chunk.handle()).data()));
   }
 
   private void done(String what) {

@@ -42,10 +42,15 @@ record StoredReplica(ChunkNode node, ReplicaReport report, BitSet intact, boolea
   }
 
   private Optional<ReplicaCore> inMemory() {
-    return Optional.ofNullable(node.host().process())
-        .map(process -> process.service(ChunkServer.class))
-        .flatMap(server -> ReplicaProbe.find(server, chunk()))
+    return inMemory(node, chunk())
         .map(ChunkServer.Copy::core)
         .filter(core -> core.self().replica().equals(report.replica()));
+  }
+
+  /** Empty if the server is down. */
+  static Optional<ChunkServer.Copy> inMemory(ChunkNode node, ChunkHandle chunk) {
+    return Optional.ofNullable(node.host().process())
+        .map(process -> process.service(ChunkServer.class))
+        .flatMap(server -> ReplicaProbe.find(server, chunk));
   }
 }

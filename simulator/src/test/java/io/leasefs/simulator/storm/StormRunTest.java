@@ -19,6 +19,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Stored files under many faults: a few seeds at each build. */
@@ -64,6 +66,18 @@ class StormRunTest {
   @Test
   void replicaThatSurvivedItsDeletionCountsAgain() {
     assertThat(StormRun.run(2001001182).violation()).isEmpty();
+  }
+
+  /** In the first, a drain would give up writes. In the second, a flipped bit is not committed. */
+  @ParameterizedTest
+  @ValueSource(longs = {2001024611, 2001024840})
+  void noFaultDestroysTheLastCopyOfAWrite(long seed) {
+    assertThat(StormRun.run(seed).violation()).isEmpty();
+  }
+
+  @Test
+  void replicaOnAFailedDiskIsNotTakenForReplaced() {
+    assertThat(StormRun.run(2001035504).violation()).isEmpty();
   }
 
   @Test
