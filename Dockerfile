@@ -2,8 +2,8 @@
 #
 #   docker build -t leasefs --build-arg LEASEFS_COMMIT="$(git rev-parse HEAD)" .
 
-# A Debian or Ubuntu image with Maven and JDK 25.
-ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
+# A Debian or Ubuntu image with Maven 3.10 and JDK 25.
+ARG BUILD_IMAGE=maven:3.10-eclipse-temurin-25
 # An image with glibc, bash, coreutils, flock, useradd, and either fuse3 or apt-get. It needs no Java.
 ARG BASE_IMAGE=debian:trixie-slim
 

@@ -38,7 +38,7 @@ services:
     build:
       context: .
       args:
-        BUILD_IMAGE: ${BUILD_IMAGE:-maven:3.9-eclipse-temurin-25}
+        BUILD_IMAGE: ${BUILD_IMAGE:-maven:3.10-eclipse-temurin-25}
         BASE_IMAGE: ${BASE_IMAGE:-debian:trixie-slim}
         LEASEFS_NO_AOT: ${LEASEFS_NO_AOT:-}
         LEASEFS_COMMIT: ${LEASEFS_COMMIT:-}

@@ -45,39 +45,38 @@
     <!-- Each class's output goes to target/*-reports/CLASS-output.txt. The console shows failures and totals. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <surefire.printSummary>false</surefire.printSummary>
-    <!-- The JDK for the tests of common and client. CI sets it to 17, the oldest that they support. -->
+    <!-- The JDK for the tests of common and client, and for Hadoop in the connector's tests. CI sets it to 17, the oldest that they support. -->
     <client.test.jdk>${java.home}</client.test.jdk>
     <!-- JVM flags for tests. A module that is tested on 17 must override those that only 25 knows. -->
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
 
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <hadoop.version>3.5.0</hadoop.version>
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The linux-x86_64 file of 1.84.x and 1.85.x is not served; older generated code on a newer run time is the supported direction. -->
-    <grpc.codegen.version>1.83.1</grpc.codegen.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- Its BOM also sets the version of netty-tcnative. -->
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <guava.version>33.8.0-jre</guava.version>
-    <ratis.version>3.3.0</ratis.version>
-    <fastutil.version>8.5.18</fastutil.version>
+    <ratis.version>3.3.1</ratis.version>
+    <fastutil.version>8.5.19</fastutil.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <!-- JUnit 5, because programs with that version use the testkit's extension. -->
     <junit.version>5.14.4</junit.version>
-    <commonmark.version>0.29.0</commonmark.version>
-    <archunit.version>1.5.0</archunit.version>
+    <commonmark.version>0.33.0</commonmark.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <jimfs.version>1.3.2</jimfs.version>
     <snakeyaml.version>3.2</snakeyaml.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <jmh.version>1.37</jmh.version>
-    <googlejavaformat.version>1.35.0</googlejavaformat.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
   </properties>
 
   <dependencyManagement>
@@ -136,17 +135,16 @@
     <pluginManagement>
       <plugins>
         <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.4.0</version></plugin>
-        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
-        <!-- Reproducible for one JVM of Maven: the manifest's Build-Tool-Jdk-Spec names its major version. -->
+        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin>
-          <artifactId>maven-jar-plugin</artifactId><version>3.5.0</version>
+          <artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
           <configuration>
             <archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive>
           </configuration>
         </plugin>
         <plugin>
-          <artifactId>maven-source-plugin</artifactId><version>3.4.0</version>
+          <artifactId>maven-source-plugin</artifactId><version>3.5.0</version>
           <executions><execution><phase>verify</phase><goals><goal>jar-no-fork</goal></goals></execution></executions>
         </plugin>
         <plugin>
@@ -162,20 +160,21 @@
           <executions><execution><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>
         </plugin>
         <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
-        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
-        <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
+        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
+        <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
         <plugin>
-          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>3.10.3</version>
+          <groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId><version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
-                <groupId>io.grpc</groupId><artifactId>protoc-gen-grpc-java</artifactId><version>${grpc.codegen.version}</version>
+            <protoc>${protobuf.version}</protoc>
+            <sourceDirectories><sourceDirectory>${project.basedir}/src/main/protobuf</sourceDirectory></sourceDirectories>
+            <plugins>
+              <plugin kind="binary-maven">
+                <groupId>io.grpc</groupId><artifactId>protoc-gen-grpc-java</artifactId><version>${grpc.version}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
           <executions><execution><goals><goal>generate</goal></goals></execution></executions>
         </plugin>
@@ -184,28 +183,23 @@
 
     <plugins>
       <plugin>
-        <artifactId>maven-enforcer-plugin</artifactId><version>3.7.0</version>
+        <artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version>
         <executions>
           <execution>
             <id>jvm-of-maven</id>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireJavaVersion><version>[17,)</version></requireJavaVersion>
-                <requireMavenVersion><version>[3.8,)</version></requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[25,26)</version>
+                  <message>Maven runs on Java ${java.version}, but LeaseFS needs JDK 25: set JAVA_HOME to it.</message>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                  <message>This is Maven ${maven.version}, but LeaseFS needs 3.10 or later: install it from maven.apache.org.</message>
+                </requireMavenVersion>
               </rules>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
-      <!-- JDK 25 for javac and for the tests, wherever it is on this machine; no toolchains.xml. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId><version>3.3.0</version>
-        <executions>
-          <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration><version>[25,26)</version></configuration>
           </execution>
         </executions>
       </plugin>
@@ -219,20 +213,12 @@
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
             <arg>-Werror</arg>
-            <!-- Maven on JDK 25 compiles in its own JVM, with .mvn/jvm.config. Any other starts javac with these flags.
-                 That runs for only seconds, so the optimizing JIT compiler costs more than it saves. -->
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseParallelGC</arg>
-            <!-- Huge pages save page faults; the option exists only on Linux. -->
-            <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
-            <arg>-J-XX:+UseTransparentHugePages</arg>
-            <arg>-J-Xlog:disable</arg>
           </compilerArgs>
         </configuration>
       </plugin>
 
       <plugin>
-        <artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
+        <artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
           <!-- As bin/leasefs sets it: tests use file names that are not ASCII. -->
@@ -241,7 +227,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <artifactId>maven-failsafe-plugin</artifactId><version>3.6.1</version>
+        <artifactId>maven-failsafe-plugin</artifactId><version>3.7.0</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
           <forkCount>1</forkCount>
@@ -251,11 +237,25 @@
         </configuration>
         <executions><execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution></executions>
       </plugin>
+
+      <!-- "mvn verify" checks the format, and "mvn spotless:apply" corrects it. -->
+      <plugin>
+        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
+        <configuration>
+          <java>
+            <includes><include>src/*/java/**/*.java</include></includes>
+            <googleJavaFormat><version>${googlejavaformat.version}</version></googleJavaFormat>
+            <removeUnusedImports/>
+          </java>
+        </configuration>
+        <executions><execution><phase>verify</phase><goals><goal>check</goal></goals></execution></executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- Error Prone and NullAway, which take most of the compile time. They see only what is compiled, so use "clean". -->
+    <!-- Error Prone and NullAway, which take most of the compile time. They see only what is compiled, so use "clean".
+         .mvn/jvm.config opens the compiler's packages to them. -->
     <profile>
       <id>lint</id>
       <build>
@@ -269,16 +269,6 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
@@ -359,26 +349,6 @@
         <excludedGroups/>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
-    </profile>
-    <!-- google-java-format 1.35 needs Maven itself on a JDK that it knows: JAVA_HOME=<jdk 25> mvn verify checks, mvn spotless:apply formats. -->
-    <profile>
-      <id>format</id>
-      <activation><jdk>[25,)</jdk></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version>
-            <configuration>
-              <java>
-                <includes><include>src/*/java/**/*.java</include></includes>
-                <googleJavaFormat><version>${googlejavaformat.version}</version></googleJavaFormat>
-                <removeUnusedImports/>
-              </java>
-            </configuration>
-            <executions><execution><phase>verify</phase><goals><goal>check</goal></goals></execution></executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

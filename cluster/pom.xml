@@ -11,7 +11,6 @@
     <!-- This starts UpgradeTest, the longest, among the first. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <deb.architecture>${os.arch}</deb.architecture>
-    <jlink>jlink</jlink>
     <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
   </properties>
 
@@ -137,14 +136,13 @@
               </execution>
             </executions>
           </plugin>
-          <!-- Takes jlink from the toolchain, which is JDK 25. -->
           <plugin>
-            <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
+            <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version>
             <executions>
               <execution>
                 <id>jlink</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
                 <configuration>
-                  <executable>${jlink}</executable>
+                  <executable>${java.home}/bin/jlink</executable>
                   <arguments>
                     <argument>@src/assembly/jlink.args</argument>
                     <argument>--output</argument><argument>${project.build.directory}/runtime</argument>
@@ -251,12 +249,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <!-- Maven on JDK 25 selects no toolchain, and the jlink on PATH may be another JDK's. -->
-    <profile>
-      <id>own-jlink</id>
-      <activation><jdk>[25,26)</jdk></activation>
-      <properties><jlink>${java.home}/bin/jlink</jlink></properties>
     </profile>
     <profile>
       <id>arm64</id>

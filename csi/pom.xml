@@ -16,6 +16,11 @@
   <build>
     <plugins>
       <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
+      <!-- The code from protoc falls through in switches. Error Prone checks ours for that. -->
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration><compilerArgs combine.children="append"><arg>-Xlint:-fallthrough</arg></compilerArgs></configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

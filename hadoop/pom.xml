@@ -44,7 +44,7 @@
               <includes><include>**/LeaseFileSystemLoader.java</include></includes>
               <!-- Without Error Prone: it reads the package's JSpecify annotation, which needs Java 9. -->
               <compilerArgument>-Xlint:all,-options,-classfile</compilerArgument>
-              <compilerArgs combine.self="override"><arg>-J-XX:TieredStopAtLevel=1</arg></compilerArgs>
+              <compilerArgs combine.self="override"/>
               <proc>none</proc>
               <implicit>none</implicit>
               <createMissingPackageInfoClass>false</createMissingPackageInfoClass>
@@ -122,8 +122,7 @@
           <forkCount>2</forkCount>
           <systemPropertyVariables>
             <shaded.jar>${project.build.directory}/${project.build.finalName}-shaded.jar</shaded.jar>
-            <hadoop.java.home>${java.home}</hadoop.java.home>
-            <hadoop.java.version>${java.specification.version}</hadoop.java.version>
+            <hadoop.java.home>${client.test.jdk}</hadoop.java.home>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -144,11 +143,12 @@
           <type>test-jar</type><scope>test</scope>
           <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
         </dependency>
-        <dependency><groupId>ch.qos.reload4j</groupId><artifactId>reload4j</artifactId><version>1.2.22</version><scope>test</scope></dependency>
-        <dependency><groupId>commons-codec</groupId><artifactId>commons-codec</artifactId><version>1.18.0</version><scope>test</scope></dependency>
-        <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>2.20.0</version><scope>test</scope></dependency>
-        <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>3.18.0</version><scope>test</scope></dependency>
-        <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>4.11.0</version><scope>test</scope></dependency>
+        <dependency><groupId>ch.qos.reload4j</groupId><artifactId>reload4j</artifactId><version>1.2.27</version><scope>test</scope></dependency>
+        <dependency><groupId>commons-codec</groupId><artifactId>commons-codec</artifactId><version>1.23.0</version><scope>test</scope></dependency>
+        <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>2.22.0</version><scope>test</scope></dependency>
+        <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>3.22.0</version><scope>test</scope></dependency>
+        <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>5.25.0</version><scope>test</scope></dependency>
+        <!-- Hadoop's suites use classes of Jetty 9 that later versions lack. -->
         <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-util</artifactId><version>9.4.58.v20250814</version><scope>test</scope></dependency>
       </dependencies>
       <build>
@@ -165,7 +165,7 @@
                   <artifactItems>
                     <artifactItem><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-api</artifactId></artifactItem>
                     <artifactItem><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-runtime</artifactId></artifactItem>
-                    <artifactItem><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.3.0</version></artifactItem>
+                    <artifactItem><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.4.0</version></artifactItem>
                     <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.36</version></artifactItem>
                   </artifactItems>
                 </configuration>

@@ -20,7 +20,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId></dependency>
     <dependency>
-      <groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId><version>1.18.17</version>
+      <groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId><version>1.18.18</version>
       <scope>test</scope>
     </dependency>
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>

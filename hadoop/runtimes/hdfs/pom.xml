@@ -20,7 +20,7 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version>
+        <artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
         <executions><execution><phase>package</phase><goals><goal>copy-dependencies</goal></goals></execution></executions>
       </plugin>
     </plugins>

@@ -30,8 +30,7 @@ class HadoopVersionsIT {
   private static final Path CHECK = Path.of("src/versions/java/VersionCheck.java").toAbsolutePath();
 
   /** Hadoop 3.3 and 3.4.0 call {@code Subject.getSubject}, which fails from Java 23. */
-  private static final boolean JAVA_RUNS_OLDER_HADOOP =
-      Integer.getInteger("hadoop.java.version") < 23;
+  private static final int LAST_JAVA_OF_OLDER_HADOOP = 22;
 
   private static MiniCluster cluster;
 
@@ -59,7 +58,9 @@ class HadoopVersionsIT {
   })
   void theConnectorAndOtherSchemesWork(
       String version, String firstApi, String vectored, String recoverable) throws Exception {
-    assumeTrue(JAVA_RUNS_OLDER_HADOOP || version.equals(NEWEST), "run Maven on JDK 17");
+    assumeTrue(
+        version.equals(NEWEST) || Installation.javaVersion() <= LAST_JAVA_OF_OLDER_HADOOP,
+        "set -Dclient.test.jdk to a JDK 17");
     try (Installation hadoop = install(version, Installation.SHADED_JAR)) {
       hadoop.connectTo(cluster);
       hadoop.set("fs.AbstractFileSystem.leasefs.impl", "io.leasefs.hadoop.LeaseAbstractFileSystem");

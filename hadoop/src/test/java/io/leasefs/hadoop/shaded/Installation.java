@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
@@ -22,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 final class Installation implements AutoCloseable {
   static final Path SHADED_JAR = Path.of(System.getProperty("shaded.jar"));
 
-  /** The JDK that runs Maven, which is 17 in CI. */
+  /** The JDK in Maven's property {@code client.test.jdk}, which is 17 in CI. */
   private static final Path JAVA_HOME = Path.of(System.getProperty("hadoop.java.home"));
 
   private final Path directory;
@@ -43,6 +44,15 @@ final class Installation implements AutoCloseable {
     setEnvironment("HADOOP_CONF_DIR", directory);
     setEnvironment("LC_ALL", "C.UTF-8");
     set("hadoop.tmp.dir", directory.resolve("tmp"));
+  }
+
+  /** Returns the major version of the JDK on which the processes run. */
+  static int javaVersion() throws IOException {
+    Properties release = new Properties();
+    try (var lines = Files.newBufferedReader(JAVA_HOME.resolve("release"))) {
+      release.load(lines);
+    }
+    return Runtime.Version.parse(release.getProperty("JAVA_VERSION").replace("\"", "")).feature();
   }
 
   /** Makes the cluster available as {@code leasefs://test/}. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * entries, and none that a vote has overlooked. Heartbeats and pre-votes do not wait. It also keeps
  * the {@link ElectionTimer} informed.
  *
- * <p>This replaces the append queue of Ratis 3.3.0, which must be disabled. That queue acknowledges
+ * <p>This replaces the append queue of Ratis 3.3, which must be disabled. That queue acknowledges
  * a batch without storing it if a batch with the same first index is still being written, even a
  * shorter one. A leader sends such batches after a timeout.
  */

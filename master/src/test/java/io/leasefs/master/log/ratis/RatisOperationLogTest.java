@@ -56,6 +56,15 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
+import java.util.Map;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -103,6 +112,28 @@ class RatisOperationLogTest {
             (line, cause) -> fatal.add(line));
     open.add(log);
     return log;
+  }
+
+  @Test
+  void peersOfAStartThatLoggedNothingAreForgotten() throws Exception {
+    RatisSettings settings = RatisSettings.alone(SELF, folder);
+    var mistaken = Map.of(SELF, settings.listen(), new ServerId("typo"), settings.listen());
+    var properties = new RaftProperties();
+    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.toFile()));
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, TimeDuration.ONE_MINUTE);
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, TimeDuration.ONE_DAY);
+    GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
+    try (RaftServer first =
+        RaftServer.newBuilder()
+            .setServerId(RaftPeerId.valueOf(SELF.name()))
+            .setGroup(RaftGroup.valueOf(RatisOperationLog.GROUP, LocalMember.raftPeers(mistaken)))
+            .setProperties(properties)
+            .setStateMachine(new BaseStateMachine())
+            .build()) {
+      first.start();
+    }
+
+    assertThat(open(1000).alone()).isTrue();
   }
 
   /** As Ratis tells it: whoever believed that the log is damaged would put an older one back. */
