@@ -7,7 +7,7 @@
   <description>The S3 gateway, which serves top-level directories as buckets.</description>
 
   <properties>
-    <jetty.version>12.1.17</jetty.version>
+    <jetty.version>12.1.16</jetty.version>
     <awssdk.version>2.61.10</awssdk.version>
     <minio.version>9.0.4</minio.version>
     <okhttp.version>5.5.1</okhttp.version>
