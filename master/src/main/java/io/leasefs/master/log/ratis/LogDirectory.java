@@ -39,6 +39,11 @@ public final class LogDirectory {
     return group(directory).resolve(RaftStorageDirectory.CURRENT_DIR_NAME);
   }
 
+  /** Where Ratis keeps the members that it was started with, until it has logged any. */
+  static Path initialMembers(Path directory) {
+    return current(directory).resolve("raft-meta.bootstrap");
+  }
+
   static Path checkpoints(Path directory) {
     return group(directory).resolve(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
   }

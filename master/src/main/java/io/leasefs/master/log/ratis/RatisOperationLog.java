@@ -106,6 +106,9 @@ public final class RatisOperationLog implements OperationLog {
       Files.createDirectories(settings.folder());
       boolean hasLog = StartupChecks.checkComplete(settings);
       Bootstrap bootstrap = Bootstrap.decide(settings, hasLog, founding);
+      // Ratis would refuse other founders than those of an earlier start, or use those instead of
+      // none.
+      Files.deleteIfExists(LogDirectory.initialMembers(settings.folder()));
       PeerService service =
           new PeerService(
               settings.self(),
@@ -361,13 +364,12 @@ public final class RatisOperationLog implements OperationLog {
   private CompletableFuture<Committed> confirmLeadership() {
     return group
         .confirmLeadership()
-        .thenApply(
-            term ->
-                new Committed(
-                    state.lastApplied(),
-                    term,
-                    new OperationResult.Applied(OperationResult.Done.DONE),
-                    Effects.NONE));
+        .thenApply(term ->
+            new Committed(
+                state.lastApplied(),
+                term,
+                new OperationResult.Applied(OperationResult.Done.DONE),
+                Effects.NONE));
   }
 
   public MasterGroup group() {

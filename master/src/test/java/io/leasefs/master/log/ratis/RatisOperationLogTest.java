@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -47,23 +48,22 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
-import java.util.Map;
-import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.protocol.RaftGroup;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -92,12 +92,11 @@ class RatisOperationLogTest {
   private RatisOperationLog open(long checkpointEvery) throws InterruptedException {
     RatisOperationLog log = openUnready(checkpointEvery);
     CountDownLatch ready = new CountDownLatch(1);
-    log.onRole(
-        role -> {
-          if (role.ready()) {
-            ready.countDown();
-          }
-        });
+    log.onRole(role -> {
+      if (role.ready()) {
+        ready.countDown();
+      }
+    });
     assertThat(ready.await(20, TimeUnit.SECONDS)).as("ready").isTrue();
     return log;
   }
@@ -566,17 +565,16 @@ class RatisOperationLogTest {
     // Holding the read lock stalls the log, so that operations must queue.
     List<CompletableFuture<Committed>> results = new ArrayList<>();
     var _ =
-        state.read(
-            view -> {
-              for (int i = 0; i < 100; i++) {
-                ClientCall call = new ClientCall(new RequestId(new ClientId(2, i), 1, 1, 0), 60);
-                results.add(
-                    log.append(
-                        new Operation.ChangePath(
-                            call, new FilePath("/d" + i), new PathChange.Mkdir(false, 0755), 7)));
-              }
-              return results;
-            });
+        state.read(view -> {
+          for (int i = 0; i < 100; i++) {
+            ClientCall call = new ClientCall(new RequestId(new ClientId(2, i), 1, 1, 0), 60);
+            results.add(
+                log.append(
+                    new Operation.ChangePath(
+                        call, new FilePath("/d" + i), new PathChange.Mkdir(false, 0755), 7)));
+          }
+          return results;
+        });
     get(results.getLast());
     assertThat(log.division().getRaftLog().getNextIndex()).isLessThanOrEqualTo(4);
     byte[] before = checkpoint();
@@ -657,13 +655,12 @@ class RatisOperationLogTest {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
     try {
-      return catchThrowable(
-          () ->
-              ClientCalls.blockingUnaryCall(
-                  channel,
-                  RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(),
-                  CallOptions.DEFAULT,
-                  request.build()));
+      return catchThrowable(() ->
+          ClientCalls.blockingUnaryCall(
+              channel,
+              RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(),
+              CallOptions.DEFAULT,
+              request.build()));
     } finally {
       channel.shutdownNow();
     }
@@ -742,10 +739,8 @@ class RatisOperationLogTest {
   @Test
   void limitsAndPermissionsAreNotReportedAsCorruption() {
     assertThat(List.of(new AccessDeniedException("raft-meta"), new OutOfMemoryError("heap")))
-        .extracting(
-            cause ->
-                StartupChecks.refusal(RatisSettings.alone(SELF, folder), new IOException(cause))
-                    .code())
+        .extracting(cause ->
+            StartupChecks.refusal(RatisSettings.alone(SELF, folder), new IOException(cause)).code())
         .containsExactly(ErrorCode.PERMISSION, ErrorCode.BUSY);
   }
 }
