@@ -538,15 +538,14 @@ public final class ChunkServerMain {
     public void close(ChunkStore volume) throws IOException {
       Opened one = requireNonNull(opened.remove(volume));
       FutureTask<Boolean> closing =
-          new FutureTask<>(
-              () -> {
-                try {
-                  volume.stopClean();
-                } finally {
-                  one.directory.release();
-                }
-                return true;
-              });
+          new FutureTask<>(() -> {
+            try {
+              volume.stopClean();
+            } finally {
+              one.directory.release();
+            }
+            return true;
+          });
       volume.threads().execute(closing);
       try {
         var _ = Uninterruptibles.getUninterruptibly(closing, CLOSE_SECONDS, TimeUnit.SECONDS);
@@ -961,14 +960,13 @@ public final class ChunkServerMain {
     return tasks -> {
       CountDownLatch left = new CountDownLatch(tasks.size());
       for (Runnable task : new ArrayList<>(tasks)) {
-        pool.execute(
-            () -> {
-              try {
-                task.run();
-              } finally {
-                left.countDown();
-              }
-            });
+        pool.execute(() -> {
+          try {
+            task.run();
+          } finally {
+            left.countDown();
+          }
+        });
       }
       try {
         left.await();
@@ -983,14 +981,13 @@ public final class ChunkServerMain {
     Thread.ofPlatform()
         .daemon(false)
         .name("alive")
-        .start(
-            () -> {
-              try {
-                new CountDownLatch(1).await();
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-            });
+        .start(() -> {
+          try {
+            new CountDownLatch(1).await();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
   }
 
   /** Sleeps for the delay of an injected slow-disk fault. */

@@ -203,12 +203,11 @@ final class ClientStream implements FrameStream {
   private void answer(Frame frame, FrameAnswer answer) {
     NamedAnswer named =
         new NamedAnswer(frame.chunk(), frame.session().value(), frame.sequence(), answer);
-    oneAtATime.execute(
-        () -> {
-          if (!isOver()) {
-            answers.accept(named);
-          }
-        });
+    oneAtATime.execute(() -> {
+      if (!isOver()) {
+        answers.accept(named);
+      }
+    });
   }
 
   private synchronized boolean isOver() {

@@ -153,20 +153,18 @@ final class DegradedReads {
       Optional<ChunkSeal> seal,
       ServerId holder,
       Function<StripeDecoder, CompletableFuture<T>> degraded) {
-    return stored.exceptionallyCompose(
-        failure -> {
-          if (StripeDecoder.hasCode(failure, ErrorCode.BUSY)
-              || StripeDecoder.hasCode(failure, ErrorCode.INVALID_ARGUMENT)) {
-            return stored;
-          }
-          return lookUp(chunk, holder)
-              .thenCompose(
-                  found ->
-                      found
-                          .filter(decoder -> seal.equals(Optional.of(decoder.seal())))
-                          .map(degraded)
-                          .orElse(stored));
-        });
+    return stored.exceptionallyCompose(failure -> {
+      if (StripeDecoder.hasCode(failure, ErrorCode.BUSY)
+          || StripeDecoder.hasCode(failure, ErrorCode.INVALID_ARGUMENT)) {
+        return stored;
+      }
+      return lookUp(chunk, holder)
+          .thenCompose(found ->
+              found
+                  .filter(decoder -> seal.equals(Optional.of(decoder.seal())))
+                  .map(degraded)
+                  .orElse(stored));
+    });
   }
 
   /**
@@ -197,13 +195,12 @@ final class DegradedReads {
         leader
             .reconstruction(chunk, holder)
             .exceptionally(_ -> Optional.empty())
-            .thenAccept(
-                found ->
-                    found.ifPresentOrElse(
-                        member ->
-                            lookup.complete(
-                                Optional.of(new StripeDecoder(decoding, member, () -> true))),
-                        end));
+            .thenAccept(found ->
+                found.ifPresentOrElse(
+                    member ->
+                        lookup.complete(
+                            Optional.of(new StripeDecoder(decoding, member, () -> true))),
+                    end));
     return lookup;
   }
 
@@ -289,13 +286,12 @@ final class DegradedReads {
       var _ =
           decoder
               .read(offset, end)
-              .thenAccept(
-                  slice -> {
-                    accept(
-                        new ReadPart(
-                            offset, Checksums.of(slice.payload(), Frame.PIECE), slice.payload()));
-                    decoding.recycle(slice);
-                  })
+              .thenAccept(slice -> {
+                accept(
+                    new ReadPart(
+                        offset, Checksums.of(slice.payload(), Frame.PIECE), slice.payload()));
+                decoding.recycle(slice);
+              })
               .whenComplete((_, failure) -> mailbox.execute(() -> decoded(failure)));
     }
 

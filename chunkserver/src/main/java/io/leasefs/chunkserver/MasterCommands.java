@@ -113,20 +113,19 @@ final class MasterCommands implements SessionListener {
     List<ReplicaEvent> ended = endedSessions.leaseGranted(grant);
     table
         .stripe(grant.handle())
-        .execute(
-            () -> {
-              ReplicaLoop loop = table.forGrant(grant);
-              if (loop != null) {
-                ended.forEach(loop::step);
-                loop.step(new ReplicaEvent.Granted(grant, lease));
-              } else {
-                logger.warn(
-                    "lease released because this server has no replica chunk={} version={}",
-                    grant.handle(),
-                    grant.version());
-                report(new HeartbeatUpdate.Released(nameOf(grant)));
-              }
-            });
+        .execute(() -> {
+          ReplicaLoop loop = table.forGrant(grant);
+          if (loop != null) {
+            ended.forEach(loop::step);
+            loop.step(new ReplicaEvent.Granted(grant, lease));
+          } else {
+            logger.warn(
+                "lease released because this server has no replica chunk={} version={}",
+                grant.handle(),
+                grant.version());
+            report(new HeartbeatUpdate.Released(nameOf(grant)));
+          }
+        });
   }
 
   private static Heartbeat.LeaseName nameOf(LeaseGrant grant) {
@@ -143,13 +142,12 @@ final class MasterCommands implements SessionListener {
   private void withReplica(ChunkHandle chunk, Consumer<ReplicaLoop> task) {
     table
         .stripe(chunk)
-        .execute(
-            () -> {
-              ReplicaLoop loop = table.find(chunk);
-              if (loop != null) {
-                task.accept(loop);
-              }
-            });
+        .execute(() -> {
+          ReplicaLoop loop = table.find(chunk);
+          if (loop != null) {
+            task.accept(loop);
+          }
+        });
   }
 
   @Override
@@ -179,15 +177,14 @@ final class MasterCommands implements SessionListener {
   private void seal(Heartbeat.SealCommand seal) {
     table
         .stripe(seal.chunk())
-        .execute(
-            () -> {
-              ReplicaLoop loop = table.forSeal(seal);
-              if (loop != null) {
-                loop.step(new ReplicaEvent.Commanded(seal));
-              } else {
-                report(new HeartbeatUpdate.Sealed(Heartbeat.SealAnswer.unknownChunk(seal)));
-              }
-            });
+        .execute(() -> {
+          ReplicaLoop loop = table.forSeal(seal);
+          if (loop != null) {
+            loop.step(new ReplicaEvent.Commanded(seal));
+          } else {
+            report(new HeartbeatUpdate.Sealed(Heartbeat.SealAnswer.unknownChunk(seal)));
+          }
+        });
   }
 
   private void recover(Heartbeat.RecoverCommand recover) {
@@ -210,17 +207,16 @@ final class MasterCommands implements SessionListener {
     var _ =
         verifier
             .apply(command.chunk())
-            .whenComplete(
-                (status, failure) -> {
-                  boolean intact =
-                      failure == null
-                          && status.badBlocks().isEmpty()
-                          && status.report().replica().equals(command.replica());
-                  verifying.remove(command);
-                  report(
-                      new HeartbeatUpdate.Verified(
-                          new Heartbeat.VerifyAnswer(command.chunk(), command.replica(), intact)));
-                });
+            .whenComplete((status, failure) -> {
+              boolean intact =
+                  failure == null
+                      && status.badBlocks().isEmpty()
+                      && status.report().replica().equals(command.replica());
+              verifying.remove(command);
+              report(
+                  new HeartbeatUpdate.Verified(
+                      new Heartbeat.VerifyAnswer(command.chunk(), command.replica(), intact)));
+            });
   }
 
   /** A deletion ends with its session, because the replica may be readmitted in the next one. */
@@ -228,12 +224,11 @@ final class MasterCommands implements SessionListener {
     long orderedIn = sessionNumber;
     table
         .stripe(command.chunk())
-        .execute(
-            () -> {
-              if (orderedIn == sessionNumber) {
-                table.delete(command);
-              }
-            });
+        .execute(() -> {
+          if (orderedIn == sessionNumber) {
+            table.delete(command);
+          }
+        });
   }
 
   @Override

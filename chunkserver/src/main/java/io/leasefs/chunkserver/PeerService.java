@@ -53,15 +53,14 @@ final class PeerService implements PeerInbox {
     budget.take(bytes);
     table
         .stripe(message.chunk())
-        .execute(
-            () -> {
-              try {
-                arrived(from, message, mutation);
-              } finally {
-                budget.release(bytes);
-                payloads.release(payload);
-              }
-            });
+        .execute(() -> {
+          try {
+            arrived(from, message, mutation);
+          } finally {
+            budget.release(bytes);
+            payloads.release(payload);
+          }
+        });
   }
 
   private void arrived(ServerId from, PeerMessage message, @Nullable Mutation mutation) {

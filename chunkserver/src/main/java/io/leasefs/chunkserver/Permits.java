@@ -66,16 +66,15 @@ final class Permits {
   CompletableFuture<Void> confirm(ChunkHandle chunk, CompletableFuture<Void> sync) {
     CompletableFuture<Void> answer = new CompletableFuture<>();
     var _ =
-        sync.whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                answer.completeExceptionally(failure);
-              } else if (coversAllFiles()) {
-                answer.complete(null);
-              } else {
-                request(Acknowledgement.ofSync(chunk), Runnable::run, may -> complete(answer, may));
-              }
-            });
+        sync.whenComplete((_, failure) -> {
+          if (failure != null) {
+            answer.completeExceptionally(failure);
+          } else if (coversAllFiles()) {
+            answer.complete(null);
+          } else {
+            request(Acknowledgement.ofSync(chunk), Runnable::run, may -> complete(answer, may));
+          }
+        });
     return answer;
   }
 

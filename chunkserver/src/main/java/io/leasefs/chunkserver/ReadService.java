@@ -139,30 +139,29 @@ final class ReadService {
       return;
     }
     long ticket =
-        loop.admit(
-            decision -> {
-              switch (decision) {
-                case ReplicaAction.ServeRead serve ->
-                    whenPublished(
-                        loop,
-                        serve,
-                        () ->
-                            serve(
-                                loop.volume(),
-                                loop.content(),
-                                request,
-                                new ReadEnd(serve.lengthBytes(), serve.version(), serve.sealed()),
-                                parts,
-                                future));
-                case ReplicaAction.RefuseRead refuse ->
-                    future.completeExceptionally(
-                        DiskReaders.unlessOutOfService(
-                            loop.volume(), new LeaseFsException(refuse.code(), refuse.message())));
-                default ->
-                    future.completeExceptionally(
-                        new LeaseFsException(ErrorCode.INTERNAL, "no answer to a read"));
-              }
-            });
+        loop.admit(decision -> {
+          switch (decision) {
+            case ReplicaAction.ServeRead serve ->
+                whenPublished(
+                    loop,
+                    serve,
+                    () ->
+                        serve(
+                            loop.volume(),
+                            loop.content(),
+                            request,
+                            new ReadEnd(serve.lengthBytes(), serve.version(), serve.sealed()),
+                            parts,
+                            future));
+            case ReplicaAction.RefuseRead refuse ->
+                future.completeExceptionally(
+                    DiskReaders.unlessOutOfService(
+                        loop.volume(), new LeaseFsException(refuse.code(), refuse.message())));
+            default ->
+                future.completeExceptionally(
+                    new LeaseFsException(ErrorCode.INTERNAL, "no answer to a read"));
+          }
+        });
     loop.step(new ReplicaEvent.ReadArrived(ticket, request));
   }
 
@@ -208,14 +207,13 @@ final class ReadService {
         new DataRange(request.offset(), request.offset() + Math.min(wanted, MAX_PREFETCH_BYTES));
     readers
         .inOrder(volume)
-        .execute(
-            () -> {
-              try {
-                volume.prefetch(request.chunk(), range);
-              } finally {
-                pump.start();
-              }
-            });
+        .execute(() -> {
+          try {
+            volume.prefetch(request.chunk(), range);
+          } finally {
+            pump.start();
+          }
+        });
   }
 
   /** Reads a range of one chunk's committed bytes in parts. */

@@ -478,19 +478,18 @@ final class ReplicaLoop {
   }
 
   private void wake() {
-    executor.execute(
-        () -> {
-          wakeAt = Long.MAX_VALUE;
-          // Asking the volume reads the device's statistics, which is needless while it works.
-          boolean advanced = lastDiskActionDone != diskActionDoneAtWake;
-          diskActionDoneAtWake = lastDiskActionDone;
-          if (!advanced
-              && lastDiskActionDone < lastDiskAction
-              && volume.stalledNanos() > core.stallLimitNanos()) {
-            step(new ReplicaEvent.DiskStalled());
-          }
-          step(new ReplicaEvent.Tick());
-        });
+    executor.execute(() -> {
+      wakeAt = Long.MAX_VALUE;
+      // Asking the volume reads the device's statistics, which is needless while it works.
+      boolean advanced = lastDiskActionDone != diskActionDoneAtWake;
+      diskActionDoneAtWake = lastDiskActionDone;
+      if (!advanced
+          && lastDiskActionDone < lastDiskAction
+          && volume.stalledNanos() > core.stallLimitNanos()) {
+        step(new ReplicaEvent.DiskStalled());
+      }
+      step(new ReplicaEvent.Tick());
+    });
   }
 
   /** Stops the loop permanently, because the replica was deleted or the server is stopping. */

@@ -93,35 +93,30 @@ final class ReplicaQueries {
   CompletableFuture<Void> syncWithDirectory(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return sync(chunk, version, seal)
-        .thenCompose(
-            _ ->
-                withReplica(
-                    chunk,
-                    (loop, answer) ->
-                        force(
-                            loop.volume(),
-                            chunk,
-                            () -> loop.volume().forceDirectory(chunk),
-                            answer)));
+        .thenCompose(_ ->
+            withReplica(
+                chunk,
+                (loop, answer) ->
+                    force(
+                        loop.volume(), chunk, () -> loop.volume().forceDirectory(chunk), answer)));
   }
 
   private static void force(
       ChunkStore volume, ChunkHandle chunk, DiskCall fsync, CompletableFuture<Void> answer) {
     volume
         .threads()
-        .execute(
-            () -> {
-              try {
-                fsync.run();
-                answer.complete(null);
-              } catch (IOException e) {
-                logger.warn("fsync failed chunk={} reason=\"{}\"", chunk, e.getMessage());
-                answer.completeExceptionally(
-                    new LeaseFsException(
-                        ErrorCode.UNREACHABLE,
-                        "cannot fsync chunk " + chunk + ": " + DiskErrors.describe(e)));
-              }
-            });
+        .execute(() -> {
+          try {
+            fsync.run();
+            answer.complete(null);
+          } catch (IOException e) {
+            logger.warn("fsync failed chunk={} reason=\"{}\"", chunk, e.getMessage());
+            answer.completeExceptionally(
+                new LeaseFsException(
+                    ErrorCode.UNREACHABLE,
+                    "cannot fsync chunk " + chunk + ": " + DiskErrors.describe(e)));
+          }
+        });
   }
 
   CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
@@ -137,27 +132,20 @@ final class ReplicaQueries {
             // After a restart, a replica computes its seal's checksum at its first event.
             loop.step(new ReplicaEvent.Tick());
           }
-          loop.afterDisk(
-              () ->
-                  loop.volume()
-                      .threads()
-                      .execute(
-                          () -> {
-                            try {
-                              List<Long> bad = verify ? verify(content) : List.of();
-                              answer.complete(
-                                  new ReplicaStatus(
-                                      report,
-                                      primary,
-                                      leaseLeft,
-                                      verify ? content.checksum() : 0,
-                                      bad));
-                            } catch (IOException e) {
-                              answer.completeExceptionally(
-                                  DiskReaders.unlessOutOfService(
-                                      loop.volume(), unreadable(content, e)));
-                            }
-                          }));
+          loop.afterDisk(() ->
+              loop.volume()
+                  .threads()
+                  .execute(() -> {
+                    try {
+                      List<Long> bad = verify ? verify(content) : List.of();
+                      answer.complete(
+                          new ReplicaStatus(
+                              report, primary, leaseLeft, verify ? content.checksum() : 0, bad));
+                    } catch (IOException e) {
+                      answer.completeExceptionally(
+                          DiskReaders.unlessOutOfService(loop.volume(), unreadable(content, e)));
+                    }
+                  }));
         });
   }
 
@@ -178,17 +166,16 @@ final class ReplicaQueries {
     CompletableFuture<T> answer = new CompletableFuture<>();
     table
         .stripe(chunk)
-        .execute(
-            () -> {
-              ReplicaLoop loop = table.find(chunk);
-              if (loop == null) {
-                answer.completeExceptionally(table.notFound(chunk));
-              } else if (loop.volume().progress().isUnresponsive()) {
-                answer.completeExceptionally(DiskReaders.unresponsive(loop.volume()));
-              } else {
-                task.accept(loop, answer);
-              }
-            });
+        .execute(() -> {
+          ReplicaLoop loop = table.find(chunk);
+          if (loop == null) {
+            answer.completeExceptionally(table.notFound(chunk));
+          } else if (loop.volume().progress().isUnresponsive()) {
+            answer.completeExceptionally(DiskReaders.unresponsive(loop.volume()));
+          } else {
+            task.accept(loop, answer);
+          }
+        });
     return answer;
   }
 
@@ -224,16 +211,15 @@ final class ReplicaQueries {
     }
     ReplicaContent content = loop.content();
     long epoch = content.overwriteEpoch();
-    loop.afterDisk(
-        () ->
-            copies.copy(
-                readers.of(loop.volume()),
-                request,
-                content,
-                snapshot,
-                epoch,
-                reason -> table.corruptionFound(content, reason),
-                parts,
-                answer));
+    loop.afterDisk(() ->
+        copies.copy(
+            readers.of(loop.volume()),
+            request,
+            content,
+            snapshot,
+            epoch,
+            reason -> table.corruptionFound(content, reason),
+            parts,
+            answer));
   }
 }

@@ -40,14 +40,13 @@ final class ReplicaRepair {
     }
     try {
       StoredChunk stored = loop.activate();
-      loop.afterDisk(
-          () ->
-              blocks.repair(
-                  command,
-                  stored,
-                  loop.volume().sharedDamage(),
-                  (_, repaired, done) ->
-                      loop.between(() -> blocksRepaired(loop, stored, repaired, done))));
+      loop.afterDisk(() ->
+          blocks.repair(
+              command,
+              stored,
+              loop.volume().sharedDamage(),
+              (_, repaired, done) ->
+                  loop.between(() -> blocksRepaired(loop, stored, repaired, done))));
     } catch (TransientDiskException e) {
       logger.warn("block repair is postponed chunk={} reason=\"{}\"", loop.handle(), e.toString());
     } catch (IOException e) {
@@ -99,12 +98,11 @@ final class ReplicaRepair {
       ChunkHandle chunk = stored.handle();
       table
           .stripe(chunk)
-          .execute(
-              () -> {
-                if (table.loaded(chunk) == null && !stored.isMovedOrDeleted()) {
-                  table.adopt(volume, stored);
-                }
-              });
+          .execute(() -> {
+            if (table.loaded(chunk) == null && !stored.isMovedOrDeleted()) {
+              table.adopt(volume, stored);
+            }
+          });
     }
   }
 

@@ -174,14 +174,13 @@ final class ReplicaRetirer {
       var _ =
           loop.volume()
               .pack(stored, image)
-              .whenComplete(
-                  (entry, failure) -> {
-                    if (failure == null) {
-                      loop.between(() -> finish(loop, stored, image, entry));
-                    } else {
-                      postpone(loop, failure);
-                    }
-                  });
+              .whenComplete((entry, failure) -> {
+                if (failure == null) {
+                  loop.between(() -> finish(loop, stored, image, entry));
+                } else {
+                  postpone(loop, failure);
+                }
+              });
     } catch (IOException | RuntimeException e) {
       if (e instanceof LeaseFsException known && known.code() == ErrorCode.CORRUPT) {
         table.corruptionFound(stored, DiskErrors.detail(known));

@@ -162,12 +162,11 @@ final class ReplicaTable {
     if (loop.report().state() == Heartbeat.ReplicaState.DAMAGED) {
       context.news().accept(new HeartbeatUpdate.Changed(loop.report()));
     }
-    loop.between(
-        () -> {
-          if (loop.stored() == null && loop.isAtRest(terms.ttlNanos())) {
-            unload(loop);
-          }
-        });
+    loop.between(() -> {
+      if (loop.stored() == null && loop.isAtRest(terms.ttlNanos())) {
+        unload(loop);
+      }
+    });
     return loop;
   }
 
@@ -264,14 +263,13 @@ final class ReplicaTable {
   void corruptionFound(ReplicaContent content, String reason) {
     logger.error("corruption found chunk={} reason=\"{}\"", content.handle(), reason);
     stripe(content.handle())
-        .execute(
-            () -> {
-              ReplicaLoop loop = content.isMovedOrDeleted() ? null : find(content.handle());
-              if (loop != null) {
-                loop.volume().corrupt().add(loop.handle());
-                loop.step(new ReplicaEvent.DamageFound(reason));
-              }
-            });
+        .execute(() -> {
+          ReplicaLoop loop = content.isMovedOrDeleted() ? null : find(content.handle());
+          if (loop != null) {
+            loop.volume().corrupt().add(loop.handle());
+            loop.step(new ReplicaEvent.DamageFound(reason));
+          }
+        });
   }
 
   // ---------------------------------------------------------------- creation
@@ -437,16 +435,13 @@ final class ReplicaTable {
   void unloadAll(ChunkStore volume) {
     for (ReplicaLoop loop : all()) {
       if (loop.volume() == volume) {
-        loop.between(
-            () -> {
-              if (!loop.isClosed()) {
-                loop.step(new ReplicaEvent.DiskFailed("the disk was removed"));
-                unload(loop);
-                context
-                    .news()
-                    .accept(new HeartbeatUpdate.Gone(loop.handle(), loop.report().replica()));
-              }
-            });
+        loop.between(() -> {
+          if (!loop.isClosed()) {
+            loop.step(new ReplicaEvent.DiskFailed("the disk was removed"));
+            unload(loop);
+            context.news().accept(new HeartbeatUpdate.Gone(loop.handle(), loop.report().replica()));
+          }
+        });
       }
     }
   }

@@ -42,13 +42,12 @@ final class ScrubLoop {
     }
 
     void submitStep() {
-      steps.execute(
-          () -> {
-            ScrubLoop running = loop;
-            if (running != null) {
-              running.step(this);
-            }
-          });
+      steps.execute(() -> {
+        ScrubLoop running = loop;
+        if (running != null) {
+          running.step(this);
+        }
+      });
     }
   }
 
@@ -102,10 +101,9 @@ final class ScrubLoop {
     return settings
         .scrubBytesPerSecond()
         .filter(rate -> rate > 0)
-        .orElseGet(
-            () ->
-                Scrubber.rateFor(
-                    volume.health().usedBytes(), volume.count(), settings.scrubPeriodNanos()));
+        .orElseGet(() ->
+            Scrubber.rateFor(
+                volume.health().usedBytes(), volume.count(), settings.scrubPeriodNanos()));
   }
 
   private void step(Run run) {

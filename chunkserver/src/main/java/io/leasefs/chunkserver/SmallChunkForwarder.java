@@ -60,15 +60,14 @@ final class SmallChunkForwarder {
     ChunkHandle first = chunks.getFirst().spec().handle();
     return find(first)
         .thenCompose(reservation -> send(reservation, chunks, chain))
-        .exceptionallyCompose(
-            failure -> {
-              forget(first);
-              Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
-              return CompletableFuture.failedFuture(
-                  new LeaseFsException(
-                      ErrorCode.BUSY,
-                      self + " cannot forward to " + chain.getFirst() + ": " + cause.getMessage()));
-            });
+        .exceptionallyCompose(failure -> {
+          forget(first);
+          Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+          return CompletableFuture.failedFuture(
+              new LeaseFsException(
+                  ErrorCode.BUSY,
+                  self + " cannot forward to " + chain.getFirst() + ": " + cause.getMessage()));
+        });
   }
 
   private CompletableFuture<Void> send(
@@ -90,10 +89,9 @@ final class SmallChunkForwarder {
     return cached(chunk)
         .map(CompletableFuture::completedFuture)
         .or(() -> master.get().map(api -> api.findReservation(chunk).thenApply(this::remember)))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedFuture(
-                    new LeaseFsException(ErrorCode.STARTING, "no master has answered yet")));
+        .orElseGet(() ->
+            CompletableFuture.failedFuture(
+                new LeaseFsException(ErrorCode.STARTING, "no master has answered yet")));
   }
 
   private synchronized Optional<Reservation> cached(ChunkHandle chunk) {

@@ -76,15 +76,14 @@ final class SmallChunkReceiver {
     CompletableFuture<Void> answer = new CompletableFuture<>();
     var _ =
         write(caller, disk, chunks, chain)
-            .whenComplete(
-                (_, failure) -> {
-                  budget.release(bytes);
-                  if (failure == null) {
-                    answer.complete(null);
-                  } else {
-                    answer.completeExceptionally(forClient(failure));
-                  }
-                });
+            .whenComplete((_, failure) -> {
+              budget.release(bytes);
+              if (failure == null) {
+                answer.complete(null);
+              } else {
+                answer.completeExceptionally(forClient(failure));
+              }
+            });
     return answer;
   }
 

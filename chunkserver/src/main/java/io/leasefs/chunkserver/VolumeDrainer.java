@@ -91,11 +91,8 @@ final class VolumeDrainer {
     }
     ChunkStore target =
         volumes.all().stream()
-            .filter(
-                volume ->
-                    works(volume)
-                        && !volumes.isDraining(volume)
-                        && volume.health().spareBytes() > 0)
+            .filter(volume ->
+                works(volume) && !volumes.isDraining(volume) && volume.health().spareBytes() > 0)
             .max(Comparator.comparingLong(volume -> volume.health().spareBytes()))
             .orElse(null);
     List<ReplicaReport> next = source.sealedAfter(cursor, BATCH_REPLICAS);
@@ -112,14 +109,13 @@ final class VolumeDrainer {
     }
     batch = new Batch(target, CompletableFuture.allOf(moves.toArray(CompletableFuture<?>[]::new)));
     var _ =
-        batch.done.thenRun(
-            () -> {
-              // After a batch that moved nothing, the next tick continues.
-              if (moves.stream().anyMatch(CompletableFuture::resultNow)) {
-                idleSeconds.set(0);
-                steps.execute(this::moveNext);
-              }
-            });
+        batch.done.thenRun(() -> {
+          // After a batch that moved nothing, the next tick continues.
+          if (moves.stream().anyMatch(CompletableFuture::resultNow)) {
+            idleSeconds.set(0);
+            steps.execute(this::moveNext);
+          }
+        });
   }
 
   private static boolean works(ChunkStore volume) {
@@ -141,27 +137,22 @@ final class VolumeDrainer {
     }
     var _ =
         move.copy()
-            .whenComplete(
-                (copy, failure) ->
-                    table
-                        .stripe(chunk)
-                        .execute(
-                            () -> {
-                              if (failure != null) {
-                                failed(original, failure);
-                              }
-                              boolean published =
-                                  failure == null
-                                      && !stopped
-                                      && table.completeMove(original, target, copy);
-                              target
-                                  .threads()
-                                  .execute(
-                                      () -> {
-                                        move.end(published);
-                                        moved.complete(published);
-                                      });
-                            }));
+            .whenComplete((copy, failure) ->
+                table
+                    .stripe(chunk)
+                    .execute(() -> {
+                      if (failure != null) {
+                        failed(original, failure);
+                      }
+                      boolean published =
+                          failure == null && !stopped && table.completeMove(original, target, copy);
+                      target
+                          .threads()
+                          .execute(() -> {
+                            move.end(published);
+                            moved.complete(published);
+                          });
+                    }));
     return moved;
   }
 

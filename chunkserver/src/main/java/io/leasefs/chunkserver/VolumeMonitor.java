@@ -118,18 +118,17 @@ final class VolumeMonitor {
           recovery
               .attempt(volume)
               .thenRunAsync(this::returned, volume::execute)
-              .whenComplete(
-                  (_, failure) -> {
-                    retries.attemptEnded();
-                    if (failure != null) {
-                      logger.warn(
-                          "disk stays out of service disk={} reason=\"{}\"",
-                          diskId(),
-                          Throwables.getRootCause(failure).getMessage());
-                    } else if (!stopped) {
-                      whenReturned.run();
-                    }
-                  });
+              .whenComplete((_, failure) -> {
+                retries.attemptEnded();
+                if (failure != null) {
+                  logger.warn(
+                      "disk stays out of service disk={} reason=\"{}\"",
+                      diskId(),
+                      Throwables.getRootCause(failure).getMessage());
+                } else if (!stopped) {
+                  whenReturned.run();
+                }
+              });
     }
   }
 
@@ -162,15 +161,14 @@ final class VolumeMonitor {
       reported.run();
       return;
     }
-    volume.execute(
-        () -> {
-          try {
-            check();
-          } finally {
-            checking.set(false);
-          }
-          reported.run();
-        });
+    volume.execute(() -> {
+      try {
+        check();
+      } finally {
+        checking.set(false);
+      }
+      reported.run();
+    });
   }
 
   void stop() {

@@ -49,12 +49,11 @@ final class VolumeMonitors implements DiskAdministration.Listener {
     volumes
         .known()
         .paths()
-        .forEach(
-            (disk, path) -> {
-              if (!volumes.diskIds().contains(disk)) {
-                unopened.add(new Unopened(disk, path, new RetrySchedule()));
-              }
-            });
+        .forEach((disk, path) -> {
+          if (!volumes.diskIds().contains(disk)) {
+            unopened.add(new Unopened(disk, path, new RetrySchedule()));
+          }
+        });
   }
 
   List<VolumeMonitor> all() {
@@ -77,16 +76,15 @@ final class VolumeMonitors implements DiskAdministration.Listener {
         var _ =
             recovery
                 .open(one.disk)
-                .whenComplete(
-                    (_, failure) -> {
-                      one.retries.attemptEnded();
-                      if (failure != null) {
-                        logger.warn(
-                            "disk stays out of service disk={} reason=\"{}\"",
-                            one.disk,
-                            Causes.describe(failure));
-                      }
-                    });
+                .whenComplete((_, failure) -> {
+                  one.retries.attemptEnded();
+                  if (failure != null) {
+                    logger.warn(
+                        "disk stays out of service disk={} reason=\"{}\"",
+                        one.disk,
+                        Causes.describe(failure));
+                  }
+                });
       }
     }
   }

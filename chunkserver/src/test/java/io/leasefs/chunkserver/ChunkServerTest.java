@@ -412,12 +412,11 @@ class ChunkServerTest {
       ServerId id, SimulatedDisk.Operation wanted, String suffix, Runnable task) {
     CompletableFuture<Void> began = new CompletableFuture<>();
     diskOf(id)
-        .setHook(
-            (operation, name) -> {
-              if (operation == wanted && name.endsWith(suffix) && began.complete(null)) {
-                task.run();
-              }
-            });
+        .setHook((operation, name) -> {
+          if (operation == wanted && name.endsWith(suffix) && began.complete(null)) {
+            task.run();
+          }
+        });
     return began;
   }
 
@@ -491,12 +490,11 @@ class ChunkServerTest {
     time.pass(5_000);
     CompletableFuture<Void> ran = new CompletableFuture<>();
     diskOf(CS1)
-        .setHook(
-            (operation, _) -> {
-              if (operation == SimulatedDisk.Operation.READ && ran.complete(null)) {
-                task.run();
-              }
-            });
+        .setHook((operation, _) -> {
+          if (operation == SimulatedDisk.Operation.READ && ran.complete(null)) {
+            task.run();
+          }
+        });
     var _ = startRead();
     time.settle();
     assertThat(ran).isCompleted();
@@ -511,25 +509,23 @@ class ChunkServerTest {
 
   @Test
   void aHangingDiskRefusesReadsUntilItRespondsAgain() {
-    whileAReadHangs(
-        () -> {
-          time.pass(30_000);
-          assertThat(DiskTotals.of(master.disks(CS1)).unresponsive()).isEqualTo(1);
-          CompletableFuture<ReadEnd> refused = startRead();
-          time.pass(10);
-          assertThat(refused).isCompletedExceptionally();
-        });
+    whileAReadHangs(() -> {
+      time.pass(30_000);
+      assertThat(DiskTotals.of(master.disks(CS1)).unresponsive()).isEqualTo(1);
+      CompletableFuture<ReadEnd> refused = startRead();
+      time.pass(10);
+      assertThat(refused).isCompletedExceptionally();
+    });
     assertThat(DiskTotals.of(master.disks(CS1)).unresponsive()).isZero();
     assertThat(read(CS1, 1, ReadMode.STALE_OK)).isEqualTo("first");
   }
 
   @Test
   void aDiskThatKeepsHangingIsReportedAsFailed() {
-    whileAReadHangs(
-        () -> {
-          time.pass(125_000);
-          assertThat(master.disks(CS1).getFirst().details().failure()).contains("not responded");
-        });
+    whileAReadHangs(() -> {
+      time.pass(125_000);
+      assertThat(master.disks(CS1).getFirst().details().failure()).contains("not responded");
+    });
     assertThat(DiskTotals.of(master.disks(CS1))).isEqualTo(new DiskTotals(1, 1, 0, 0, 0));
     assertThat(events).filteredOn(event -> event.kind() == EventKind.DISK_FAILED).hasSize(1);
   }
@@ -549,11 +545,10 @@ class ChunkServerTest {
   @Test
   void aDiskReturnsInANewSessionOnceItsHungCallHasEnded() {
     long before = master.incarnations.getOrDefault(CS1, 0L);
-    whileAReadHangs(
-        () -> {
-          time.pass(200_000);
-          assertThat(diskHasFailed()).isTrue();
-        });
+    whileAReadHangs(() -> {
+      time.pass(200_000);
+      assertThat(diskHasFailed()).isTrue();
+    });
     time.pass(2_000);
     assertThat(diskHasFailed()).isFalse();
     assertThat(master.incarnations).containsEntry(CS1, before + 1);
@@ -603,13 +598,12 @@ class ChunkServerTest {
     stream(CS1).send(append(1, "open"));
     time.pass(20);
     diskOf(CS1)
-        .setHook(
-            (operation, _) -> {
-              if (flushFails && operation == SimulatedDisk.Operation.FORCE_ALL) {
-                diskOf(CS1).setReadsFail(true);
-                throw new IOException("Input/output error");
-              }
-            });
+        .setHook((operation, _) -> {
+          if (flushFails && operation == SimulatedDisk.Operation.FORCE_ALL) {
+            diskOf(CS1).setReadsFail(true);
+            throw new IOException("Input/output error");
+          }
+        });
     time.pass(6_000);
     failAllReads();
     diskOf(CS1).setHook((_, _) -> {});
@@ -1901,11 +1895,10 @@ class ChunkServerTest {
                 () ->
                     master.replicas.stream()
                         .skip(told)
-                        .anyMatch(
-                            r ->
-                                r.replica().equals(member(CS3).replica())
-                                    && r.state() == Heartbeat.ReplicaState.OPEN
-                                    && r.lastSerial() >= 1),
+                        .anyMatch(r ->
+                            r.replica().equals(member(CS3).replica())
+                                && r.state() == Heartbeat.ReplicaState.OPEN
+                                && r.lastSerial() >= 1),
                 2_500))
         .isTrue();
     seal(2, CS1, CS2, CS3);

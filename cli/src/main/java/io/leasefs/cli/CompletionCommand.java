@@ -48,15 +48,13 @@ final class CompletionCommand extends BaseCommand {
   private static String fish(CommandLine root) {
     StringBuilder script = new StringBuilder("complete -c leasefs -f\n");
     root.getSubcommands()
-        .forEach(
-            (name, parent) -> {
-              line(script, "__fish_use_subcommand", name, parent);
-              parent
-                  .getSubcommands()
-                  .forEach(
-                      (sub, command) ->
-                          line(script, "__fish_seen_subcommand_from " + name, sub, command));
-            });
+        .forEach((name, parent) -> {
+          line(script, "__fish_use_subcommand", name, parent);
+          parent
+              .getSubcommands()
+              .forEach((sub, command) ->
+                  line(script, "__fish_seen_subcommand_from " + name, sub, command));
+        });
     return script.toString();
   }
 

@@ -77,12 +77,11 @@ final class ExitCodeHelp {
 
   private static Map<String, String> byCommand(Map<String, String> commandsByCodes) {
     Map<String, String> inverse = new HashMap<>();
-    commandsByCodes.forEach(
-        (codes, commands) -> {
-          for (String command : commands.split(", ", -1)) {
-            inverse.put(command, codes);
-          }
-        });
+    commandsByCodes.forEach((codes, commands) -> {
+      for (String command : commands.split(", ", -1)) {
+        inverse.put(command, codes);
+      }
+    });
     return inverse;
   }
 }

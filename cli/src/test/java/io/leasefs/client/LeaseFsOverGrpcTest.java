@@ -65,16 +65,15 @@ class LeaseFsOverGrpcTest {
     try (RecordAppender appender = files.recordAppender("/log")) {
       for (int t = 0; t < 4; t++) {
         Thread thread =
-            new Thread(
-                () -> {
-                  for (int i = 0; i < 500; i++) {
-                    CompletableFuture<AppendResult> result =
-                        appender.appendAsync(ByteBuffer.wrap(new byte[100]));
-                    synchronized (results) {
-                      results.add(result);
-                    }
-                  }
-                });
+            new Thread(() -> {
+              for (int i = 0; i < 500; i++) {
+                CompletableFuture<AppendResult> result =
+                    appender.appendAsync(ByteBuffer.wrap(new byte[100]));
+                synchronized (results) {
+                  results.add(result);
+                }
+              }
+            });
         threads.add(thread);
         thread.start();
       }

@@ -148,14 +148,13 @@ public final class BulkWriter implements AutoCloseable {
   }
 
   private void deliver(Pending put, Runnable complete) {
-    callbacks.execute(
-        () -> {
-          permits.release(put.length);
-          put.started.complete(true);
-          complete.run();
-          pending.remove(put);
-          put.finished.complete(true);
-        });
+    callbacks.execute(() -> {
+      permits.release(put.length);
+      put.started.complete(true);
+      complete.run();
+      pending.remove(put);
+      put.finished.complete(true);
+    });
   }
 
   /** Waits until the futures of all earlier puts have completed, successfully or not. */

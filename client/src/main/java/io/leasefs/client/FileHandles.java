@@ -117,9 +117,8 @@ public final class FileHandles {
     return table
         .find(file)
         .flatMap(OpenFile::pending)
-        .map(
-            pending ->
-                new PendingWrites(pending.end(), pending.writtenMillis(), pending.acknowledged()));
+        .map(pending ->
+            new PendingWrites(pending.end(), pending.writtenMillis(), pending.acknowledged()));
   }
 
   /** Calls the listener whenever buffered bytes are lost. It must not block. */

@@ -61,9 +61,8 @@ public final class History {
     all.sort(Version.OLDEST_FIRST.reversed());
     Set<Object> seen = new HashSet<>();
     return all.stream()
-        .filter(
-            version ->
-                version.isDirectory() || seen.add(version.fileKey()) || version.store().kept())
+        .filter(version ->
+            version.isDirectory() || seen.add(version.fileKey()) || version.store().kept())
         .map(History::describe)
         .toList();
   }
@@ -126,15 +125,14 @@ public final class History {
         .filter(version -> version.isWholeEntry() && version.store().own())
         .filter(version -> !version.store().kept())
         .sorted(Version.OLDEST_FIRST.reversed())
-        .map(
-            version ->
-                new TrashEntry(
-                    idOf(version),
-                    version.path().text(),
-                    version.isDirectory(),
-                    Instant.ofEpochMilli(version.store().untilMillis()),
-                    version.node().treeBytes(),
-                    version.node().treeEntries()))
+        .map(version ->
+            new TrashEntry(
+                idOf(version),
+                version.path().text(),
+                version.isDirectory(),
+                Instant.ofEpochMilli(version.store().untilMillis()),
+                version.node().treeBytes(),
+                version.node().treeEntries()))
         .toList();
   }
 

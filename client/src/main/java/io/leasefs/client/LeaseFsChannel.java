@@ -88,22 +88,21 @@ public final class LeaseFsChannel implements SeekableByteChannel {
    */
   public synchronized int write(ByteBuffer source, long offset) throws IOException {
     requireNotNegative(offset);
-    return checked(
-        () -> {
-          int written = 0;
-          while (source.hasRemaining()) {
-            // A frame can outlive this call, so it must not share the caller's memory.
-            byte[] copy = new byte[Math.min(source.remaining(), Frame.MAX_PAYLOAD)];
-            source.get(source.position(), copy);
-            long startNanos = meter.beginCall();
-            AsyncEditor.Part part = await(editor.write(offset + written, ByteBuffer.wrap(copy)));
-            meter.endCall(startNanos, editor.path().text(), 0, part.bytes());
-            lastWrite = part.place();
-            source.position(source.position() + part.bytes());
-            written += part.bytes();
-          }
-          return written;
-        });
+    return checked(() -> {
+      int written = 0;
+      while (source.hasRemaining()) {
+        // A frame can outlive this call, so it must not share the caller's memory.
+        byte[] copy = new byte[Math.min(source.remaining(), Frame.MAX_PAYLOAD)];
+        source.get(source.position(), copy);
+        long startNanos = meter.beginCall();
+        AsyncEditor.Part part = await(editor.write(offset + written, ByteBuffer.wrap(copy)));
+        meter.endCall(startNanos, editor.path().text(), 0, part.bytes());
+        lastWrite = part.place();
+        source.position(source.position() + part.bytes());
+        written += part.bytes();
+      }
+      return written;
+    });
   }
 
   /**

@@ -127,12 +127,11 @@ public final class RecordAppender implements AutoCloseable {
     Consumer<Runnable> deliver =
         completion -> {
           underWay.arriveAndDeregister();
-          completer.execute(
-              () -> {
-                permits.release(length);
-                completion.run();
-                undelivered.remove(result);
-              });
+          completer.execute(() -> {
+            permits.release(length);
+            completion.run();
+            undelivered.remove(result);
+          });
         };
     Futures.onDone(
         written,

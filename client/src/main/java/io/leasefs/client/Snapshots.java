@@ -192,13 +192,12 @@ public final class Snapshots {
   public Optional<ScheduleStatus> schedule(String directory) {
     FilePath path = FilePath.parse(directory);
     return Tolerated.ifSupported(() -> schedulesInPages(path, false).stream().findFirst())
-        .orElseGet(
-            () -> {
-              FilePath own = masters.ask("stat " + path, master -> master.stat(path)).path();
-              return schedulesAtOnce(path).stream()
-                  .filter(status -> status.directory().equals(own))
-                  .findFirst();
-            });
+        .orElseGet(() -> {
+          FilePath own = masters.ask("stat " + path, master -> master.stat(path)).path();
+          return schedulesAtOnce(path).stream()
+              .filter(status -> status.directory().equals(own))
+              .findFirst();
+        });
   }
 
   private List<ScheduleStatus> schedulesInPages(FilePath path, boolean recursive) {

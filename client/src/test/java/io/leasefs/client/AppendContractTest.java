@@ -58,14 +58,13 @@ class AppendContractTest extends ClientFixture {
   void callbackCanJoinAppendsExceedTheWindowAndClose() throws Exception {
     CompletableFuture<?> done =
         appendByte()
-            .thenRun(
-                () -> {
-                  assertThat(appendByte().join().fileOffset()).isEqualTo(1);
-                  for (int i = 0; i < 5000; i++) {
-                    Futures.ignore(appendByte());
-                  }
-                  fs.close();
-                });
+            .thenRun(() -> {
+              assertThat(appendByte().join().fileOffset()).isEqualTo(1);
+              for (int i = 0; i < 5000; i++) {
+                Futures.ignore(appendByte());
+              }
+              fs.close();
+            });
     release.run();
     done.get();
     assertThat(read("/log")).hasSize(5002);

@@ -328,15 +328,14 @@ class FileReaderTest {
     try (FileReader reader = open()) {
       int before = master.layouts.get();
       Thread heal =
-          new Thread(
-              () -> {
-                while (master.layouts.get() == before) {
-                  Thread.onSpinWait();
-                }
-                for (Holder holder : holders) {
-                  holder.failure = Optional.empty();
-                }
-              });
+          new Thread(() -> {
+            while (master.layouts.get() == before) {
+              Thread.onSpinWait();
+            }
+            for (Holder holder : holders) {
+              holder.failure = Optional.empty();
+            }
+          });
       heal.start();
       assertThat(reader.read(0, ByteBuffer.allocate(1000))).isEqualTo(1000);
       assertThat(master.layouts.get()).isGreaterThan(before);

@@ -270,15 +270,14 @@ class LeaseFsTest {
     network.chunkServers.put(Layouts.address(1).toString(), new SilentChunkServer());
     AtomicReference<LeaseFsException> told = new AtomicReference<>();
     Thread flusher =
-        new Thread(
-            () -> {
-              try {
-                writer.write(1);
-                writer.flush();
-              } catch (LeaseFsException closed) {
-                told.set(closed);
-              }
-            });
+        new Thread(() -> {
+          try {
+            writer.write(1);
+            writer.flush();
+          } catch (LeaseFsException closed) {
+            told.set(closed);
+          }
+        });
     flusher.start();
     while (flusher.getState() != Thread.State.WAITING) {
       Thread.onSpinWait();

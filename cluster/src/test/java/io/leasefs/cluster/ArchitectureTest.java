@@ -331,10 +331,9 @@ class ArchitectureTest {
             Operation.RemoveStripe.class);
     return type.getConstructorCallsFromSelf().stream()
         .map(call -> call.getTargetOwner())
-        .anyMatch(
-            made ->
-                !made.equals(type)
-                    && (removals.test(made) || made.isEquivalentTo(Operation.AddStripe.class)));
+        .anyMatch(made ->
+            !made.equals(type)
+                && (removals.test(made) || made.isEquivalentTo(Operation.AddStripe.class)));
   }
 
   private static boolean givesOutASharedPart(JavaMember member) {

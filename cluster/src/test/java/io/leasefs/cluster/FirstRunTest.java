@@ -21,12 +21,12 @@ class FirstRunTest {
         Files.writeString(
             bin.resolve("mvn"),
             """
-        #!/bin/sh
-        echo '[INFO] Building leasefs-proto 0.6.0       [2/13]'
-        echo '[INFO] Building jar: proto.jar'
-        echo '[ERROR] No space left on device'
-        exit 1
-        """);
+            #!/bin/sh
+            echo '[INFO] Building leasefs-proto 0.6.0       [2/13]'
+            echo '[INFO] Building jar: proto.jar'
+            echo '[ERROR] No space left on device'
+            exit 1
+            """);
     assertThat(maven.toFile().setExecutable(true)).isTrue();
     ProcessBuilder builder = new ProcessBuilder("bash", bin + "/leasefs", "version");
     builder.environment().remove("LEASEFS_NO_BUILD");

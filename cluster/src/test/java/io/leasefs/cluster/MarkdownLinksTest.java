@@ -114,14 +114,13 @@ class MarkdownLinksTest {
   private List<String> brokenLinks(Path root) throws IOException {
     readPages(root);
     List<String> broken = new ArrayList<>();
-    pages.forEach(
-        (file, page) -> {
-          for (String link : page.links) {
-            if (!resolves(file, URI.create(link))) {
-              broken.add(root.relativize(file) + ": " + link);
-            }
-          }
-        });
+    pages.forEach((file, page) -> {
+      for (String link : page.links) {
+        if (!resolves(file, URI.create(link))) {
+          broken.add(root.relativize(file) + ": " + link);
+        }
+      }
+    });
     return broken;
   }
 

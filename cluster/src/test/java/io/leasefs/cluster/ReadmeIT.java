@@ -106,13 +106,12 @@ class ReadmeIT {
             .as("%s%nprinted:%n%s", step.where(), printed)
             .isEmpty();
       }
-      EXPECTED.forEach(
-          (beginning, check) -> {
-            if (step.command().startsWith(beginning)) {
-              met.add(beginning);
-              check.accept(answer);
-            }
-          });
+      EXPECTED.forEach((beginning, check) -> {
+        if (step.command().startsWith(beginning)) {
+          met.add(beginning);
+          check.accept(answer);
+        }
+      });
     }
     assertThat(met).as("commands on the page").containsAll(EXPECTED.keySet());
     assertThat(complaints).doesNotContain("\tat ").doesNotContain("Exception");

@@ -79,12 +79,11 @@ final class UpgradeLoad {
   }
 
   public static void main(String[] arguments) throws Exception {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          System.err.println(Instant.now() + " " + thread.getName() + " failed:");
-          failure.printStackTrace();
-          Runtime.getRuntime().halt(1);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      System.err.println(Instant.now() + " " + thread.getName() + " failed:");
+      failure.printStackTrace();
+      Runtime.getRuntime().halt(1);
+    });
     new Random(1).nextBytes(PATTERN);
     LeaseFsConfig config = LeaseFsConfig.of(arguments[1]);
     if (arguments.length > 2) {

@@ -125,11 +125,10 @@ final class ClientLanes {
   private void end(Key key, ClusterEvent event, boolean expired) {
     Optional<Long> now = Optional.of(event.wallMillis());
     open(key)
-        .ifPresent(
-            bar ->
-                set(
-                    key,
-                    new Bar(bar.holder(), bar.client(), bar.from(), bar.recalled(), now, expired)));
+        .ifPresent(bar ->
+            set(
+                key,
+                new Bar(bar.holder(), bar.client(), bar.from(), bar.recalled(), now, expired)));
   }
 
   private Optional<Bar> open(Key key) {

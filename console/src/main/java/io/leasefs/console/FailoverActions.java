@@ -125,10 +125,9 @@ final class FailoverActions implements AutoCloseable {
     return await(leader.admin().nodes()).stream()
         .filter(node -> primary.equals(Optional.of(node.server())))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.BUSY, path + " has no live primary", "wait for the failover"));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.BUSY, path + " has no live primary", "wait for the failover"));
   }
 
   private Optional<SampleWriter> running() {

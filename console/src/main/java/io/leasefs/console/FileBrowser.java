@@ -74,11 +74,10 @@ final class FileBrowser {
     return new Page(
         Entry.of(status, sizes.of(status), Optional.empty()),
         found.entries().stream()
-            .map(
-                file ->
-                    file.folder()
-                        ? Entry.of(file, sizes.of(file), quotas.of(client, file.path()))
-                        : Entry.of(file))
+            .map(file ->
+                file.folder()
+                    ? Entry.of(file, sizes.of(file), quotas.of(client, file.path()))
+                    : Entry.of(file))
             .toList(),
         List.of(),
         quotas.applyingTo(client, status.path()),

@@ -112,14 +112,13 @@ final class History implements AutoCloseable {
   private CompletableFuture<Samples.Reading> read(NodeStatus node, String cluster) {
     return new StatisticsRpcs(leader.chunkServer(node, cluster).calls())
         .statistics()
-        .handle(
-            (statistics, _) ->
-                new Samples.Reading(
-                    node.server(),
-                    node.incarnation(),
-                    node.freeBytes(),
-                    node.totalBytes(),
-                    Optional.ofNullable(statistics)));
+        .handle((statistics, _) ->
+            new Samples.Reading(
+                node.server(),
+                node.incarnation(),
+                node.freeBytes(),
+                node.totalBytes(),
+                Optional.ofNullable(statistics)));
   }
 
   @Override

@@ -76,28 +76,26 @@ record Lane(FilePath path, List<Bar> bars, List<Gap> gaps) {
 
   private static Optional<Gap> gapBetween(Tenure before, Tenure after) {
     return LeaseHistory.outage(before, after)
-        .map(
-            outage ->
-                new Gap(
-                    outage.fromMillis(),
-                    Optional.of(outage.toMillis()),
-                    before.holder(),
-                    Optional.of(after.holder()),
-                    before.chunk().equals(after.chunk()),
-                    before.lostMillis().isPresent()));
+        .map(outage ->
+            new Gap(
+                outage.fromMillis(),
+                Optional.of(outage.toMillis()),
+                before.holder(),
+                Optional.of(after.holder()),
+                before.chunk().equals(after.chunk()),
+                before.lostMillis().isPresent()));
   }
 
   private static Optional<Gap> gapAfter(Tenure last) {
     return LeaseHistory.interruptedSince(last)
-        .map(
-            from ->
-                new Gap(
-                    from,
-                    Optional.empty(),
-                    last.holder(),
-                    Optional.empty(),
-                    true,
-                    last.lostMillis().isPresent()));
+        .map(from ->
+            new Gap(
+                from,
+                Optional.empty(),
+                last.holder(),
+                Optional.empty(),
+                true,
+                last.lostMillis().isPresent()));
   }
 
   /** Present for a lease that is still held or that ran its full time. */
@@ -110,11 +108,10 @@ record Lane(FilePath path, List<Bar> bars, List<Gap> gaps) {
         .heardMillis()
         .or(() -> renewals.last(tenure.holder(), tenure.lostMillis().orElse(now)))
         .filter(heard -> heard >= tenure.fromMillis() - terms.evidenceNanos() / 1_000_000)
-        .map(
-            heard ->
-                new Expiry(
-                    heard + terms.holderEnd(0) / 1_000_000,
-                    heard + terms.grantorValidityNanos() / 1_000_000))
+        .map(heard ->
+            new Expiry(
+                heard + terms.holderEnd(0) / 1_000_000,
+                heard + terms.grantorValidityNanos() / 1_000_000))
         .filter(expiry -> expiry.holder() <= tenure.endMillis().orElse(Long.MAX_VALUE));
   }
 }

@@ -37,12 +37,11 @@ final class PausedSurveys {
           all.stream()
               .filter(one -> one.user.equals(user))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new LeaseFsException(
-                          ErrorCode.BUSY,
-                          "the console is making " + MAX_SURVEYS + " reports for other users",
-                          "try again, or run 'leasefs df --report'")));
+              .orElseThrow(() ->
+                  new LeaseFsException(
+                      ErrorCode.BUSY,
+                      "the console is making " + MAX_SURVEYS + " reports for other users",
+                      "try again, or run 'leasefs df --report'")));
     }
     String cursor = Long.toString(++lastCursor);
     all.add(new Paused(cursor, user, survey, nanos.getAsLong()));
@@ -55,12 +54,11 @@ final class PausedSurveys {
         all.stream()
             .filter(one -> one.cursor.equals(cursor) && one.user.equals(user))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.NOT_FOUND,
-                        "the master no longer has this unfinished report",
-                        "refresh the page"));
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.NOT_FOUND,
+                    "the master no longer has this unfinished report",
+                    "refresh the page"));
     all.remove(found);
     return found.survey;
   }

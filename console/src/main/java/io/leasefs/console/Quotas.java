@@ -26,18 +26,16 @@ final class Quotas {
   Optional<Limit> of(LeaseFs user, FilePath directory) {
     return Leader.visible(() -> Leader.await(leader.files().quota(directory)))
         .filter(use -> !use.quota().equals(Quota.NONE))
-        .flatMap(
-            use ->
-                Leader.visible(
-                    () -> {
-                      user.checkAccess(directory.text(), FileMode.READ | FileMode.EXECUTE);
-                      return new Limit(
-                          directory,
-                          use.quota().maxBytes(),
-                          use.usedBytes(),
-                          use.quota().maxFiles(),
-                          use.usedFiles());
-                    }));
+        .flatMap(use ->
+            Leader.visible(() -> {
+              user.checkAccess(directory.text(), FileMode.READ | FileMode.EXECUTE);
+              return new Limit(
+                  directory,
+                  use.quota().maxBytes(),
+                  use.usedBytes(),
+                  use.quota().maxFiles(),
+                  use.usedFiles());
+            }));
   }
 
   /** The quotas of a directory and of those above it, innermost first. */

@@ -93,10 +93,9 @@ final class Timeline {
     MasterApi files = leader.files();
     return Leader.find(files.stat(path))
         .filter(file -> !file.folder())
-        .flatMap(
-            file ->
-                Leader.find(
-                    files.layout(path, Math.max(0, file.chunkCount() - FILE_CHUNKS), FILE_CHUNKS)));
+        .flatMap(file ->
+            Leader.find(
+                files.layout(path, Math.max(0, file.chunkCount() - FILE_CHUNKS), FILE_CHUNKS)));
   }
 
   /** A lease that was granted before the history begins is shown as held from time 0. */
@@ -106,19 +105,18 @@ final class Timeline {
       return recorded;
     }
     return chunk.lease().stream()
-        .map(
-            lease ->
-                new Tenure(
-                    lease.chunk(),
-                    lease.holder(),
-                    lease.version(),
-                    0,
-                    Optional.empty(),
-                    "",
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty()))
+        .map(lease ->
+            new Tenure(
+                lease.chunk(),
+                lease.holder(),
+                lease.version(),
+                0,
+                Optional.empty(),
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()))
         .toList();
   }
 }

@@ -72,20 +72,18 @@ final class TrashBrowser {
     // The versions leave out equal files, and the entries of a directory include all below it.
     List<TrashEntry> found =
         client.history().versions(path.text()).stream()
-            .filter(
-                one ->
-                    one.source() == FileVersion.Source.TRASH
-                        && one.status().id().toString().equals(id)
-                        && one.until().filter(isThen).isPresent())
-            .map(
-                one ->
-                    new TrashEntry(
-                        one.id(),
-                        path.text(),
-                        one.status().isDirectory(),
-                        one.until().orElseThrow(),
-                        0,
-                        0))
+            .filter(one ->
+                one.source() == FileVersion.Source.TRASH
+                    && one.status().id().toString().equals(id)
+                    && one.until().filter(isThen).isPresent())
+            .map(one ->
+                new TrashEntry(
+                    one.id(),
+                    path.text(),
+                    one.status().isDirectory(),
+                    one.until().orElseThrow(),
+                    0,
+                    0))
             .toList();
     if (found.isEmpty()) {
       found =

@@ -143,9 +143,8 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
     long largest =
         directories.stream()
             .filter(version -> version.source() != FileVersion.Source.TRASH)
-            .flatMap(
-                version ->
-                    Leader.visible(() -> client.usage(version.status().path().text())).stream())
+            .flatMap(version ->
+                Leader.visible(() -> client.usage(version.status().path().text())).stream())
             .mapToLong(usage -> usage.files() + usage.folders())
             .max()
             .orElse(0);

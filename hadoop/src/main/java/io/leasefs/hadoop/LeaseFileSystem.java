@@ -238,15 +238,14 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
       Path path, OpenFileParameters parameters) throws IOException {
     Long splitEnd = Longs.tryParse(parameters.getOptions().get(SPLIT_END_OPTION, ""));
     return super.openFileWithOptions(path, parameters)
-        .thenApply(
-            in -> {
-              if (splitEnd != null
-                  && splitEnd >= 0
-                  && in.getWrappedStream() instanceof HadoopInputStream own) {
-                own.splitEndsAt(splitEnd);
-              }
-              return in;
-            });
+        .thenApply(in -> {
+          if (splitEnd != null
+              && splitEnd >= 0
+              && in.getWrappedStream() instanceof HadoopInputStream own) {
+            own.splitEndsAt(splitEnd);
+          }
+          return in;
+        });
   }
 
   private FSDataInputStream input(FileReader reader) {
@@ -416,11 +415,10 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   public boolean truncate(Path path, long length) throws IOException {
     String name = absolute(path);
     try {
-      return PendingCloses.retry(
-          () -> {
-            write().truncate(name, length);
-            return true;
-          });
+      return PendingCloses.retry(() -> {
+        write().truncate(name, length);
+        return true;
+      });
     } catch (LeaseFsException failure) {
       Failures.throwIfIllegalArgument(failure);
       throw Failures.ofEntry(name, failure);

@@ -90,10 +90,9 @@ final class Settings {
 
   private Path pemFile(String name) throws IOException {
     return parse(key(name), text -> Path.of(text))
-        .orElseThrow(
-            () ->
-                new IOException(
-                    key(name) + " is not set; secure mode needs tls.cert, tls.key and tls.ca"));
+        .orElseThrow(() ->
+            new IOException(
+                key(name) + " is not set; secure mode needs tls.cert, tls.key and tls.ca"));
   }
 
   private <T> T apply(T base, String name, BiFunction<T, String, T> change) throws IOException {

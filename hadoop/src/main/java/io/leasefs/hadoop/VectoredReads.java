@@ -43,19 +43,18 @@ final class VectoredReads {
       ByteBuffer buffer = allocate.apply(range.getLength()).clear().limit(range.getLength());
       CompletableFuture<ByteBuffer> data = new CompletableFuture<>();
       range.setData(data);
-      POOL.execute(
-          () -> {
-            try {
-              source.fill(range.getOffset(), buffer);
-              data.complete(buffer.flip());
-            } catch (Throwable failure) {
-              try {
-                release.accept(buffer);
-              } finally {
-                data.completeExceptionally(failure);
-              }
-            }
-          });
+      POOL.execute(() -> {
+        try {
+          source.fill(range.getOffset(), buffer);
+          data.complete(buffer.flip());
+        } catch (Throwable failure) {
+          try {
+            release.accept(buffer);
+          } finally {
+            data.completeExceptionally(failure);
+          }
+        }
+      });
     }
   }
 

@@ -211,11 +211,10 @@ public final class MasterMain {
   private static void stopIfReplacedByRestore(
       ServerProcess process, ServerId self, MasterGroup group) {
     AtomicBoolean stopping = new AtomicBoolean();
-    process.monitor(
-        () ->
-            FormerMasters.refusal(self, group.api(Endpoints::internal).list().join())
-                .filter(_ -> !stopping.getAndSet(true))
-                .ifPresent(process::refuse));
+    process.monitor(() ->
+        FormerMasters.refusal(self, group.api(Endpoints::internal).list().join())
+            .filter(_ -> !stopping.getAndSet(true))
+            .ifPresent(process::refuse));
   }
 
   private static void checkReachability(Config config, MasterConfig mine, RatisSettings raft) {
@@ -321,14 +320,12 @@ public final class MasterMain {
     process.onStop("timers", timers);
     process.onStop("control", control);
     HeapLimit heap =
-        HeapLimit.ofThisJvm(
-            () ->
-                state.read(
-                    view ->
-                        view.inodeCount()
-                            + view.chunkCount()
-                            + view.trashCount()
-                            + view.oldVersionCount()));
+        HeapLimit.ofThisJvm(() ->
+            state.read(view ->
+                view.inodeCount()
+                    + view.chunkCount()
+                    + view.trashCount()
+                    + view.oldVersionCount()));
     return new Master(
         settings,
         clock,
@@ -341,12 +338,11 @@ public final class MasterMain {
         heap,
         process
             .tls()
-            .map(
-                _ ->
-                    new TokenSigner(
-                        process.config().get(MasterConfig.TOKEN_TTL).toNanos(),
-                        new SecureRandomSource(),
-                        clock::nanos)));
+            .map(_ ->
+                new TokenSigner(
+                    process.config().get(MasterConfig.TOKEN_TTL).toNanos(),
+                    new SecureRandomSource(),
+                    clock::nanos)));
   }
 
   /**
@@ -357,10 +353,9 @@ public final class MasterMain {
   }
 
   private static Map<ServerId, Endpoints> registered(ReplicatedState state) {
-    return state.read(
-        view ->
-            view.servers().stream()
-                .collect(Collectors.toMap(ServerEntry::server, ServerEntry::endpoints)));
+    return state.read(view ->
+        view.servers().stream()
+            .collect(Collectors.toMap(ServerEntry::server, ServerEntry::endpoints)));
   }
 
   private static Endpoints listen(
@@ -420,9 +415,8 @@ public final class MasterMain {
           boolean serving = master.role().ready() && master.rollback().isEmpty();
           state
               .read(view -> view.clusterId())
-              .ifPresent(
-                  cluster ->
-                      schedule.tick(Instant.ofEpochMilli(clock.wallMillis()), cluster, serving));
+              .ifPresent(cluster ->
+                  schedule.tick(Instant.ofEpochMilli(clock.wallMillis()), cluster, serving));
         };
     ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(
@@ -471,9 +465,8 @@ public final class MasterMain {
             () -> master.role().leading(),
             clock::wallMillis,
             () ->
-                state.read(
-                    view ->
-                        view.servers().stream().mapToLong(one -> view.bytesAt(one.server())).sum()),
+                state.read(view ->
+                    view.servers().stream().mapToLong(one -> view.bytesAt(one.server())).sum()),
             () -> state.read(view -> view.usageWithOpenChunks(FilePath.ROOT)),
             mine.terms(),
             process.config().get(ServerKeys.ALLOW_FAULTS),

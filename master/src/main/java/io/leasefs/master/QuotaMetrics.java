@@ -52,18 +52,16 @@ final class QuotaMetrics {
 
   private void publish(List<QuotaFill> fills) {
     Map<Tags, Double> now = new HashMap<>();
-    fills.forEach(
-        fill ->
-            now.put(
-                Tags.of("directory", fill.directory().toString(), "limit", fill.limit()),
-                fill.ratio()));
+    fills.forEach(fill ->
+        now.put(
+            Tags.of("directory", fill.directory().toString(), "limit", fill.limit()),
+            fill.ratio()));
     ratios = now;
     // A series that stays is not registered anew, because a scrape could miss it meanwhile.
     gauge.register(
         now.keySet().stream()
-            .<MultiGauge.Row<?>>map(
-                tags ->
-                    MultiGauge.Row.of(tags, this, own -> own.ratios.getOrDefault(tags, Double.NaN)))
+            .<MultiGauge.Row<?>>map(tags ->
+                MultiGauge.Row.of(tags, this, own -> own.ratios.getOrDefault(tags, Double.NaN)))
             .toList());
     fullest = List.of();
     after = BEFORE_ROOT;

@@ -109,9 +109,8 @@ final class Ancestors {
     this.unmatched =
         ofSource.stream()
             .filter(one -> Access.of(one).keepsUsersOut())
-            .filter(
-                one ->
-                    ofStandby.stream().noneMatch(it -> Access.of(it).isAsStrictAs(Access.of(one))))
+            .filter(one ->
+                ofStandby.stream().noneMatch(it -> Access.of(it).isAsStrictAs(Access.of(one))))
             .toList();
     this.missing = above(standby.directory()).stream().skip(ofStandby.size()).toList();
   }
@@ -162,11 +161,10 @@ final class Ancestors {
     int mode = access.isPresent() ? PRIVATE_MODE : DEFAULT_MODE;
     return standby
         .change((master, id) -> master.mkdir(id, parent, true, mode))
-        .thenCompose(
-            created ->
-                access
-                    .map(it -> it.replacingAclOf(created).giveTo(standby, parent))
-                    .orElseGet(Async::done));
+        .thenCompose(created ->
+            access
+                .map(it -> it.replacingAclOf(created).giveTo(standby, parent))
+                .orElseGet(Async::done));
   }
 
   private static Access withoutSharedWrites(FileStatus original) {
@@ -205,11 +203,10 @@ final class Ancestors {
     }
     return asked
         .thenApply(_ -> found)
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND
-                    ? completedFuture(found)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND
+                ? completedFuture(found)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private static List<FilePath> above(FilePath directory) {

@@ -44,20 +44,18 @@ final class Async {
   static <T> CompletableFuture<Void> forEach(
       List<T> items, Function<T, CompletableFuture<?>> task) {
     Iterator<T> left = items.iterator();
-    return repeat(
-        () ->
-            left.hasNext() ? task.apply(left.next()).thenApply(_ -> true) : completedFuture(false));
+    return repeat(() ->
+        left.hasNext() ? task.apply(left.next()).thenApply(_ -> true) : completedFuture(false));
   }
 
   /** Treats a failure with one of these codes as success. */
   static CompletableFuture<Void> tolerate(CompletableFuture<?> request, ErrorCode... codes) {
     return request
         .thenAccept(_ -> {})
-        .exceptionallyCompose(
-            failure ->
-                List.of(codes).contains(Futures.failureOf(failure).code())
-                    ? done()
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            List.of(codes).contains(Futures.failureOf(failure).code())
+                ? done()
+                : failedFuture(failure));
   }
 
   /** Cleans up after the work, and returns the work's outcome even if the clean-up fails. */

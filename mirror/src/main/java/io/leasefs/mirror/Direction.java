@@ -70,17 +70,16 @@ record Direction(Side source, Side standby) {
     return source
         .site
         .askAdmin(AdminApi::status)
-        .thenCompose(
-            status -> {
-              if (status.featureLevel().filter(it -> it.has(SITE_LEASE_WITHDRAWAL)).isPresent()) {
-                return source.step(new MirrorStep.Restrict(0, List.of()));
-              }
-              attempt.notice(
-                  source.site
-                      + " keeps its site lease until a round is complete; if rounds fail, run"
-                      + " 'leasefs upgrade finalize' or 'leasefs mirror end' there");
-              return Async.done();
-            });
+        .thenCompose(status -> {
+          if (status.featureLevel().filter(it -> it.has(SITE_LEASE_WITHDRAWAL)).isPresent()) {
+            return source.step(new MirrorStep.Restrict(0, List.of()));
+          }
+          attempt.notice(
+              source.site
+                  + " keeps its site lease until a round is complete; if rounds fail, run"
+                  + " 'leasefs upgrade finalize' or 'leasefs mirror end' there");
+          return Async.done();
+        });
   }
 
   private CompletableFuture<Void> thaw(Attempt attempt) {

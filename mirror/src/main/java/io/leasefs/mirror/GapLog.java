@@ -39,25 +39,24 @@ final class GapLog {
   /** The job that sends this snapshot. A file that both sides have lost must not stop it. */
   CompletableFuture<TreeTransfer.Job> job(String snapshot, List<String> lost) {
     return UnreadableSearch.inSnapshot(source.site, snapshot)
-        .thenApply(
-            atSource -> {
-              Set<String> again = new TreeSet<>(lost);
-              atSource.all().forEach(again::remove);
-              again.addAll(standby.state().gaps());
-              // One round waits for a chunkserver that may only be restarting.
-              Set<String> unreadable = new TreeSet<>(atSource.waiting());
-              unreadable.retainAll(standby.state().gaps());
-              unreadable.addAll(atSource.lost());
-              return new TreeTransfer.Job(
-                  source.site.directory(),
-                  equalSnapshot(),
-                  snapshot,
-                  standby.site.directory(),
-                  List.copyOf(again),
-                  standby.state().progress().pinned().stream().findFirst(),
-                  base(lost),
-                  unreadable);
-            });
+        .thenApply(atSource -> {
+          Set<String> again = new TreeSet<>(lost);
+          atSource.all().forEach(again::remove);
+          again.addAll(standby.state().gaps());
+          // One round waits for a chunkserver that may only be restarting.
+          Set<String> unreadable = new TreeSet<>(atSource.waiting());
+          unreadable.retainAll(standby.state().gaps());
+          unreadable.addAll(atSource.lost());
+          return new TreeTransfer.Job(
+              source.site.directory(),
+              equalSnapshot(),
+              snapshot,
+              standby.site.directory(),
+              List.copyOf(again),
+              standby.state().progress().pinned().stream().findFirst(),
+              base(lost),
+              unreadable);
+        });
   }
 
   /**
@@ -84,13 +83,11 @@ final class GapLog {
     return source
         .state()
         .lastRound()
-        .flatMap(
-            sent ->
-                standby
-                    .state()
-                    .lastRound()
-                    .map(
-                        copy -> new TreeTransfer.Base(sent.snapshot(), copy.snapshot(), unusable)));
+        .flatMap(sent ->
+            standby
+                .state()
+                .lastRound()
+                .map(copy -> new TreeTransfer.Base(sent.snapshot(), copy.snapshot(), unusable)));
   }
 
   /** Call it before a round is logged. Fails if the standby's cluster cannot log gaps yet. */
@@ -102,16 +99,15 @@ final class GapLog {
     return standby
         .site
         .askAdmin(AdminApi::status)
-        .thenCompose(
-            status -> {
-              if (status.featureLevel().filter(level -> level.has(Feature.MIRROR_GAPS)).isEmpty()) {
-                throw new LeaseFsException(
-                    ErrorCode.CORRUPT,
-                    source.site + ": cannot read " + skipped.getFirst(),
-                    "repair or delete it; after 'leasefs upgrade finalize' at the standby, rounds continue without such files");
-              }
-              return set(standby, List.copyOf(all));
-            });
+        .thenCompose(status -> {
+          if (status.featureLevel().filter(level -> level.has(Feature.MIRROR_GAPS)).isEmpty()) {
+            throw new LeaseFsException(
+                ErrorCode.CORRUPT,
+                source.site + ": cannot read " + skipped.getFirst(),
+                "repair or delete it; after 'leasefs upgrade finalize' at the standby, rounds continue without such files");
+          }
+          return set(standby, List.copyOf(all));
+        });
   }
 
   /** Call it after both sides have logged the round that skipped these files. */

@@ -67,11 +67,10 @@ public final class Mirror {
    * Fails if the directories cannot be mirrored, or if the mirror is ended or a side is restored.
    */
   public CompletableFuture<Void> run(Site source, Site standby) {
-    return Async.repeat(
-            () ->
-                serve(source, standby)
-                    .thenApply(_ -> false)
-                    .exceptionallyCompose(failure -> pause(source, Futures.failureOf(failure))))
+    return Async.repeat(() ->
+            serve(source, standby)
+                .thenApply(_ -> false)
+                .exceptionallyCompose(failure -> pause(source, Futures.failureOf(failure))))
         .exceptionallyCompose(failure -> stopped ? Async.done() : failedFuture(failure))
         .whenComplete((_, _) -> stop());
   }
@@ -139,9 +138,8 @@ public final class Mirror {
   /** Asks the procedure to end, from any thread. Its future completes when its lock is free. */
   public void stop() {
     stopped = true;
-    current.ifPresent(
-        attempt ->
-            attempt.abort(new LeaseFsException(ErrorCode.INTERNAL, "the mirror was stopped")));
+    current.ifPresent(attempt ->
+        attempt.abort(new LeaseFsException(ErrorCode.INTERNAL, "the mirror was stopped")));
   }
 
   private Attempt begin(Site site) {
@@ -161,11 +159,10 @@ public final class Mirror {
     Supplier<CompletableFuture<Void>> work =
         () ->
             connect(attempt, one, other, ifNew)
-                .thenCompose(
-                    rounds -> {
-                      connected = true;
-                      return rounds.repeat();
-                    });
+                .thenCompose(rounds -> {
+                  connected = true;
+                  return rounds.repeat();
+                });
     return MirrorLock.holding(attempt, one, other, MirrorLock.Use.SERVICE, work);
   }
 
@@ -211,10 +208,9 @@ public final class Mirror {
     return attempt
         .check()
         .thenCompose(_ -> Side.admit(one, states.first(), settings))
-        .thenCompose(
-            first ->
-                Side.admit(other, states.second(), settings)
-                    .thenCompose(second -> Direction.settle(attempt, first, second)));
+        .thenCompose(first ->
+            Side.admit(other, states.second(), settings)
+                .thenCompose(second -> Direction.settle(attempt, first, second)));
   }
 
   private CompletableFuture<Direction> switchTo(Attempt attempt, Direction direction, Site to) {
@@ -230,12 +226,10 @@ public final class Mirror {
     return rounds(attempt, direction)
         .catchUp()
         .thenCompose(gaps -> reportEnd(attempt, gaps))
-        .exceptionallyCompose(
-            failure -> {
-              attempt.notice(
-                  "the first round back failed: " + Futures.failureOf(failure).getMessage());
-              return Async.done();
-            });
+        .exceptionallyCompose(failure -> {
+          attempt.notice("the first round back failed: " + Futures.failureOf(failure).getMessage());
+          return Async.done();
+        });
   }
 
   /** Fails after the last report if the standby does not protect every file. */
@@ -256,12 +250,11 @@ public final class Mirror {
     var _ =
         watch
             .checkIfDue()
-            .thenRun(
-                () -> {
-                  whileAdmitted(direction, () -> reporter.report(direction.source(), attempt));
-                  whileAdmitted(direction, () -> reporter.report(direction.standby(), attempt));
-                  whileAdmitted(direction, watch::checkIfDue);
-                });
+            .thenRun(() -> {
+              whileAdmitted(direction, () -> reporter.report(direction.source(), attempt));
+              whileAdmitted(direction, () -> reporter.report(direction.standby(), attempt));
+              whileAdmitted(direction, watch::checkIfDue);
+            });
     whileAdmitted(direction, () -> lateTickets.grantIfMissing(direction.source()));
     return new Rounds(attempt, direction, reporter, lateTickets, stalls);
   }

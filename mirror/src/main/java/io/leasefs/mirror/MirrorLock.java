@@ -66,13 +66,12 @@ final class MirrorLock {
 
   private CompletableFuture<Void> acquire() {
     return holder()
-        .thenCompose(
-            holder -> {
-              holder
-                  .filter(lock -> use != Use.SWITCH && lock.token() != attempt.lockToken.get())
-                  .ifPresent(lock -> attempt.tell(new MirrorEvent.Waiting(describe(lock))));
-              return claim();
-            });
+        .thenCompose(holder -> {
+          holder
+              .filter(lock -> use != Use.SWITCH && lock.token() != attempt.lockToken.get())
+              .ifPresent(lock -> attempt.tell(new MirrorEvent.Waiting(describe(lock))));
+          return claim();
+        });
   }
 
   private static String describe(LockApi.LockStatus held) {
@@ -88,30 +87,27 @@ final class MirrorLock {
     Futures.ignore(claim.lost().thenAccept(this::lost));
     return (use == Use.SWITCH ? revokeServices(claim) : Async.done())
         .thenCompose(_ -> attempt.await(claim.granted(), () -> Futures.ignore(claim.release())))
-        .thenAccept(
-            token -> {
-              if (token == 0) {
-                throw new LeaseFsException(
-                    ErrorCode.FENCED,
-                    site + ": another mirror command is running",
-                    "stop it or let it finish; 'leasefs lock ls' in that cluster shows its host");
-              }
-              attempt.lockToken.set(token);
-            });
+        .thenAccept(token -> {
+          if (token == 0) {
+            throw new LeaseFsException(
+                ErrorCode.FENCED,
+                site + ": another mirror command is running",
+                "stop it or let it finish; 'leasefs lock ls' in that cluster shows its host");
+          }
+          attempt.lockToken.set(token);
+        });
   }
 
   /** A service that loses the lock queues again, behind this claim. */
   private CompletableFuture<Void> revokeServices(LockClaim claim) {
-    return attempt.until(
-        () ->
-            holder()
-                .thenCompose(
-                    holder ->
-                        holder
-                            .filter(lock -> lock.value().equals(Use.SERVICE.name()))
-                            .map(lock -> revoke(lock.token()))
-                            .orElseGet(Async::done))
-                .thenApply(_ -> claim.granted().isDone()));
+    return attempt.until(() ->
+        holder()
+            .thenCompose(holder ->
+                holder
+                    .filter(lock -> lock.value().equals(Use.SERVICE.name()))
+                    .map(lock -> revoke(lock.token()))
+                    .orElseGet(Async::done))
+            .thenApply(_ -> claim.granted().isDone()));
   }
 
   private CompletableFuture<Void> revoke(long token) {

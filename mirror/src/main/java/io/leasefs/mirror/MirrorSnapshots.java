@@ -51,10 +51,9 @@ final class MirrorSnapshots {
         locks
             .claim(readerLock(round.snapshot()), "", attempt.options.lockSettings(), 0)
             .granted()
-            .thenCompose(
-                token ->
-                    site.state()
-                        .thenApply(now -> token != 0 && now.lastRound().equals(Optional.of(round))))
+            .thenCompose(token ->
+                site.state()
+                    .thenApply(now -> token != 0 && now.lastRound().equals(Optional.of(round))))
             .thenCompose(held -> held ? work.get() : completedFuture(Optional.empty()));
     return Async.andFinally(result, locks::close);
   }
@@ -62,11 +61,10 @@ final class MirrorSnapshots {
   /** The number of snapshots that the mirror has taken, and may delete. */
   CompletableFuture<Long> count() {
     return list()
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(one -> NAME.matcher(one.name()).matches() && one.lockedMillis() == 0)
-                    .count());
+        .thenApply(all ->
+            all.stream()
+                .filter(one -> NAME.matcher(one.name()).matches() && one.lockedMillis() == 0)
+                .count());
   }
 
   String newName(long round) {
@@ -88,30 +86,28 @@ final class MirrorSnapshots {
   private CompletableFuture<Void> create(Attempt attempt, String name, int timeoutsLeft) {
     return site.change((master, id) -> master.createSnapshot(id, directory, name))
         .thenAccept(_ -> {})
-        .exceptionallyCompose(
-            failure ->
-                switch (Futures.failureOf(failure).code()) {
-                  case TIMED_OUT, OUTCOME_UNKNOWN ->
-                      unlessTaken(
-                          name,
-                          () ->
-                              timeoutsLeft > 1
-                                  ? attempt
-                                      .check()
-                                      .thenCompose(_ -> UnsealableFiles.requireNone(site))
-                                      .thenCompose(_ -> create(attempt, name, timeoutsLeft - 1))
-                                  : failedFuture(failure));
-                  case ALREADY_EXISTS -> unlessTaken(name, () -> failedFuture(failure));
-                  default -> failedFuture(failure);
-                });
+        .exceptionallyCompose(failure ->
+            switch (Futures.failureOf(failure).code()) {
+              case TIMED_OUT, OUTCOME_UNKNOWN ->
+                  unlessTaken(
+                      name,
+                      () ->
+                          timeoutsLeft > 1
+                              ? attempt
+                                  .check()
+                                  .thenCompose(_ -> UnsealableFiles.requireNone(site))
+                                  .thenCompose(_ -> create(attempt, name, timeoutsLeft - 1))
+                              : failedFuture(failure));
+              case ALREADY_EXISTS -> unlessTaken(name, () -> failedFuture(failure));
+              default -> failedFuture(failure);
+            });
   }
 
   /** Runs the step if the snapshot does not exist. Fails if the cluster does not answer. */
   private CompletableFuture<Void> unlessTaken(String name, Supplier<CompletableFuture<Void>> step) {
     return list()
-        .thenCompose(
-            all ->
-                all.stream().anyMatch(one -> one.name().equals(name)) ? Async.done() : step.get());
+        .thenCompose(all ->
+            all.stream().anyMatch(one -> one.name().equals(name)) ? Async.done() : step.get());
   }
 
   private CompletableFuture<List<SnapshotStatus>> list() {
@@ -127,16 +123,15 @@ final class MirrorSnapshots {
 
   CompletableFuture<Void> deleteExcept(List<String> used) {
     return list()
-        .thenCompose(
-            all -> {
-              CompletableFuture<Void> deleted = Async.done();
-              for (SnapshotStatus one : all) {
-                if (NAME.matcher(one.name()).matches() && !used.contains(one.name())) {
-                  deleted = deleted.thenCompose(_ -> deleteUnlessRead(one.name()));
-                }
-              }
-              return deleted;
-            });
+        .thenCompose(all -> {
+          CompletableFuture<Void> deleted = Async.done();
+          for (SnapshotStatus one : all) {
+            if (NAME.matcher(one.name()).matches() && !used.contains(one.name())) {
+              deleted = deleted.thenCompose(_ -> deleteUnlessRead(one.name()));
+            }
+          }
+          return deleted;
+        });
   }
 
   private CompletableFuture<Void> deleteUnlessRead(String name) {

@@ -95,12 +95,11 @@ final class Pairing {
     }
     return (ifNew == IfNew.REPLACE ? Async.done() : checkEmpty(other.site))
         .thenCompose(_ -> Ancestors.compare(one.site, other.site))
-        .thenCompose(
-            ancestors -> {
-              ancestors.check();
-              return pairSource(one, other.identity, settings)
-                  .thenCompose(source -> pairStandby(one, source, other.site, ancestors));
-            });
+        .thenCompose(ancestors -> {
+          ancestors.check();
+          return pairSource(one, other.identity, settings)
+              .thenCompose(source -> pairStandby(one, source, other.site, ancestors));
+        });
   }
 
   private static void checkPartners(Found one, Found other) {
@@ -155,16 +154,15 @@ final class Pairing {
     return Async.tolerate(
         standby
             .isEmpty()
-            .thenAccept(
-                empty -> {
-                  if (!empty) {
-                    throw new LeaseFsException(
-                        ErrorCode.NOT_EMPTY,
-                        standby + ": is not an empty directory, so it cannot become a standby",
-                        "check the order of the arguments; --once --replace saves its content"
-                            + " as a snapshot, and then overwrites it");
-                  }
-                }),
+            .thenAccept(empty -> {
+              if (!empty) {
+                throw new LeaseFsException(
+                    ErrorCode.NOT_EMPTY,
+                    standby + ": is not an empty directory, so it cannot become a standby",
+                    "check the order of the arguments; --once --replace saves its content"
+                        + " as a snapshot, and then overwrites it");
+              }
+            }),
         ErrorCode.NOT_FOUND);
   }
 
@@ -186,10 +184,9 @@ final class Pairing {
     CompletableFuture<FileStatus> found =
         ancestors
             .createMissing()
-            .thenCompose(
-                _ ->
-                    standby.change(
-                        (master, id) -> master.mkdir(id, directory, true, Access.PRIVATE.mode())));
+            .thenCompose(_ ->
+                standby.change(
+                    (master, id) -> master.mkdir(id, directory, true, Access.PRIVATE.mode())));
     // This comes before the pairing, because a mirror that is restarted after it skips this step.
     // The end of the first copy gives the directory the owner and mode of the source.
     CompletableFuture<Access> former =
@@ -207,11 +204,10 @@ final class Pairing {
                 .end(paired)
                 .thenCompose(_ -> former)
                 .thenCompose(access -> access.giveTo(standby, directory));
-    return both.exceptionallyCompose(
-        failure ->
-            Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL
-                ? afterRefusal(paired, standby, both, undo)
-                : both);
+    return both.exceptionallyCompose(failure ->
+        Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL
+            ? afterRefusal(paired, standby, both, undo)
+            : both);
   }
 
   /** Undoes the first steps, unless the cause is that a delayed request has paired the standby. */
@@ -222,10 +218,9 @@ final class Pairing {
       Supplier<CompletableFuture<Void>> undo) {
     return standby
         .status()
-        .thenCompose(
-            found ->
-                found.isPresent() && found.get().state().pair().equals(paired.pair())
-                    ? completedFuture(new States(paired, found.get().state()))
-                    : Async.andFinally(refused, undo::get));
+        .thenCompose(found ->
+            found.isPresent() && found.get().state().pair().equals(paired.pair())
+                ? completedFuture(new States(paired, found.get().state()))
+                : Async.andFinally(refused, undo::get));
   }
 }

@@ -34,11 +34,10 @@ final class Promotion {
   private CompletableFuture<State> run(int admissionsLeft) {
     return site.state()
         .thenCompose(this::from)
-        .exceptionallyCompose(
-            failure ->
-                admissionsLeft > 1 && wasFenced(Futures.failureOf(failure))
-                    ? run(admissionsLeft - 1)
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            admissionsLeft > 1 && wasFenced(Futures.failureOf(failure))
+                ? run(admissionsLeft - 1)
+                : failedFuture(failure));
   }
 
   private static boolean wasFenced(LeaseFsException failure) {
@@ -51,12 +50,9 @@ final class Promotion {
       return completedFuture(state);
     }
     return Side.admit(site, state, state.settings())
-        .thenCompose(
-            side ->
-                (side.state().role() == Role.FROZEN
-                        ? side.step(new MirrorStep.Thaw())
-                        : promote(side))
-                    .thenApply(_ -> side.state()));
+        .thenCompose(side ->
+            (side.state().role() == Role.FROZEN ? side.step(new MirrorStep.Thaw()) : promote(side))
+                .thenApply(_ -> side.state()));
   }
 
   private CompletableFuture<Void> promote(Side side) {

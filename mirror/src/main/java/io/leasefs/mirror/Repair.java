@@ -66,22 +66,20 @@ public final class Repair {
           "try again after that command, or after the mirror's next round");
     }
     return Pairing.find(source, standby, Pairing.IfNew.REFUSE, attempt.options.settings())
-        .thenCompose(
-            states -> {
-              checkRoles(states);
-              Round round = Verification.lastRound(standby, states.second());
-              return standby
-                  .snapshots()
-                  .reading(
-                      attempt,
-                      round,
-                      () -> repairFrom(round, states.first().pair()).thenApply(Optional::of));
-            })
-        .thenCompose(
-            result ->
-                result.isPresent()
-                    ? completedFuture(result.get())
-                    : attempt.sleep(PAUSE_NANOS).thenCompose(_ -> run(triesLeft - 1)));
+        .thenCompose(states -> {
+          checkRoles(states);
+          Round round = Verification.lastRound(standby, states.second());
+          return standby
+              .snapshots()
+              .reading(
+                  attempt,
+                  round,
+                  () -> repairFrom(round, states.first().pair()).thenApply(Optional::of));
+        })
+        .thenCompose(result ->
+            result.isPresent()
+                ? completedFuture(result.get())
+                : attempt.sleep(PAUSE_NANOS).thenCompose(_ -> run(triesLeft - 1)));
   }
 
   private void checkRoles(Pairing.States states) {
@@ -117,17 +115,16 @@ public final class Repair {
   private List<FileRepair.Damaged> byFile(Round round, Set<String> lostAtStandby) {
     FilePath root = SnapshotApi.path(standby.directory(), round.snapshot());
     Map<FileId, FileRepair.Damaged> files = new LinkedHashMap<>();
-    damaged.forEach(
-        (path, status) -> {
-          FileRepair.Damaged file =
-              files.computeIfAbsent(
-                  status.id(),
-                  _ -> new FileRepair.Damaged(status, new ArrayList<>(), new ArrayList<>()));
-          file.names().add(Site.below(source.directory(), path));
-          if (!lostAtStandby.contains(path)) {
-            file.copies().add(Site.below(root, path));
-          }
-        });
+    damaged.forEach((path, status) -> {
+      FileRepair.Damaged file =
+          files.computeIfAbsent(
+              status.id(),
+              _ -> new FileRepair.Damaged(status, new ArrayList<>(), new ArrayList<>()));
+      file.names().add(Site.below(source.directory(), path));
+      if (!lostAtStandby.contains(path)) {
+        file.copies().add(Site.below(root, path));
+      }
+    });
     return List.copyOf(files.values());
   }
 

@@ -113,14 +113,13 @@ final class Reporter {
   CompletableFuture<Void> report(Side side, Attempt attempt) {
     long token = side.state().token();
     return send(side, attempt)
-        .exceptionallyCompose(
-            thrown -> {
-              LeaseFsException failure = Futures.failureOf(thrown);
-              if (Attempt.fences(failure) && side.keepsToken(token)) {
-                attempt.abort(failure);
-              }
-              return Async.done();
-            });
+        .exceptionallyCompose(thrown -> {
+          LeaseFsException failure = Futures.failureOf(thrown);
+          if (Attempt.fences(failure) && side.keepsToken(token)) {
+            attempt.abort(failure);
+          }
+          return Async.done();
+        });
   }
 
   private CompletableFuture<Void> send(Side side, Attempt attempt) {

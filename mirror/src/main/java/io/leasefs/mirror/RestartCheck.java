@@ -49,9 +49,8 @@ final class RestartCheck {
 
   private CompletableFuture<Boolean> sourceHasChanged() {
     return source
-        .ask(
-            master ->
-                master.compareDirectories(source.directory(), snapshot, Optional.empty(), "", ""))
+        .ask(master ->
+            master.compareDirectories(source.directory(), snapshot, Optional.empty(), "", ""))
         .thenApply(page -> !page.pairs().isEmpty() || page.next().isPresent());
   }
 
@@ -67,25 +66,20 @@ final class RestartCheck {
 
   private CompletableFuture<Boolean> sourceHasShrunk(String directory) {
     return usage(Site.below(root, directory))
-        .thenCompose(
-            then ->
-                then.isEmpty() && !directory.isEmpty()
-                    ? sourceHasShrunk("")
-                    : usage(Site.below(source.directory(), directory))
-                        .thenApply(
-                            now ->
-                                now.isEmpty()
-                                    || then.isEmpty()
-                                    || isSmaller(now.get(), then.get())));
+        .thenCompose(then ->
+            then.isEmpty() && !directory.isEmpty()
+                ? sourceHasShrunk("")
+                : usage(Site.below(source.directory(), directory))
+                    .thenApply(now ->
+                        now.isEmpty() || then.isEmpty() || isSmaller(now.get(), then.get())));
   }
 
   private CompletableFuture<Optional<Usage>> usage(FilePath directory) {
     return find(directory)
-        .thenCompose(
-            found ->
-                found.isEmpty()
-                    ? completedFuture(Optional.empty())
-                    : source.ask(master -> master.usage(directory)).thenApply(Optional::of));
+        .thenCompose(found ->
+            found.isEmpty()
+                ? completedFuture(Optional.empty())
+                : source.ask(master -> master.usage(directory)).thenApply(Optional::of));
   }
 
   private static boolean isSmaller(Usage now, Usage then) {
@@ -96,15 +90,14 @@ final class RestartCheck {
   /** Whether a file that the snapshot cannot read has been deleted, replaced or repaired. */
   private CompletableFuture<Boolean> unreadableFileIsGone() {
     return UnreadableSearch.inSnapshot(source, snapshot)
-        .thenCompose(
-            then ->
-                then.all().isEmpty()
-                    ? completedFuture(false)
-                    : UnreadableSearch.inDirectory(source)
-                        .thenCombine(
-                            sourceHasChanged(),
-                            (now, changed) ->
-                                changed && !Set.copyOf(now.all()).containsAll(then.all())));
+        .thenCompose(then ->
+            then.all().isEmpty()
+                ? completedFuture(false)
+                : UnreadableSearch.inDirectory(source)
+                    .thenCombine(
+                        sourceHasChanged(),
+                        (now, changed) ->
+                            changed && !Set.copyOf(now.all()).containsAll(then.all())));
   }
 
   /** What the last round has lost is sent again anyway. A lost copy of this round is not. */

@@ -25,27 +25,25 @@ final class Rollback {
     StandbyProgress progress = StandbyProgress.of(standby.state());
     return standby
         .awaitDrained(attempt)
-        .thenCompose(
-            _ ->
-                switch (progress.stage()) {
-                  case IDLE -> Async.done();
-                  case DIVERGED -> keepChangesOfUsers().thenCompose(_ -> begin(progress));
-                  case SWITCHED, COPYING -> begin(progress);
-                  case ROLLING_BACK -> finish(progress);
-                });
+        .thenCompose(_ ->
+            switch (progress.stage()) {
+              case IDLE -> Async.done();
+              case DIVERGED -> keepChangesOfUsers().thenCompose(_ -> begin(progress));
+              case SWITCHED, COPYING -> begin(progress);
+              case ROLLING_BACK -> finish(progress);
+            });
   }
 
   /** Nothing writes to a diverged standby, so the snapshot of an earlier attempt is as good. */
   private CompletableFuture<Void> keepChangesOfUsers() {
     String name = "before-mirror-" + standby.state().epoch() + "-" + standby.state().pair();
     return site.isEmpty()
-        .thenCompose(
-            empty ->
-                empty
-                    ? Async.done()
-                    : new UnsealableFiles(attempt, site, /* ofUsers= */ true)
-                        .removeFor(() -> site.snapshots().create(attempt, name))
-                        .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
+        .thenCompose(empty ->
+            empty
+                ? Async.done()
+                : new UnsealableFiles(attempt, site, /* ofUsers= */ true)
+                    .removeFor(() -> site.snapshots().create(attempt, name))
+                    .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
   }
 
   private CompletableFuture<Void> begin(StandbyProgress before) {

@@ -125,20 +125,17 @@ final class Rounds {
         .map(failure -> restartHelps(progress, failure, stalls.isOverdue(attempt.now())))
         .orElseGet(
             () -> new RestartCheck(source, standby, progress.snapshot()).standbyHasLostWork())
-        .thenCompose(
-            restart -> {
-              if (restart) {
-                attempt.notice(
-                    "round "
-                        + number()
-                        + " makes no progress; starting it again from a new snapshot");
-                return Async.done();
-              }
-              return awaitRoom(progress)
-                  .thenCompose(_ -> standby.awaitDrained(attempt))
-                  .thenCompose(_ -> send(progress, new Start(attempt.now(), List.of())))
-                  .thenAccept(_ -> {});
-            });
+        .thenCompose(restart -> {
+          if (restart) {
+            attempt.notice(
+                "round " + number() + " makes no progress; starting it again from a new snapshot");
+            return Async.done();
+          }
+          return awaitRoom(progress)
+              .thenCompose(_ -> standby.awaitDrained(attempt))
+              .thenCompose(_ -> send(progress, new Start(attempt.now(), List.of())))
+              .thenAccept(_ -> {});
+        });
   }
 
   /** Each try would send again the files that do not fit, so it fails until the quota changes. */
@@ -150,11 +147,10 @@ final class Rounds {
     }
     return Async.tolerate(
         nearestQuota(new FilePath(path))
-            .thenCompose(
-                quota ->
-                    stalls.isWorthATry(quota, attempt.now())
-                        ? Async.done()
-                        : failedFuture(full.orElseThrow())),
+            .thenCompose(quota ->
+                stalls.isWorthATry(quota, attempt.now())
+                    ? Async.done()
+                    : failedFuture(full.orElseThrow())),
         ErrorCode.NOT_FOUND);
   }
 
@@ -163,16 +159,14 @@ final class Rounds {
     return standby
         .site
         .ask(master -> master.quota(path))
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.NOT_A_DIRECTORY
-                    ? nearestQuota(path.parent())
-                    : failedFuture(failure))
-        .thenCompose(
-            found ->
-                found.quota().equals(Quota.NONE) && !path.isRoot()
-                    ? nearestQuota(path.parent())
-                    : completedFuture(found));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code() == ErrorCode.NOT_A_DIRECTORY
+                ? nearestQuota(path.parent())
+                : failedFuture(failure))
+        .thenCompose(found ->
+            found.quota().equals(Quota.NONE) && !path.isRoot()
+                ? nearestQuota(path.parent())
+                : completedFuture(found));
   }
 
   /** Runs a new round, in place of any unfinished one. */
@@ -225,16 +219,13 @@ final class Rounds {
         new MirrorEvent.RoundStarted(source.site, standby.site, sent.snapshot(), sent.number()));
     return gapLog
         .lostFiles()
-        .thenCompose(
-            lost ->
-                gapLog
-                    .job(sent.snapshot(), lost)
-                    .thenCompose(job -> copy(job, progress))
-                    .thenCompose(transfer -> finish(sent, transfer, start))
-                    .thenApply(
-                        gaps ->
-                            new Outcome(
-                                gaps, !Set.copyOf(lost).containsAll(gaps.unreadable().lost()))));
+        .thenCompose(lost ->
+            gapLog
+                .job(sent.snapshot(), lost)
+                .thenCompose(job -> copy(job, progress))
+                .thenCompose(transfer -> finish(sent, transfer, start))
+                .thenApply(gaps ->
+                    new Outcome(gaps, !Set.copyOf(lost).containsAll(gaps.unreadable().lost()))));
   }
 
   private CompletableFuture<TreeTransfer> copy(TreeTransfer.Job job, StandbyProgress progress) {
@@ -252,15 +243,13 @@ final class Rounds {
             transfer::cancel)
         .thenRun(() -> requireSomeFile(transfer))
         .thenCompose(_ -> gapLog.add(transfer.skipped()))
-        .exceptionallyCompose(
-            thrown -> {
-              LeaseFsException failure = Futures.failureOf(thrown);
-              if (!attempt.isAborted()) {
-                stalls.failed(
-                    progress.snapshot(), failure, transfer.totals(), begun, attempt.now());
-              }
-              return Async.andFinally(failedFuture(failure), () -> freeDisks(failure));
-            })
+        .exceptionallyCompose(thrown -> {
+          LeaseFsException failure = Futures.failureOf(thrown);
+          if (!attempt.isAborted()) {
+            stalls.failed(progress.snapshot(), failure, transfer.totals(), begun, attempt.now());
+          }
+          return Async.andFinally(failedFuture(failure), () -> freeDisks(failure));
+        })
         .thenApply(_ -> transfer);
   }
 
@@ -283,25 +272,22 @@ final class Rounds {
 
   private CompletableFuture<Gaps> finish(Round sent, TreeTransfer transfer, Start start) {
     return snapshotStandby(sent)
-        .thenCompose(
-            received ->
-                UnreadableSearch.inSnapshot(standby.site, received.snapshot())
-                    .thenApply(
-                        unreadable -> new Gaps(transfer.skipped(), transfer.causes(), unreadable))
-                    .thenCompose(
-                        gaps ->
-                            reporter.announce(gaps, source, standby, attempt).thenApply(_ -> gaps))
-                    .thenCompose(
-                        gaps ->
-                            complete(
-                                    sent,
-                                    received,
-                                    gaps.isEmpty() ? start : new Start(start.nanos, List.of()))
-                                .thenCompose(_ -> gapLog.keepOnly(gaps.skipped()))
-                                .thenRun(() -> completed(sent, transfer.totals(), gaps, start))
-                                .thenCompose(_ -> source.deleteUnusedSnapshots())
-                                .thenCompose(_ -> standby.deleteUnusedSnapshots())
-                                .thenApply(_ -> gaps)));
+        .thenCompose(received ->
+            UnreadableSearch.inSnapshot(standby.site, received.snapshot())
+                .thenApply(
+                    unreadable -> new Gaps(transfer.skipped(), transfer.causes(), unreadable))
+                .thenCompose(
+                    gaps -> reporter.announce(gaps, source, standby, attempt).thenApply(_ -> gaps))
+                .thenCompose(gaps ->
+                    complete(
+                            sent,
+                            received,
+                            gaps.isEmpty() ? start : new Start(start.nanos, List.of()))
+                        .thenCompose(_ -> gapLog.keepOnly(gaps.skipped()))
+                        .thenRun(() -> completed(sent, transfer.totals(), gaps, start))
+                        .thenCompose(_ -> source.deleteUnusedSnapshots())
+                        .thenCompose(_ -> standby.deleteUnusedSnapshots())
+                        .thenApply(_ -> gaps)));
   }
 
   private CompletableFuture<Round> snapshotStandby(Round sent) {
@@ -318,13 +304,12 @@ final class Rounds {
     return (lease == 0 ? Async.done() : source.step(new MirrorStep.Restrict(lease, start.tickets)))
         .thenCompose(_ -> standby.step(new MirrorStep.Complete(received, Progress.NONE, lease)))
         .thenCompose(_ -> source.step(grant))
-        .thenRun(
-            () -> {
-              if (!start.tickets.isEmpty()) {
-                lateTickets.granted(
-                    source, new SendTime(start.nanos, sent.takenMillis()), start.tickets);
-              }
-            });
+        .thenRun(() -> {
+          if (!start.tickets.isEmpty()) {
+            lateTickets.granted(
+                source, new SendTime(start.nanos, sent.takenMillis()), start.tickets);
+          }
+        });
   }
 
   /** A slow round, such as the first copy, starts no lease, because that would soon run out. */

@@ -56,11 +56,10 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   /** Returns the number of files in the directory, or 0 if it does not exist. */
   public CompletableFuture<Long> countFiles() {
     return named(files.find(directory))
-        .thenCompose(
-            found ->
-                found.isEmpty()
-                    ? completedFuture(0L)
-                    : ask(master -> master.usage(directory)).thenApply(usage -> usage.files()));
+        .thenCompose(found ->
+            found.isEmpty()
+                ? completedFuture(0L)
+                : ask(master -> master.usage(directory)).thenApply(usage -> usage.files()));
   }
 
   /** Returns the number of the mirror's own snapshots that are not locked. */
@@ -83,11 +82,10 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
     return state()
         .thenCompose(state -> Side.admit(this, state, state.settings()))
         .thenCompose(side -> named(mirrors().end(side.state())).thenApply(_ -> side))
-        .exceptionallyCompose(
-            failure ->
-                admissionsLeft > 1 && Futures.failureOf(failure).code() == ErrorCode.FENCED
-                    ? logEnd(admissionsLeft - 1)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            admissionsLeft > 1 && Futures.failureOf(failure).code() == ErrorCode.FENCED
+                ? logEnd(admissionsLeft - 1)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletableFuture<Optional<FilePath>> keepIfNeeded(Side side) {
@@ -170,23 +168,21 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   CompletableFuture<Boolean> hasChunk(FilePath file, Predicate<ChunkLayout> wanted) {
     return named(files.find(file))
-        .thenCompose(
-            found ->
-                found.filter(entry -> !entry.isDirectory() && !entry.isSymlink()).isEmpty()
-                    ? completedFuture(false)
-                    : hasChunk(file, wanted, 0));
+        .thenCompose(found ->
+            found.filter(entry -> !entry.isDirectory() && !entry.isSymlink()).isEmpty()
+                ? completedFuture(false)
+                : hasChunk(file, wanted, 0));
   }
 
   private CompletableFuture<Boolean> hasChunk(
       FilePath file, Predicate<ChunkLayout> wanted, int fromIndex) {
     return named(files.layout(file, fromIndex))
-        .thenCompose(
-            page -> {
-              boolean found = page.chunks().stream().anyMatch(wanted);
-              return found || page.complete()
-                  ? completedFuture(found)
-                  : hasChunk(file, wanted, page.nextIndex());
-            });
+        .thenCompose(page -> {
+          boolean found = page.chunks().stream().anyMatch(wanted);
+          return found || page.complete()
+              ? completedFuture(found)
+              : hasChunk(file, wanted, page.nextIndex());
+        });
   }
 
   MasterRouter router() {

@@ -39,14 +39,12 @@ final class StandbyWatch {
         .gaps(state, path -> reporter.standbyCannotRead(path, isCurrent))
         .thenApply(reporter::describe)
         .exceptionally(thrown -> describe(Futures.failureOf(thrown)))
-        .thenAccept(
-            text -> {
-              long pause =
-                  Math.min(
-                      PAUSE_FACTOR * (attempt.now() - begun), state.settings().intervalNanos());
-              dueNanos = attempt.now() + pause;
-              reporter.standbyChecked(text, isCurrent);
-            });
+        .thenAccept(text -> {
+          long pause =
+              Math.min(PAUSE_FACTOR * (attempt.now() - begun), state.settings().intervalNanos());
+          dueNanos = attempt.now() + pause;
+          reporter.standbyChecked(text, isCurrent);
+        });
   }
 
   private static String describe(LeaseFsException failure) {

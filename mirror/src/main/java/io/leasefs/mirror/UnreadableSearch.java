@@ -70,21 +70,19 @@ final class UnreadableSearch {
 
   private CompletableFuture<UnreadableFiles> run() {
     return site.askAdmin(AdminApi::status)
-        .thenCompose(
-            status ->
-                status.reportsIn() && status.unavailable() == 0 && status.damaged() == 0
-                    ? completedFuture(UnreadableFiles.NONE)
-                    : search(status));
+        .thenCompose(status ->
+            status.reportsIn() && status.unavailable() == 0 && status.damaged() == 0
+                ? completedFuture(UnreadableFiles.NONE)
+                : search(status));
   }
 
   private CompletableFuture<UnreadableFiles> search(ClusterStatus status) {
     reportsIn = status.reportsIn();
     return site.askAdmin(AdminApi::nodes)
-        .thenAccept(
-            nodes ->
-                nodes.stream()
-                    .filter(UnreadableSearch::isBrieflyDown)
-                    .forEach(node -> brieflyDown.add(node.server())))
+        .thenAccept(nodes ->
+            nodes.stream()
+                .filter(UnreadableSearch::isBrieflyDown)
+                .forEach(node -> brieflyDown.add(node.server())))
         .thenCompose(_ -> Async.repeat(this::step))
         .thenApply(_ -> new UnreadableFiles(lost, waiting));
   }
@@ -116,12 +114,11 @@ final class UnreadableSearch {
 
   private CompletableFuture<Void> nextPage() {
     return site.askAdmin(admin -> admin.check(root, after, PAGE))
-        .thenAccept(
-            page -> {
-              findings.addAll(page);
-              lastPage = page.size() < PAGE;
-              after = lastPage ? after : page.getLast().path().text();
-            });
+        .thenAccept(page -> {
+          findings.addAll(page);
+          lastPage = page.size() < PAGE;
+          after = lastPage ? after : page.getLast().path().text();
+        });
   }
 
   private boolean isSuspect(Finding finding) {
@@ -134,17 +131,15 @@ final class UnreadableSearch {
   private CompletableFuture<Void> examine(Finding finding) {
     ChunkHandle handle = finding.chunk().orElseThrow();
     return site.askAdmin(admin -> admin.chunk(handle))
-        .thenCompose(
-            chunk ->
-                finding.severity() == Severity.DAMAGED && hasIntactReplica(chunk)
-                    ? Async.done()
-                    : hasChunk(finding.path(), handle)
-                        .thenAccept(
-                            present -> {
-                              if (present) {
-                                add(finding.path(), chunk);
-                              }
-                            }));
+        .thenCompose(chunk ->
+            finding.severity() == Severity.DAMAGED && hasIntactReplica(chunk)
+                ? Async.done()
+                : hasChunk(finding.path(), handle)
+                    .thenAccept(present -> {
+                      if (present) {
+                        add(finding.path(), chunk);
+                      }
+                    }));
   }
 
   /** The cluster repairs such a chunk by itself. */

@@ -44,11 +44,10 @@ final class UnsealableFiles {
   CompletableFuture<Void> removeFor(Supplier<CompletableFuture<Void>> snapshot) {
     return removeAll()
         .thenCompose(_ -> snapshot.get())
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.TOO_FEW_SERVERS
-                    ? removeAll().thenCompose(_ -> snapshot.get())
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code() == ErrorCode.TOO_FEW_SERVERS
+                ? removeAll().thenCompose(_ -> snapshot.get())
+                : failedFuture(failure));
   }
 
   /** Fails with TOO_FEW_SERVERS if such a file prevents snapshots, at a source or a standby. */
@@ -106,18 +105,14 @@ final class UnsealableFiles {
       Function<UnreadableFiles, List<String>> which,
       Function<FilePath, CompletableFuture<Void>> task) {
     return UnreadableSearch.inDirectory(site)
-        .thenApply(
-            found ->
-                which.apply(found).stream()
-                    .map(path -> Site.below(site.directory(), path))
-                    .toList())
-        .thenCompose(
-            files ->
-                Async.forEach(
-                    files,
-                    file ->
-                        site.hasChunk(file, UnsealableFiles::isOpen)
-                            .thenCompose(open -> open ? task.apply(file) : Async.done())));
+        .thenApply(found ->
+            which.apply(found).stream().map(path -> Site.below(site.directory(), path)).toList())
+        .thenCompose(files ->
+            Async.forEach(
+                files,
+                file ->
+                    site.hasChunk(file, UnsealableFiles::isOpen)
+                        .thenCompose(open -> open ? task.apply(file) : Async.done())));
   }
 
   private CompletableFuture<Void> remove(FilePath file) {
@@ -129,10 +124,9 @@ final class UnsealableFiles {
     FilePath aside = FilePath.PUT_ASIDE.child(unique + "-" + new String(start, 0, start.length));
     return apply(FilePath.PUT_ASIDE, new PathChange.Mkdir(true, 0700))
         .thenCompose(_ -> apply(file, new PathChange.Rename(aside, false)))
-        .thenRun(
-            () ->
-                attempt.notice(
-                    site + ": " + file + " was open when its data was lost; moved it to " + aside));
+        .thenRun(() ->
+            attempt.notice(
+                site + ": " + file + " was open when its data was lost; moved it to " + aside));
   }
 
   private CompletableFuture<Void> apply(FilePath path, PathChange change) {

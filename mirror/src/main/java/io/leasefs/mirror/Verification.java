@@ -57,22 +57,20 @@ public final class Verification {
     return Pairing.find(one, other, Pairing.IfNew.REFUSE, attempt.options.settings())
         .thenCompose(
             states -> tryRound(lastRound(one, states.first()), lastRound(other, states.second())))
-        .thenCompose(
-            result ->
-                result.isPresent()
-                    ? completedFuture(result.get())
-                    : attempt.sleep(PAUSE_NANOS).thenCompose(_ -> run(triesLeft - 1)));
+        .thenCompose(result ->
+            result.isPresent()
+                ? completedFuture(result.get())
+                : attempt.sleep(PAUSE_NANOS).thenCompose(_ -> run(triesLeft - 1)));
   }
 
   static Round lastRound(Site site, State state) {
     return state
         .lastRound()
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.NOT_FOUND,
-                    site + ": no round is complete yet",
-                    "'leasefs mirror status' shows how much of the first copy is left"));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.NOT_FOUND,
+                site + ": no round is complete yet",
+                "'leasefs mirror status' shows how much of the first copy is left"));
   }
 
   private CompletableFuture<Optional<Result>> tryRound(Round first, Round second) {

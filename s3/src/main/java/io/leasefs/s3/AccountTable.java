@@ -95,13 +95,12 @@ final class AccountTable implements AutoCloseable {
     // The gateway's own identity reads the settings of buckets that no key's identity may read.
     needed.put(Optional.empty(), users.computeIfAbsent(Optional.empty(), this::connect));
     Accounts accounts = new Accounts(config, next, needed, this::storeOf);
-    users.forEach(
-        (identity, user) -> {
-          if (!needed.containsKey(identity)) {
-            stores.remove(user);
-            AFTER_REQUESTS.execute(() -> disconnect(user));
-          }
-        });
+    users.forEach((identity, user) -> {
+      if (!needed.containsKey(identity)) {
+        stores.remove(user);
+        AFTER_REQUESTS.execute(() -> disconnect(user));
+      }
+    });
     users.keySet().retainAll(needed.keySet());
     return accounts;
   }

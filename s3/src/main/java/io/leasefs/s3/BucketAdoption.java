@@ -63,14 +63,13 @@ record BucketAdoption(FileStatus bucket, Map<Setting, StoredSetting> settings) {
   /** One line for each setting, with all that the administrator consents to. */
   List<String> preview() {
     return settings.entrySet().stream()
-        .map(
-            entry ->
-                "%s: %s, for the key %s: %s"
-                    .formatted(
-                        bucket.path().name(),
-                        entry.getKey().description(),
-                        entry.getValue().accessKey(bucket),
-                        entry.getValue().document().replaceAll("\\s*\\R\\s*", " ")))
+        .map(entry ->
+            "%s: %s, for the key %s: %s"
+                .formatted(
+                    bucket.path().name(),
+                    entry.getKey().description(),
+                    entry.getValue().accessKey(bucket),
+                    entry.getValue().document().replaceAll("\\s*\\R\\s*", " ")))
         .toList();
   }
 

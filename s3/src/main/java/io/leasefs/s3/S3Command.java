@@ -298,15 +298,14 @@ public final class S3Command extends BaseCommand {
     }
     return List.of(
         AccessKeys.fromEnvironment(streams().environment())
-            .orElseThrow(
-                () ->
-                    invalid(
-                        "no access key is configured",
-                        "set "
-                            + AccessKeys.ID_VARIABLE
-                            + " and "
-                            + AccessKeys.SECRET_VARIABLE
-                            + ", or pass --keys FILE")));
+            .orElseThrow(() ->
+                invalid(
+                    "no access key is configured",
+                    "set "
+                        + AccessKeys.ID_VARIABLE
+                        + " and "
+                        + AccessKeys.SECRET_VARIABLE
+                        + ", or pass --keys FILE")));
   }
 
   private Optional<HttpsCertificate> https(Config config) {

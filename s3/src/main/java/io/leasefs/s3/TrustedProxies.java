@@ -21,16 +21,12 @@ public record TrustedProxies(List<AddressRange> ranges) {
     return new TrustedProxies(
         COMMAS
             .splitToStream(text)
-            .map(
-                range ->
-                    AddressRange.tryParse(range)
-                        .orElseThrow(
-                            () ->
-                                LeaseFsException.invalid(
-                                    "the trusted proxy '"
-                                        + range
-                                        + "' is not an IP address or network",
-                                    "use the form 192.0.2.7 or 192.0.2.0/24")))
+            .map(range ->
+                AddressRange.tryParse(range)
+                    .orElseThrow(() ->
+                        LeaseFsException.invalid(
+                            "the trusted proxy '" + range + "' is not an IP address or network",
+                            "use the form 192.0.2.7 or 192.0.2.0/24")))
             .toList());
   }
 

@@ -26,11 +26,10 @@ class AnswersTest {
 
   @Test
   void bucketsAreListedWithTheCallerAndTheirRegion() {
-    s3.createBucket(
-        request ->
-            request
-                .bucket("regional")
-                .createBucketConfiguration(settings -> settings.locationConstraint("eu-west-2")));
+    s3.createBucket(request ->
+        request
+            .bucket("regional")
+            .createBucketConfiguration(settings -> settings.locationConstraint("eu-west-2")));
     assertThat(s3.listBuckets().owner().id()).isEqualTo("(admin)");
     assertThat(s3.listBuckets(request -> request.bucketRegion("eu-west-2")).buckets())
         .extracting(listed -> listed.name() + " " + listed.bucketRegion())
@@ -60,16 +59,13 @@ class AnswersTest {
         .isEqualTo("CRC32 COMPOSITE");
 
     var completed =
-        s3.completeMultipartUpload(
-            request ->
-                request
-                    .bucket(bucket)
-                    .key("key")
-                    .uploadId(id)
-                    .multipartUpload(
-                        list ->
-                            list.parts(
-                                CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
+        s3.completeMultipartUpload(request ->
+            request
+                .bucket(bucket)
+                .key("key")
+                .uploadId(id)
+                .multipartUpload(list ->
+                    list.parts(CompletedPart.builder().partNumber(1).eTag(part.eTag()).build())));
     assertThat(completed.location())
         .isEqualTo(TestGateways.gateway.endpoint() + "/" + bucket + "/key");
     var listed = s3.listObjectsV2(request -> request.bucket(bucket)).contents().getFirst();
@@ -81,13 +77,12 @@ class AnswersTest {
   void aCopyHasTheTypeOfItsChecksumAndAnObjectIsItsOwnFirstPart() {
     put(bucket, "key", new byte[4]);
     assertThat(
-            s3.copyObject(
-                    request ->
-                        request
-                            .sourceBucket(bucket)
-                            .sourceKey("key")
-                            .destinationBucket(bucket)
-                            .destinationKey("copy"))
+            s3.copyObject(request ->
+                    request
+                        .sourceBucket(bucket)
+                        .sourceKey("key")
+                        .destinationBucket(bucket)
+                        .destinationKey("copy"))
                 .copyObjectResult()
                 .checksumTypeAsString())
         .isEqualTo("FULL_OBJECT");

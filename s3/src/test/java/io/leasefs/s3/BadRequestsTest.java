@@ -140,11 +140,10 @@ class BadRequestsTest {
             .build()) {
       url =
           presigner
-              .presignGetObject(
-                  presign ->
-                      presign
-                          .signatureDuration(Duration.ofHours(1))
-                          .getObjectRequest(request -> request.bucket(bucket).key("a b")))
+              .presignGetObject(presign ->
+                  presign
+                      .signatureDuration(Duration.ofHours(1))
+                      .getObjectRequest(request -> request.bucket(bucket).key("a b")))
               .url();
     }
     assertThat(status(url.toString())).isEqualTo(200);

@@ -61,9 +61,8 @@ class BrowserRequestsTest {
                 preflight(APP + ".other", "PUT", ""),
                 preflight(APP, "GET", ""),
                 preflight(APP, "PUT", "range")))
-        .allMatch(
-            answer ->
-                answer.statusCode() == 403 && answer.headers().firstValue(ALLOW_ORIGIN).isEmpty());
+        .allMatch(answer ->
+            answer.statusCode() == 403 && answer.headers().firstValue(ALLOW_ORIGIN).isEmpty());
     HttpResponse<String> refused =
         unsigned(second, "PUT", "/" + bucket + "/a", new byte[1], "Origin", APP);
     assertThat(refused.statusCode()).isEqualTo(403);

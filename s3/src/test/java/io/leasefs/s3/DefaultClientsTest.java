@@ -106,12 +106,11 @@ class DefaultClientsTest {
             .credentialsProvider(TestGateways.credentials(TestGateways.KEY))
             .httpClientBuilder(
                 UrlConnectionHttpClient.builder()
-                    .proxyConfiguration(
-                        proxy ->
-                            proxy
-                                .useSystemPropertyValues(false)
-                                .useEnvironmentVariablesValues(false)
-                                .endpoint(endpoint)))
+                    .proxyConfiguration(proxy ->
+                        proxy
+                            .useSystemPropertyValues(false)
+                            .useEnvironmentVariablesValues(false)
+                            .endpoint(endpoint)))
             .build()) {
       sdk.createBucket(request -> request.bucket(bucket));
       sdk.putObject(

@@ -78,14 +78,13 @@ class DirectoryQuotaTest {
     assertFails(
         "QuotaExceeded",
         () ->
-            limited.uploadPartCopy(
-                it ->
-                    it.sourceBucket(bucket)
-                        .sourceKey("source")
-                        .destinationBucket(bucket)
-                        .destinationKey(KEY)
-                        .uploadId(id)
-                        .partNumber(2)));
+            limited.uploadPartCopy(it ->
+                it.sourceBucket(bucket)
+                    .sourceKey("source")
+                    .destinationBucket(bucket)
+                    .destinationKey(KEY)
+                    .uploadId(id)
+                    .partNumber(2)));
     assertThat(fs.quota(red).usedBytes()).isEqualTo(600);
   }
 
@@ -133,7 +132,8 @@ class DirectoryQuotaTest {
         """
         <LifecycleConfiguration><Rule><Status>Enabled</Status><Prefix>teams/</Prefix>
         <AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation>
-        </AbortIncompleteMultipartUpload></Rule></LifecycleConfiguration>""";
+        </AbortIncompleteMultipartUpload></Rule></LifecycleConfiguration>\
+        """;
     ExpiryPass pass =
         new ExpiryPass(
             new ObjectStore(fs, "", true).expirations(fs.stat(root)),
@@ -323,12 +323,8 @@ class DirectoryQuotaTest {
   }
 
   private void copy() {
-    limited.copyObject(
-        it ->
-            it.sourceBucket(bucket)
-                .sourceKey("source")
-                .destinationBucket(bucket)
-                .destinationKey(KEY));
+    limited.copyObject(it ->
+        it.sourceBucket(bucket).sourceKey("source").destinationBucket(bucket).destinationKey(KEY));
   }
 
   private List<String> uploads(String prefix) {

@@ -39,7 +39,8 @@ public final class DocumentFuzzTarget implements Supplier<List<byte[]>>, Consume
   private static final String FORM_POLICY =
       """
       {"expiration": "2030-01-01T00:00:00.000Z", "conditions": [{"bucket": "b"},
-       ["starts-with", "$key", "\\$a"], ["eq", "$acl", ""], ["content-length-range", 1, 9]]}""";
+       ["starts-with", "$key", "\\$a"], ["eq", "$acl", ""], ["content-length-range", 1, 9]]}\
+      """;
 
   private record Parser(String sample, Consumer<byte[]> parse) {}
 
@@ -52,13 +53,15 @@ public final class DocumentFuzzTarget implements Supplier<List<byte[]>>, Consume
                "Condition": {"IpAddress": {"aws:SourceIp": ["192.0.2.0/24", "::1"]}, "Null": {"aws:Referer": true},
                "StringLikeIfExists": {"s3:prefix": "${aws:username}*", "s3:ExistingObjectTag/k": "v"},
                "ForAllValues:DateLessThan": {"aws:CurrentTime": "2030-01-01"}}},
-               {"Effect": "Deny", "NotPrincipal": {"AWS": "k"}, "NotAction": "s3:Put*", "NotResource": "*"}]}""",
+               {"Effect": "Deny", "NotPrincipal": {"AWS": "k"}, "NotAction": "s3:Put*", "NotResource": "*"}]}\
+              """,
               DocumentFuzzTarget::policy),
           new Parser(
               """
               <CORSConfiguration><CORSRule><AllowedOrigin>https://*</AllowedOrigin><AllowedMethod>PUT</AllowedMethod>
               <AllowedHeader>*</AllowedHeader><ExposeHeader>ETag</ExposeHeader><MaxAgeSeconds>1</MaxAgeSeconds>
-              </CORSRule></CORSConfiguration>""",
+              </CORSRule></CORSConfiguration>\
+              """,
               DocumentFuzzTarget::cors),
           new Parser(
               """
@@ -66,7 +69,8 @@ public final class DocumentFuzzTarget implements Supplier<List<byte[]>>, Consume
               <ObjectSizeLessThan>9</ObjectSizeLessThan></And></Filter><Expiration><Date>2030-01-01T00:00:00Z</Date>
               </Expiration></Rule><Rule><ID>i</ID><Status>Enabled</Status><Prefix/><Expiration><Days>1</Days></Expiration>
               <AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation>
-              </AbortIncompleteMultipartUpload></Rule></LifecycleConfiguration>"""
+              </AbortIncompleteMultipartUpload></Rule></LifecycleConfiguration>\
+              """
                   .formatted(TAG),
               DocumentFuzzTarget::lifecycle),
           new Parser(

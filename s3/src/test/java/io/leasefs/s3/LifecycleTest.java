@@ -72,12 +72,11 @@ class LifecycleTest {
   void aStepExaminesAThousandKeys() {
     try (BulkWriter bulk = fs.bulkWriter()) {
       IntStream.range(0, 1003)
-          .mapToObj(
-              i ->
-                  bulk.put(
-                      root + "/k" + (1000 + i),
-                      ByteBuffer.allocate(i % 500 == 0 ? 1 : 0),
-                      CreateOptions.DEFAULT))
+          .mapToObj(i ->
+              bulk.put(
+                  root + "/k" + (1000 + i),
+                  ByteBuffer.allocate(i % 500 == 0 ? 1 : 0),
+                  CreateOptions.DEFAULT))
           .toList()
           .forEach(LeaseFs::join);
     }
@@ -111,9 +110,8 @@ class LifecycleTest {
   private void addEmptyObjects(int from, int to) {
     try (BulkWriter bulk = fs.bulkWriter()) {
       IntStream.range(from, to)
-          .mapToObj(
-              i ->
-                  bulk.put(root + "/k" + (1000 + i), ByteBuffer.allocate(0), CreateOptions.DEFAULT))
+          .mapToObj(i ->
+              bulk.put(root + "/k" + (1000 + i), ByteBuffer.allocate(0), CreateOptions.DEFAULT))
           .toList()
           .forEach(LeaseFs::join);
     }
@@ -143,11 +141,10 @@ class LifecycleTest {
     List<StoredObject> listed = expirations.objects("", "", 10).objects();
 
     put(bucket, "a", new byte[1]);
-    s3.putObjectTagging(
-        it ->
-            it.bucket(bucket)
-                .key("b")
-                .tagging(tags -> tags.tagSet(Tag.builder().key("keep").value("").build())));
+    s3.putObjectTagging(it ->
+        it.bucket(bucket)
+            .key("b")
+            .tagging(tags -> tags.tagSet(Tag.builder().key("keep").value("").build())));
     assertThat(listed.subList(0, 3))
         .extracting(expirations::delete)
         .containsExactly(false, false, true);
@@ -160,11 +157,10 @@ class LifecycleTest {
   void ageCountsFromArrivalAndNotFromTagging() {
     fs.touch(root + "/copied", CreateOptions.DEFAULT, 0);
     put(bucket, "tagged", new byte[1]);
-    s3.putObjectTagging(
-        it ->
-            it.bucket(bucket)
-                .key("tagged")
-                .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build())));
+    s3.putObjectTagging(it ->
+        it.bucket(bucket)
+            .key("tagged")
+            .tagging(tags -> tags.tagSet(Tag.builder().key("k").value("v").build())));
     fs.rename(root + "/copied", root + "/moved", false);
 
     assertThat(pass(AFTER_A_DAY).step(System.currentTimeMillis()).objects()).isZero();

@@ -114,14 +114,13 @@ class LimitedKeysTest {
         () -> copy("owner/a", "own/b"),
         () -> copy("own/a", "shared/b"),
         () ->
-            app.uploadPartCopy(
-                it ->
-                    it.sourceBucket(BUCKET)
-                        .sourceKey("owner/a")
-                        .destinationBucket(BUCKET)
-                        .destinationKey("own/b")
-                        .uploadId(own)
-                        .partNumber(1)),
+            app.uploadPartCopy(it ->
+                it.sourceBucket(BUCKET)
+                    .sourceKey("owner/a")
+                    .destinationBucket(BUCKET)
+                    .destinationKey("own/b")
+                    .uploadId(own)
+                    .partNumber(1)),
         () -> app.createMultipartUpload(it -> it.bucket(BUCKET).key("shared/b")),
         () ->
             app.uploadPart(
@@ -185,7 +184,8 @@ class LimitedKeysTest {
         bucket,
         """
         {'Effect': 'Allow', 'Principal': {'AWS': ['invited', 'reader']}, 'Action': '*',
-         'Resource': ['ARN', 'ARN/${aws:username}/*']}""");
+         'Resource': ['ARN', 'ARN/${aws:username}/*']}\
+        """);
 
     assertThat(read(invited, bucket, "invited/a")).hasSize(1);
     assertThat(buckets(invited)).contains(bucket).doesNotContain(BUCKET);
@@ -204,10 +204,9 @@ class LimitedKeysTest {
             .build()) {
       String path =
           presigner
-              .presignPutObject(
-                  url ->
-                      url.signatureDuration(Duration.ofHours(1))
-                          .putObjectRequest(it -> it.bucket(BUCKET).key(key)))
+              .presignPutObject(url ->
+                  url.signatureDuration(Duration.ofHours(1))
+                      .putObjectRequest(it -> it.bucket(BUCKET).key(key)))
               .url()
               .getFile();
       return unsigned(gateway, "PUT", path, new byte[1]).statusCode();

@@ -83,21 +83,19 @@ class ListingTest {
     for (int size = 1; size <= KEYS.size() + 1; size++) {
       int maxKeys = size;
       assertThat(
-              s3.listObjectsV2Paginator(
-                      request ->
-                          request.bucket(bucket).maxKeys(maxKeys).encodingType(EncodingType.URL))
+              s3.listObjectsV2Paginator(request ->
+                      request.bucket(bucket).maxKeys(maxKeys).encodingType(EncodingType.URL))
                   .contents())
           .extracting(S3Object::key)
           .containsExactlyElementsOf(KEYS);
       List<String> listed = new ArrayList<>();
       for (boolean more = true; more; ) {
         var page =
-            s3.listObjects(
-                request ->
-                    request
-                        .bucket(bucket)
-                        .maxKeys(maxKeys)
-                        .marker(listed.isEmpty() ? null : listed.getLast()));
+            s3.listObjects(request ->
+                request
+                    .bucket(bucket)
+                    .maxKeys(maxKeys)
+                    .marker(listed.isEmpty() ? null : listed.getLast()));
         page.contents().forEach(object -> listed.add(object.key()));
         more = page.isTruncated();
       }
@@ -112,10 +110,9 @@ class ListingTest {
             List.of("", "/", "a//", "../", "a/w", "a.b/d", "a!", "b/", ".leasefs-s3-", "zz"));
     KEYS.stream()
         .filter(key -> key.charAt(0) < 128)
-        .forEach(
-            key ->
-                IntStream.rangeClosed(1, key.length())
-                    .forEach(end -> starts.add(key.substring(0, end))));
+        .forEach(key ->
+            IntStream.rangeClosed(1, key.length())
+                .forEach(end -> starts.add(key.substring(0, end))));
     Random random = new Random(1);
     for (String start : starts) {
       for (String delimiter : List.of("", "/", ".", "/c")) {
@@ -133,12 +130,11 @@ class ListingTest {
     String many = newBucket();
     try (BulkWriter bulk = fs.bulkWriter()) {
       IntStream.range(0, 1500)
-          .mapToObj(
-              i ->
-                  bulk.put(
-                      "/" + many + "/" + "abc".charAt(i % 3) + "-" + i,
-                      ByteBuffer.allocate(0),
-                      CreateOptions.DEFAULT))
+          .mapToObj(i ->
+              bulk.put(
+                  "/" + many + "/" + "abc".charAt(i % 3) + "-" + i,
+                  ByteBuffer.allocate(0),
+                  CreateOptions.DEFAULT))
           .toList()
           .forEach(LeaseFs::join);
     }
@@ -154,14 +150,13 @@ class ListingTest {
     List<String> expected =
         KEYS.stream()
             .filter(key -> key.startsWith(query.prefix()))
-            .map(
-                key -> {
-                  int at =
-                      query.delimiter().isEmpty()
-                          ? -1
-                          : key.indexOf(query.delimiter(), query.prefix().length());
-                  return at < 0 ? key : key.substring(0, at + query.delimiter().length());
-                })
+            .map(key -> {
+              int at =
+                  query.delimiter().isEmpty()
+                      ? -1
+                      : key.indexOf(query.delimiter(), query.prefix().length());
+              return at < 0 ? key : key.substring(0, at + query.delimiter().length());
+            })
             .distinct()
             .filter(item -> BY_BYTES.compare(item, query.marker()) > 0)
             .toList();

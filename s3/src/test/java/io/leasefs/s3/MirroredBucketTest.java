@@ -179,16 +179,15 @@ class MirroredBucketTest {
     Map<String, String> etags = main.listedEtags("etags");
 
     assertThat(dr.listedEtags("etags")).hasSize(6).isEqualTo(etags);
-    etags.forEach(
-        (key, etag) -> {
-          assertThat(dr.etag("etags", key)).isEqualTo(etag);
-          assertThat(
-                  dr.s3
-                      .getObjectAsBytes(it -> it.bucket("etags").key(key).ifMatch(etag))
-                      .response()
-                      .eTag())
-              .isEqualTo(etag);
-        });
+    etags.forEach((key, etag) -> {
+      assertThat(dr.etag("etags", key)).isEqualTo(etag);
+      assertThat(
+              dr.s3
+                  .getObjectAsBytes(it -> it.bucket("etags").key(key).ifMatch(etag))
+                  .response()
+                  .eTag())
+          .isEqualTo(etag);
+    });
   }
 
   @Test

@@ -37,14 +37,13 @@ class MultipartTest {
 
   private final String bucket = newBucket();
   private final String id =
-      s3.createMultipartUpload(
-              request ->
-                  request
-                      .bucket(bucket)
-                      .key(KEY)
-                      .metadata(Map.of("a", "b"))
-                      .checksumAlgorithm("CRC32")
-                      .checksumType("FULL_OBJECT"))
+      s3.createMultipartUpload(request ->
+              request
+                  .bucket(bucket)
+                  .key(KEY)
+                  .metadata(Map.of("a", "b"))
+                  .checksumAlgorithm("CRC32")
+                  .checksumType("FULL_OBJECT"))
           .uploadId();
 
   @Test
@@ -90,29 +89,26 @@ class MultipartTest {
     put(bucket, "source", LAST);
     put(target, "a/small", LAST);
     put(target, "b/large", FIRST);
-    s3.copyObject(
-        to ->
-            to.sourceBucket(bucket)
-                .sourceKey("source")
-                .destinationBucket(target)
-                .destinationKey("copy"));
+    s3.copyObject(to ->
+        to.sourceBucket(bucket)
+            .sourceKey("source")
+            .destinationBucket(target)
+            .destinationKey("copy"));
     String upload = s3.createMultipartUpload(to -> to.bucket(target).key("c/parts")).uploadId();
     CompletedPart first = uploadPart(target, upload, 1, FIRST);
     // The parts can be joined even if a recursive change reaches the upload's directory.
     fs.entries("/" + target)
-        .forEach(
-            entry -> {
-              if (entry.isDirectory()) {
-                fs.setFileDefaults(entry.path().text(), FileDefaults.NONE.withChunkBytes(3 << 20));
-              }
-            });
+        .forEach(entry -> {
+          if (entry.isDirectory()) {
+            fs.setFileDefaults(entry.path().text(), FileDefaults.NONE.withChunkBytes(3 << 20));
+          }
+        });
     CompletedPart last = uploadPart(target, upload, 2, LAST);
-    s3.completeMultipartUpload(
-        to ->
-            to.bucket(target)
-                .key("c/parts")
-                .uploadId(upload)
-                .multipartUpload(all -> all.parts(first, last)));
+    s3.completeMultipartUpload(to ->
+        to.bucket(target)
+            .key("c/parts")
+            .uploadId(upload)
+            .multipartUpload(all -> all.parts(first, last)));
 
     for (String key : List.of("a/small", "b/large", "copy", "c/parts")) {
       FileStatus file = fs.stat("/" + target + "/" + key);

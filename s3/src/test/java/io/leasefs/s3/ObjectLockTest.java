@@ -61,15 +61,14 @@ class ObjectLockTest {
                   .objectLockLegalHoldStatus("ON"),
           RequestBody.fromBytes(new byte[size]));
     }
-    s3.copyObject(
-        it ->
-            it.sourceBucket(bucket)
-                .sourceKey("put300000")
-                .destinationBucket(bucket)
-                .destinationKey("copy")
-                .objectLockMode("GOVERNANCE")
-                .objectLockRetainUntilDate(until)
-                .objectLockLegalHoldStatus("ON"));
+    s3.copyObject(it ->
+        it.sourceBucket(bucket)
+            .sourceKey("put300000")
+            .destinationBucket(bucket)
+            .destinationKey("copy")
+            .objectLockMode("GOVERNANCE")
+            .objectLockRetainUntilDate(until)
+            .objectLockLegalHoldStatus("ON"));
     uploadInParts("joined");
     postForm("form");
 
@@ -83,13 +82,12 @@ class ObjectLockTest {
 
   private void uploadInParts(String key) {
     String id =
-        s3.createMultipartUpload(
-                it ->
-                    it.bucket(bucket)
-                        .key(key)
-                        .objectLockMode("GOVERNANCE")
-                        .objectLockRetainUntilDate(until)
-                        .objectLockLegalHoldStatus("ON"))
+        s3.createMultipartUpload(it ->
+                it.bucket(bucket)
+                    .key(key)
+                    .objectLockMode("GOVERNANCE")
+                    .objectLockRetainUntilDate(until)
+                    .objectLockLegalHoldStatus("ON"))
             .uploadId();
     String etag =
         s3.uploadPart(
@@ -126,9 +124,8 @@ class ObjectLockTest {
   @Test
   void aCopyDoesNotInheritTheLock() {
     putLocked(s3, "GOVERNANCE");
-    s3.copyObject(
-        it ->
-            it.sourceBucket(bucket).sourceKey("key").destinationBucket(bucket).destinationKey("b"));
+    s3.copyObject(it ->
+        it.sourceBucket(bucket).sourceKey("key").destinationBucket(bucket).destinationKey("b"));
 
     assertThat(lockOf("b")).isEqualTo(ObjectLock.NONE);
     assertFails(
@@ -181,11 +178,10 @@ class ObjectLockTest {
       assertFails("AccessDenied", () -> delete(client, version, true));
       assertThat(
               client
-                  .deleteObjects(
-                      it ->
-                          it.bucket(bucket)
-                              .bypassGovernanceRetention(true)
-                              .delete(all -> all.objects(object)))
+                  .deleteObjects(it ->
+                      it.bucket(bucket)
+                          .bypassGovernanceRetention(true)
+                          .delete(all -> all.objects(object)))
                   .errors())
           .extracting(S3Error::code)
           .containsExactly("AccessDenied");
@@ -289,13 +285,12 @@ class ObjectLockTest {
   }
 
   private void retain(String version, String mode, Instant date, boolean bypass) {
-    s3.putObjectRetention(
-        it ->
-            it.bucket(bucket)
-                .key("key")
-                .versionId(version)
-                .bypassGovernanceRetention(bypass)
-                .retention(retention -> retention.mode(mode).retainUntilDate(date)));
+    s3.putObjectRetention(it ->
+        it.bucket(bucket)
+            .key("key")
+            .versionId(version)
+            .bypassGovernanceRetention(bypass)
+            .retention(retention -> retention.mode(mode).retainUntilDate(date)));
   }
 
   private void hold(String status) {

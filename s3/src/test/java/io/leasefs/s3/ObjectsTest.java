@@ -137,13 +137,12 @@ class ObjectsTest {
         .extracting(S3Object::key)
         .containsExactly("key");
     assertFails("AccessDenied", () -> put(bucket, ".snapshot/old/key", new byte[1]));
-    s3.copyObject(
-        request ->
-            request
-                .sourceBucket(bucket)
-                .sourceKey(".snapshot/old/key")
-                .destinationBucket(bucket)
-                .destinationKey("key"));
+    s3.copyObject(request ->
+        request
+            .sourceBucket(bucket)
+            .sourceKey(".snapshot/old/key")
+            .destinationBucket(bucket)
+            .destinationKey("key"));
     assertThat(get(bucket, "key")).isEqualTo(bytes(10, 1));
   }
 
@@ -255,16 +254,14 @@ class ObjectsTest {
     assertFails("BucketNotEmpty", () -> s3.deleteBucket(request -> request.bucket(bucket)));
 
     var deleted =
-        s3.deleteObjects(
-            request ->
-                request
-                    .bucket(bucket)
-                    .delete(
-                        delete ->
-                            delete.objects(
-                                keys.stream()
-                                    .map(key -> ObjectIdentifier.builder().key(key).build())
-                                    .toList())));
+        s3.deleteObjects(request ->
+            request
+                .bucket(bucket)
+                .delete(delete ->
+                    delete.objects(
+                        keys.stream()
+                            .map(key -> ObjectIdentifier.builder().key(key).build())
+                            .toList())));
 
     assertThat(deleted.deleted()).extracting(DeletedObject::key).isEqualTo(keys);
     assertThat(s3.listObjectsV2(request -> request.bucket(bucket)).contents())
@@ -297,11 +294,10 @@ class ObjectsTest {
     assertFails(
         "NotImplemented",
         () ->
-            s3.putBucketVersioning(
-                request ->
-                    request
-                        .bucket(bucket)
-                        .versioningConfiguration(it -> it.status("Enabled").mfaDelete("Enabled"))));
+            s3.putBucketVersioning(request ->
+                request
+                    .bucket(bucket)
+                    .versioningConfiguration(it -> it.status("Enabled").mfaDelete("Enabled"))));
     assertFails(
         "AccessControlListNotSupported",
         () -> s3.putBucketAcl(request -> request.bucket(bucket).acl("public-read")));
@@ -342,27 +338,22 @@ class ObjectsTest {
     try (ExecutorService pool = Executors.newFixedThreadPool(16)) {
       List<Future<Integer>> statuses =
           IntStream.range(seed, seed + 16)
-              .mapToObj(
-                  writer ->
-                      pool.submit(
-                          () -> {
-                            var request =
-                                condition
-                                    .apply(PutObjectRequest.builder().bucket(bucket).key(key))
-                                    .build();
-                            start.await();
-                            try {
-                              winners.put(
-                                  writer,
-                                  (writer % 2 == 0 ? s3 : other)
-                                      .putObject(
-                                          request, RequestBody.fromBytes(bytes(size, writer)))
-                                      .eTag());
-                              return 200;
-                            } catch (S3Exception e) {
-                              return e.statusCode();
-                            }
-                          }))
+              .mapToObj(writer ->
+                  pool.submit(() -> {
+                    var request =
+                        condition.apply(PutObjectRequest.builder().bucket(bucket).key(key)).build();
+                    start.await();
+                    try {
+                      winners.put(
+                          writer,
+                          (writer % 2 == 0 ? s3 : other)
+                              .putObject(request, RequestBody.fromBytes(bytes(size, writer)))
+                              .eTag());
+                      return 200;
+                    } catch (S3Exception e) {
+                      return e.statusCode();
+                    }
+                  }))
               .toList();
       for (Future<Integer> status : statuses) {
         assertThat(status.get()).isIn(200, 412);

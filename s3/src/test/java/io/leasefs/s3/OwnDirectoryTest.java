@@ -52,12 +52,11 @@ class OwnDirectoryTest {
     assertFails(
         "NoSuchKey",
         () ->
-            writer.copyObject(
-                it ->
-                    it.sourceBucket(bucket)
-                        .sourceKey(OWN)
-                        .destinationBucket(bucket)
-                        .destinationKey(OWN + "/copy")));
+            writer.copyObject(it ->
+                it.sourceBucket(bucket)
+                    .sourceKey(OWN)
+                    .destinationBucket(bucket)
+                    .destinationKey(OWN + "/copy")));
 
     writer.deleteObject(it -> it.bucket(bucket).key(OWN));
     assertThat(deleteErrors(writer, bucket, OWN)).isEmpty();
@@ -77,7 +76,8 @@ class OwnDirectoryTest {
         """
         {'Effect': 'Allow', 'Principal': {'AWS': 'invited'}, 'Action': '*',
          'Resource': 'ARN/teams/red/*'},
-        {'Effect': 'Deny', 'Principal': {'AWS': 'reader'}, 'Action': '*', 'Resource': 'ARN/*'}""");
+        {'Effect': 'Deny', 'Principal': {'AWS': 'reader'}, 'Action': '*', 'Resource': 'ARN/*'}\
+        """);
 
     assertNoObject(invited);
     assertFails("AccessDenied", () -> reader.getObject(it -> it.bucket(bucket).key(OWN)));
@@ -110,13 +110,12 @@ class OwnDirectoryTest {
               name -> deleteErrors(client, name, "a"),
               name -> client.listObjectsV2(it -> it.bucket(name).expectedBucketOwner("guess")),
               name ->
-                  client.copyObject(
-                      it ->
-                          it.sourceBucket(name)
-                              .sourceKey("a")
-                              .expectedSourceBucketOwner("guess")
-                              .destinationBucket(bucket)
-                              .destinationKey(OWN + "/a")));
+                  client.copyObject(it ->
+                      it.sourceBucket(name)
+                          .sourceKey("a")
+                          .expectedSourceBucketOwner("guess")
+                          .destinationBucket(bucket)
+                          .destinationKey(OWN + "/a")));
       for (Consumer<String> request : requests) {
         assertFails("AccessDenied", () -> request.accept(foreign));
         assertThat(message(() -> request.accept(foreign)))

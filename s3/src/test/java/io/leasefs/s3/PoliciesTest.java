@@ -32,7 +32,8 @@ class PoliciesTest {
       """
       {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/public/*'},
       {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:ListBucket', 'Resource': 'ARN',
-       'Condition': {'StringLike': {'s3:prefix': 'public/*'}}}""";
+       'Condition': {'StringLike': {'s3:prefix': 'public/*'}}}\
+      """;
 
   private final String bucket = newBucket();
   private final String root = "/" + bucket;
@@ -52,10 +53,8 @@ class PoliciesTest {
     assertThat(
             List.of(
                 "/public/a", "/public/a?v=2", "?prefix=public/", "?list-type=2&prefix=public/a"))
-        .allMatch(
-            path ->
-                unsignedGet(gateway, root + path) == 200
-                    && unsignedGet(second, root + path) == 403);
+        .allMatch(path ->
+            unsignedGet(gateway, root + path) == 200 && unsignedGet(second, root + path) == 403);
     assertThat(
             List.of(
                 "/private/a",
@@ -71,9 +70,8 @@ class PoliciesTest {
         .allMatch(path -> unsignedGet(gateway, root + path) == 400);
     assertThat(unsignedGet(gateway, "/")).isEqualTo(403);
     assertThat(List.of("PUT", "DELETE"))
-        .allMatch(
-            method ->
-                unsigned(gateway, method, root + "/public/a", new byte[0]).statusCode() == 403);
+        .allMatch(method ->
+            unsigned(gateway, method, root + "/public/a", new byte[0]).statusCode() == 403);
 
     other.deleteBucketPolicy(request -> request.bucket(bucket));
     assertThat(unsignedGet(gateway, root + "/public/a")).isEqualTo(403);
@@ -103,21 +101,19 @@ class PoliciesTest {
             () -> guest.putObject(it -> it.bucket(bucket).key("private/a"), RequestBody.empty()),
             () -> guest.deleteObject(it -> it.bucket(bucket).key("private/a")),
             () ->
-                guest.copyObject(
-                    it ->
-                        it.sourceBucket(bucket)
-                            .sourceKey("private/a")
-                            .destinationBucket(target)
-                            .destinationKey("a")),
+                guest.copyObject(it ->
+                    it.sourceBucket(bucket)
+                        .sourceKey("private/a")
+                        .destinationBucket(target)
+                        .destinationKey("a")),
             () ->
-                guest.uploadPartCopy(
-                    it ->
-                        it.sourceBucket(bucket)
-                            .sourceKey("private/a")
-                            .destinationBucket(target)
-                            .destinationKey("a")
-                            .uploadId(outside)
-                            .partNumber(1)),
+                guest.uploadPartCopy(it ->
+                    it.sourceBucket(bucket)
+                        .sourceKey("private/a")
+                        .destinationBucket(target)
+                        .destinationKey("a")
+                        .uploadId(outside)
+                        .partNumber(1)),
             () ->
                 guest.uploadPart(
                     it -> it.bucket(bucket).key("private/b").uploadId(begun).partNumber(1),
@@ -206,7 +202,8 @@ class PoliciesTest {
         bucket,
         """
         {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/*',
-         'Condition': {'StringEquals': {'s3:ExistingObjectTag/open': 'yes'}}}""");
+         'Condition': {'StringEquals': {'s3:ExistingObjectTag/open': 'yes'}}}\
+        """);
 
     assertThat(
             Stream.of("/tagged", "/public/a", "/missing")
@@ -221,7 +218,8 @@ class PoliciesTest {
         bucket,
         """
         {'Effect': 'Deny', 'Principal': '*', 'Action': 's3:PutObject*', 'Resource': 'ARN/*',
-         'Condition': {'StringNotEquals': {'s3:RequestObjectTag/team': 'red'}}}""");
+         'Condition': {'StringNotEquals': {'s3:RequestObjectTag/team': 'red'}}}\
+        """);
 
     s3.putObject(it -> it.bucket(bucket).key("a").tagging("team=red"), RequestBody.empty());
     String id =
@@ -236,13 +234,12 @@ class PoliciesTest {
                     it -> it.bucket(bucket).key("a").tagging(tags -> tags.tagSet(List.of()))),
             // Without a directive, the header is ignored.
             () ->
-                s3.copyObject(
-                    it ->
-                        it.sourceBucket(bucket)
-                            .sourceKey("public/a")
-                            .destinationBucket(bucket)
-                            .destinationKey("c")
-                            .tagging("team=red")));
+                s3.copyObject(it ->
+                    it.sourceBucket(bucket)
+                        .sourceKey("public/a")
+                        .destinationBucket(bucket)
+                        .destinationKey("c")
+                        .tagging("team=red")));
     denied.forEach(request -> assertFails("AccessDenied", request::run));
   }
 
@@ -254,16 +251,16 @@ class PoliciesTest {
         """
         {'Effect': 'Deny', 'Principal': '*', 'Action': 's3:PutObject', 'Resource': 'ARN/*',
          'Condition': {'StringLike': {'s3:x-amz-copy-source': '/*/private/*', 's3:x-amz-acl': 'private',
-           's3:authType': 'REST-HEADER', 's3:signatureversion': 'AWS4-HMAC-SHA256'}}}""");
+           's3:authType': 'REST-HEADER', 's3:signatureversion': 'AWS4-HMAC-SHA256'}}}\
+        """);
     Consumer<String> copy =
         key ->
-            s3.copyObject(
-                it ->
-                    it.sourceBucket(bucket)
-                        .sourceKey(key)
-                        .destinationBucket(bucket)
-                        .destinationKey("c")
-                        .acl("private"));
+            s3.copyObject(it ->
+                it.sourceBucket(bucket)
+                    .sourceKey(key)
+                    .destinationBucket(bucket)
+                    .destinationKey("c")
+                    .acl("private"));
 
     copy.accept("public/a");
     assertFails("AccessDenied", () -> copy.accept("private/a"));
@@ -276,7 +273,8 @@ class PoliciesTest {
         bucket,
         """
         {'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/*', 'Condition':
-         {'IpAddress': {'aws:SourceIp': ['192.0.2.7', '2001:db8::7']}, 'Bool': {'aws:SecureTransport': true}}}""");
+         {'IpAddress': {'aws:SourceIp': ['192.0.2.7', '2001:db8::7']}, 'Bool': {'aws:SecureTransport': true}}}\
+        """);
 
     assertThat(forwarded(gateway, "192.0.2.7", "https")).isEqualTo(403);
     try (S3Gateway proxied = TestGateways.startWith(GUEST)) {
@@ -318,12 +316,11 @@ class PoliciesTest {
     assertThat(
             s3.getBucketPolicyStatus(request -> request.bucket(bucket)).policyStatus().isPublic())
         .isTrue();
-    s3.putPublicAccessBlock(
-        request ->
-            request
-                .bucket(bucket)
-                .publicAccessBlockConfiguration(
-                    it -> it.blockPublicPolicy(true).restrictPublicBuckets(true)));
+    s3.putPublicAccessBlock(request ->
+        request
+            .bucket(bucket)
+            .publicAccessBlockConfiguration(
+                it -> it.blockPublicPolicy(true).restrictPublicBuckets(true)));
     assertThat(unsignedGet(gateway, root + "/public/a")).isEqualTo(403);
     assertFails("AccessDenied", () -> setPolicy(s3, bucket, PUBLIC));
   }
@@ -350,12 +347,11 @@ class PoliciesTest {
     assertFails(
         "AccessDenied",
         () ->
-            s3.copyObject(
-                it ->
-                    it.sourceBucket(bucket)
-                        .sourceKey("public/a")
-                        .destinationBucket(bucket)
-                        .destinationKey("b")
-                        .expectedSourceBucketOwner("eve")));
+            s3.copyObject(it ->
+                it.sourceBucket(bucket)
+                    .sourceKey("public/a")
+                    .destinationBucket(bucket)
+                    .destinationKey("b")
+                    .expectedSourceBucketOwner("eve")));
   }
 }

@@ -48,12 +48,11 @@ class PrimaryFailureTest {
     CountDownLatch halfway = new CountDownLatch(1);
     try (ExecutorService pool = Executors.newSingleThreadExecutor()) {
       Future<?> tree =
-          pool.submit(
-              () -> {
-                halfway.await();
-                files.forEach((key, content) -> put(bucket, key, content));
-                return null;
-              });
+          pool.submit(() -> {
+            halfway.await();
+            files.forEach((key, content) -> put(bucket, key, content));
+            return null;
+          });
       InputStream body =
           new ByteArrayInputStream(large) {
             @Override

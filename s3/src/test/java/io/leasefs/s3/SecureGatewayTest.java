@@ -83,13 +83,12 @@ class SecureGatewayTest {
               "AccessDenied",
               () -> bob.putObject(request -> request.bucket("home").key("a/key"), body));
         }
-        alice.copyObject(
-            request ->
-                request
-                    .sourceBucket("home")
-                    .sourceKey("a/key")
-                    .destinationBucket("home")
-                    .destinationKey("copy"));
+        alice.copyObject(request ->
+            request
+                .sourceBucket("home")
+                .sourceKey("a/key")
+                .destinationBucket("home")
+                .destinationKey("copy"));
         String id =
             alice.createMultipartUpload(request -> request.bucket("home").key("joined")).uploadId();
         String etag =
@@ -103,16 +102,13 @@ class SecureGatewayTest {
             () ->
                 bob.abortMultipartUpload(
                     request -> request.bucket("home").key("joined").uploadId(id)));
-        alice.completeMultipartUpload(
-            request ->
-                request
-                    .bucket("home")
-                    .key("joined")
-                    .uploadId(id)
-                    .multipartUpload(
-                        upload ->
-                            upload.parts(
-                                CompletedPart.builder().partNumber(1).eTag(etag).build())));
+        alice.completeMultipartUpload(request ->
+            request
+                .bucket("home")
+                .key("joined")
+                .uploadId(id)
+                .multipartUpload(upload ->
+                    upload.parts(CompletedPart.builder().partNumber(1).eTag(etag).build())));
         assertThat(admin.entries("/home"))
             .extracting(entry -> entry.path().name())
             .containsExactly("a", "copy", "joined");

@@ -184,12 +184,8 @@ class SharedBucketsTest {
     assertThat(admin.stat("/masked/a").mode()).isEqualTo(0644);
 
     admin.setAcl("/masked/a", Acl.parse("u::rw,u:carol:rw,g::-,o::-"));
-    alice.copyObject(
-        it ->
-            it.sourceBucket("masked")
-                .sourceKey("a")
-                .destinationBucket("masked")
-                .destinationKey("b"));
+    alice.copyObject(it ->
+        it.sourceBucket("masked").sourceKey("a").destinationBucket("masked").destinationKey("b"));
     assertThat(admin.stat("/masked/b"))
         .extracting(FileStatus::mode, FileStatus::acl)
         .containsExactly(0644, Acl.NONE);
@@ -251,13 +247,12 @@ class SharedBucketsTest {
     assertThat(TestGateways.unsignedGet(gateway, "/" + bucket + "/in/a")).isEqualTo(403);
 
     directory("/" + bucket + "-copy", "bob", "", 0700);
-    bob.copyObject(
-        request ->
-            request
-                .sourceBucket(bucket)
-                .sourceKey("in/a")
-                .destinationBucket(bucket + "-copy")
-                .destinationKey("a"));
+    bob.copyObject(request ->
+        request
+            .sourceBucket(bucket)
+            .sourceKey("in/a")
+            .destinationBucket(bucket + "-copy")
+            .destinationKey("a"));
     assertThat(admin.checksum("/" + bucket + "-copy/a"))
         .isEqualTo(admin.checksum("/" + bucket + "/in/a"));
     bob.deleteObject(request -> request.bucket(bucket).key("in/a"));
@@ -351,13 +346,12 @@ class SharedBucketsTest {
               request -> request.bucket(bucket).key(key),
               RequestBody.fromBytes(new byte[method == Method.SMALL ? 1 : 300_000]));
       case COPY ->
-          client.copyObject(
-              request ->
-                  request
-                      .sourceBucket("public")
-                      .sourceKey("source")
-                      .destinationBucket(bucket)
-                      .destinationKey(key));
+          client.copyObject(request ->
+              request
+                  .sourceBucket("public")
+                  .sourceKey("source")
+                  .destinationBucket(bucket)
+                  .destinationKey(key));
       case PARTS -> {
         String id =
             client.createMultipartUpload(request -> request.bucket(bucket).key(key)).uploadId();
@@ -367,15 +361,13 @@ class SharedBucketsTest {
                     request -> request.bucket(bucket).key(key).uploadId(id).partNumber(1),
                     RequestBody.fromBytes(new byte[300_000]))
                 .eTag();
-        client.completeMultipartUpload(
-            request ->
-                request
-                    .bucket(bucket)
-                    .key(key)
-                    .uploadId(id)
-                    .multipartUpload(
-                        list ->
-                            list.parts(CompletedPart.builder().partNumber(1).eTag(etag).build())));
+        client.completeMultipartUpload(request ->
+            request
+                .bucket(bucket)
+                .key(key)
+                .uploadId(id)
+                .multipartUpload(
+                    list -> list.parts(CompletedPart.builder().partNumber(1).eTag(etag).build())));
       }
     }
   }

@@ -38,13 +38,12 @@ class TagsAndAttributesTest {
     s3.putObject(
         it -> it.bucket(bucket).key("a").tagging(TEAM), RequestBody.fromBytes(bytes(size, 1)));
     for (String directive : List.of("COPY", "REPLACE")) {
-      s3.copyObject(
-          it ->
-              it.sourceBucket(bucket)
-                  .sourceKey("a")
-                  .destinationBucket(bucket)
-                  .destinationKey(directive)
-                  .taggingDirective(directive));
+      s3.copyObject(it ->
+          it.sourceBucket(bucket)
+              .sourceKey("a")
+              .destinationBucket(bucket)
+              .destinationKey(directive)
+              .taggingDirective(directive));
     }
     put(bucket, "a", bytes(size, 2));
     assertThat(tags("COPY")).isEqualTo(TEAM.tagSet());

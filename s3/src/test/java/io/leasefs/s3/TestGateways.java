@@ -128,9 +128,8 @@ final class TestGateways implements BeforeAllCallback {
         .credentialsProvider(credentials(key))
         .httpClientBuilder(
             UrlConnectionHttpClient.builder()
-                .proxyConfiguration(
-                    proxy ->
-                        proxy.useSystemPropertyValues(false).useEnvironmentVariablesValues(false)))
+                .proxyConfiguration(proxy ->
+                    proxy.useSystemPropertyValues(false).useEnvironmentVariablesValues(false)))
         .overrideConfiguration(settings -> settings.retryStrategy(AwsRetryStrategy.doNotRetry()));
   }
 

@@ -69,15 +69,14 @@ class VersionLifecycleTest {
   void theNewestOldVersionsAreKeptAcrossSteps() {
     try (BulkWriter bulk = fs.bulkWriter()) {
       IntStream.range(0, 1010)
-          .mapToObj(
-              _ ->
-                  bulk.put(
-                      root + "/key",
-                      ByteBuffer.allocate(0),
-                      CreateOptions.DEFAULT,
-                      true,
-                      Optional.empty(),
-                      PublishOptions.NONE))
+          .mapToObj(_ ->
+              bulk.put(
+                  root + "/key",
+                  ByteBuffer.allocate(0),
+                  CreateOptions.DEFAULT,
+                  true,
+                  Optional.empty(),
+                  PublishOptions.NONE))
           .toList()
           .forEach(LeaseFs::join);
     }

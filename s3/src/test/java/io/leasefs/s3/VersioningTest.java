@@ -85,13 +85,12 @@ class VersioningTest {
     assertFails(
         "InvalidRequest",
         () ->
-            s3.copyObject(
-                it ->
-                    it.sourceBucket(name)
-                        .sourceKey("key")
-                        .sourceVersionId(marker)
-                        .destinationBucket(name)
-                        .destinationKey("copy")));
+            s3.copyObject(it ->
+                it.sourceBucket(name)
+                    .sourceKey("key")
+                    .sourceVersionId(marker)
+                    .destinationBucket(name)
+                    .destinationKey("copy")));
   }
 
   @Test
@@ -130,13 +129,12 @@ class VersioningTest {
     assertThat(s3.getObjectTagging(it -> it.bucket(name).key("key")).tagSet()).isEmpty();
 
     var copy =
-        s3.copyObject(
-            it ->
-                it.sourceBucket(name)
-                    .sourceKey("key")
-                    .sourceVersionId(id)
-                    .destinationBucket(name)
-                    .destinationKey("key"));
+        s3.copyObject(it ->
+            it.sourceBucket(name)
+                .sourceKey("key")
+                .sourceVersionId(id)
+                .destinationBucket(name)
+                .destinationKey("key"));
 
     assertThat(copy.copySourceVersionId()).isEqualTo(id);
     assertThat(copy.copyObjectResult().eTag()).isEqualTo(old.eTag());
@@ -151,25 +149,23 @@ class VersioningTest {
     String current = bucket.put("key", "two");
     String upload = s3.createMultipartUpload(it -> it.bucket(name).key("key")).uploadId();
     var copied =
-        s3.uploadPartCopy(
-            it ->
-                it.sourceBucket(name)
-                    .sourceKey("key")
-                    .sourceVersionId(source)
-                    .destinationBucket(name)
-                    .destinationKey("key")
-                    .uploadId(upload)
-                    .partNumber(1));
+        s3.uploadPartCopy(it ->
+            it.sourceBucket(name)
+                .sourceKey("key")
+                .sourceVersionId(source)
+                .destinationBucket(name)
+                .destinationKey("key")
+                .uploadId(upload)
+                .partNumber(1));
     CompletedPart part =
         CompletedPart.builder().partNumber(1).eTag(copied.copyPartResult().eTag()).build();
     Supplier<String> complete =
         () ->
-            s3.completeMultipartUpload(
-                    it ->
-                        it.bucket(name)
-                            .key("key")
-                            .uploadId(upload)
-                            .multipartUpload(all -> all.parts(part)))
+            s3.completeMultipartUpload(it ->
+                    it.bucket(name)
+                        .key("key")
+                        .uploadId(upload)
+                        .multipartUpload(all -> all.parts(part)))
                 .versionId();
 
     String id = complete.get();
@@ -191,9 +187,8 @@ class VersioningTest {
     assertFails(
         "PreconditionFailed",
         () ->
-            s3.deleteObject(
-                it ->
-                    it.bucket(name).key("key").versionId(old.versionId()).ifMatch(current.eTag())));
+            s3.deleteObject(it ->
+                it.bucket(name).key("key").versionId(old.versionId()).ifMatch(current.eTag())));
     s3.deleteObject(
         it -> it.bucket(name).key("key").versionId(old.versionId()).ifMatch(old.eTag()));
     String marker =
@@ -353,15 +348,13 @@ class VersioningTest {
     for (var page : other.listObjectVersionsPaginator(it -> it.bucket(name).maxKeys(size))) {
       List<ObjectIdentifier> listed = new ArrayList<>();
       page.deleteMarkers()
-          .forEach(
-              it ->
-                  listed.add(
-                      ObjectIdentifier.builder().key(it.key()).versionId(it.versionId()).build()));
+          .forEach(it ->
+              listed.add(
+                  ObjectIdentifier.builder().key(it.key()).versionId(it.versionId()).build()));
       page.versions()
-          .forEach(
-              it ->
-                  listed.add(
-                      ObjectIdentifier.builder().key(it.key()).versionId(it.versionId()).build()));
+          .forEach(it ->
+              listed.add(
+                  ObjectIdentifier.builder().key(it.key()).versionId(it.versionId()).build()));
       var result = s3.deleteObjects(it -> it.bucket(name).delete(all -> all.objects(listed)));
       assertThat(result.errors()).isEmpty();
       assertThat(result.deleted())

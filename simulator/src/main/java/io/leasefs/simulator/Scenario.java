@@ -467,9 +467,8 @@ final class Scenario {
       world
           .masters()
           .addresses()
-          .forEach(
-              master ->
-                  Futures.ignore(world.clientNetwork(operator).admin(master).rebalance(start)));
+          .forEach(master ->
+              Futures.ignore(world.clientNetwork(operator).admin(master).rebalance(start)));
       var _ = operator.after(2 * SECOND, () -> rebalance(operator));
     }
   }

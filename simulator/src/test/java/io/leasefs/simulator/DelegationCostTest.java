@@ -81,28 +81,25 @@ class DelegationCostTest {
 
   @Test
   void readerSeesEveryFile() {
-    assertCheap(
-        files ->
-            assertThat(await(other.router().ask("du", master -> master.usage(D))).files())
-                .isEqualTo(files));
+    assertCheap(files ->
+        assertThat(await(other.router().ask("du", master -> master.usage(D))).files())
+            .isEqualTo(files));
   }
 
   @Test
   void ownStatfsKeepsTheDelegation() {
-    assertCheap(
-        _ -> {
-          await(holder.router().ask("statfs", master -> master.quota(D)));
-          assertThat(holder.delegated()).containsExactly(D);
-        });
+    assertCheap(_ -> {
+      await(holder.router().ask("statfs", master -> master.quota(D)));
+      assertThat(holder.delegated()).containsExactly(D);
+    });
   }
 
   @Test
   void ownChangesAtTheMasterDoNotLengthenThePause() {
-    assertCheap(
-        files -> {
-          await(holder.mkdir(D.child("own" + files)));
-          script.pass(100 * MILLI);
-        });
+    assertCheap(files -> {
+      await(holder.mkdir(D.child("own" + files)));
+      script.pass(100 * MILLI);
+    });
   }
 
   @Test

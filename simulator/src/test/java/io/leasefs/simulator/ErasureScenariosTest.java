@@ -786,9 +786,8 @@ class ErasureScenariosTest {
       assertThat(stripe).hasSize(SCHEME.width());
       for (List<ChunkNode> rack : racks) {
         assertThat(rack)
-            .filteredOn(
-                node ->
-                    stripe.stream().anyMatch(one -> one.active().memberAt(node.id()).isPresent()))
+            .filteredOn(node ->
+                stripe.stream().anyMatch(one -> one.active().memberAt(node.id()).isPresent()))
             .hasSizeLessThanOrEqualTo(SCHEME.parity());
       }
     }
@@ -806,12 +805,11 @@ class ErasureScenariosTest {
     String data = dataFile(file);
     holder(file)
         .disk()
-        .setHook(
-            (operation, name) -> {
-              if (operation == SimulatedDisk.Operation.WRITE && name.equals(data)) {
-                throw new IOException("refused");
-              }
-            });
+        .setHook((operation, name) -> {
+          if (operation == SimulatedDisk.Operation.WRITE && name.equals(data)) {
+            throw new IOException("refused");
+          }
+        });
   }
 
   @Test
@@ -866,11 +864,10 @@ class ErasureScenariosTest {
     kill(lost);
     script.world.chunkServers().nodes().stream()
         .filter(node -> node.host().process() != null)
-        .forEach(
-            node -> {
-              kill(node);
-              script.restart(node);
-            });
+        .forEach(node -> {
+          kill(node);
+          script.restart(node);
+        });
     script.world.masters().restore(backup);
     script.pass(2 * script.world.terms().grantorValidityNanos());
     await(router.askAdmin("raise", 0, AdminApi::raiseGeneration));
@@ -939,9 +936,8 @@ class ErasureScenariosTest {
   }
 
   private void readAll() {
-    files.forEach(
-        (path, content) ->
-            assertThat(Arrays.mismatch(read(path), content)).as(path.text()).isEqualTo(-1));
+    files.forEach((path, content) ->
+        assertThat(Arrays.mismatch(read(path), content)).as(path.text()).isEqualTo(-1));
   }
 
   /** Reads in two parts, the second of which starts within a block. */

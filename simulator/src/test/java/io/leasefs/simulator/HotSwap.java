@@ -73,10 +73,9 @@ final class HotSwap {
     return normalized(
         format.transformClass(
             format.parse(bytes),
-            ClassTransform.dropping(
-                element ->
-                    !(element instanceof MethodModel method
-                        && method.methodName().equalsString("<clinit>")))));
+            ClassTransform.dropping(element ->
+                !(element instanceof MethodModel method
+                    && method.methodName().equalsString("<clinit>")))));
   }
 
   /** Removes the version and the debug information of a class file. */

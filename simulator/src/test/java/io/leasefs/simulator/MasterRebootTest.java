@@ -55,15 +55,14 @@ class MasterRebootTest {
       }
       var _ =
           step.apply(steps)
-              .whenComplete(
-                  (_, failure) -> {
-                    if (failure != null) {
-                      ended.completeExceptionally(new AssertionError(name, failure));
-                    } else {
-                      steps++;
-                      requireNonNull(script.clientHost(1).process()).after(700 * MILLI, this::next);
-                    }
-                  });
+              .whenComplete((_, failure) -> {
+                if (failure != null) {
+                  ended.completeExceptionally(new AssertionError(name, failure));
+                } else {
+                  steps++;
+                  requireNonNull(script.clientHost(1).process()).after(700 * MILLI, this::next);
+                }
+              });
     }
   }
 

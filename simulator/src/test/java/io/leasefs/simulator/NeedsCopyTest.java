@@ -180,12 +180,11 @@ class NeedsCopyTest {
         .chunkServers()
         .node(holder)
         .disk()
-        .setHook(
-            (operation, name) -> {
-              if (operation == Operation.RENAME && name.contains(".journal")) {
-                compactions[0]++;
-              }
-            });
+        .setHook((operation, name) -> {
+          if (operation == Operation.RENAME && name.contains(".journal")) {
+            compactions[0]++;
+          }
+        });
     passUntil(60 * SECOND, "a compacted journal", () -> compactions[0] > 0);
 
     world.power().cut(forgets);

@@ -26,10 +26,9 @@ final class Openness {
 
   private static final List<User> USERS =
       Stream.of("ann", "bob", "eve")
-          .flatMap(
-              name ->
-                  Stream.<List<String>>of(List.of(), List.of("ann"), List.of("bob"))
-                      .map(groups -> new User(name, groups)))
+          .flatMap(name ->
+              Stream.<List<String>>of(List.of(), List.of("ann"), List.of("bob"))
+                  .map(groups -> new User(name, groups)))
           .toList();
 
   /** Each fact is a name that a user can list, a path that it can read, or content that it can. */

@@ -122,9 +122,8 @@ class PartialCopyTest {
             10 * SECOND);
     var written =
         AsyncEditor.open(edges, router, Script.FILE, 0, 10 * SECOND)
-            .thenCompose(
-                editor ->
-                    editor.write(0, ByteBuffer.wrap(content)).thenCompose(_ -> editor.close()));
+            .thenCompose(editor ->
+                editor.write(0, ByteBuffer.wrap(content)).thenCompose(_ -> editor.close()));
     script.until(20 * SECOND, "the write", written::isDone);
     assertThat(written).isCompleted();
   }

@@ -124,13 +124,12 @@ class RandomTreeTransferTest {
 
   private static void assertDirectoriesStayed(
       Map<String, FileStatus> before, Map<String, FileStatus> after) {
-    before.forEach(
-        (name, old) -> {
-          FileStatus now = after.get(name);
-          if (old.isDirectory() && now != null && now.isDirectory()) {
-            assertThat(now.id()).as(name).isEqualTo(old.id());
-          }
-        });
+    before.forEach((name, old) -> {
+      FileStatus now = after.get(name);
+      if (old.isDirectory() && now != null && now.isDirectory()) {
+        assertThat(now.id()).as(name).isEqualTo(old.id());
+      }
+    });
   }
 
   /**

@@ -110,11 +110,10 @@ class RebalanceScenariosTest {
     return script
         .world
         .state()
-        .read(
-            view ->
-                script.world.chunkServers().nodes().stream()
-                    .map(node -> view.chunkCountAt(node.id()))
-                    .toList());
+        .read(view ->
+            script.world.chunkServers().nodes().stream()
+                .map(node -> view.chunkCountAt(node.id()))
+                .toList());
   }
 
   private Rebalance.Report send(Rebalance.Request request) {

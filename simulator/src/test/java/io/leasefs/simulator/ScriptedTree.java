@@ -196,11 +196,10 @@ final class ScriptedTree {
     List<String> lines = new ArrayList<>();
     Map<FileId, String> firstNames = new HashMap<>();
     entries()
-        .forEach(
-            (name, status) -> {
-              String first = firstNames.putIfAbsent(status.id(), name);
-              lines.add(name + (first == null ? describe(status) : " is also " + first));
-            });
+        .forEach((name, status) -> {
+          String first = firstNames.putIfAbsent(status.id(), name);
+          lines.add(name + (first == null ? describe(status) : " is also " + first));
+        });
     return lines;
   }
 

@@ -223,11 +223,10 @@ class SimulationTest {
     assertThat(faults.faults()).isEqualTo(2);
     assertThat(Simulation.run(3, null, all, faults.events() - 1).faults()).isEqualTo(1);
     assertThat(Shrinker.simpler(faults, outcome -> outcome.faults() >= 1))
-        .hasValueSatisfying(
-            simpler -> {
-              assertThat(simpler.faults()).isEqualTo(1);
-              assertThat(simpler.events()).isLessThanOrEqualTo(faults.events());
-            });
+        .hasValueSatisfying(simpler -> {
+          assertThat(simpler.faults()).isEqualTo(1);
+          assertThat(simpler.events()).isLessThanOrEqualTo(faults.events());
+        });
     assertThat(Shrinker.simpler(faults, outcome -> outcome.faults() >= 3)).isEmpty();
   }
 

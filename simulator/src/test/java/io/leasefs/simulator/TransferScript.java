@@ -120,9 +120,8 @@ final class TransferScript implements AutoCloseable {
     private TreeTransfer.Job forNextRun() {
       FilePath root = ScriptedTree.ROOT;
       Optional<TreeTransfer.Base> shared =
-          from.flatMap(
-              original ->
-                  copyOfBase.map(copy -> new TreeTransfer.Base(original, copy, Set.copyOf(again))));
+          from.flatMap(original ->
+              copyOfBase.map(copy -> new TreeTransfer.Base(original, copy, Set.copyOf(again))));
       return local
           ? new TreeTransfer.Job(root, from, to, root)
           : new TreeTransfer.Job(root, from, to, root, again, earlier, shared, Set.of());

@@ -213,14 +213,13 @@ class TreeTransferTest {
     script.again = List.of(file);
     TransferScript.Job job = script.nextRound();
     TransferScript.Run first = job.start();
-    first.runUntil(
-        () ->
-            script
-                .sites
-                .dr
-                .world
-                .state()
-                .read(view -> view.exists(path) && !view.stat(path).id().equals(old)));
+    first.runUntil(() ->
+        script
+            .sites
+            .dr
+            .world
+            .state()
+            .read(view -> view.exists(path) && !view.stat(path).id().equals(old)));
     first.kill();
 
     script.again = List.of();

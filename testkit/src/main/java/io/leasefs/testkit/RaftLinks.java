@@ -77,17 +77,16 @@ public final class RaftLinks implements AutoCloseable {
 
   private ServerAddress relay(Set<String> ends, ServerAddress target) throws IOException {
     ServerSocket listener = new ServerSocket(0, 0, InetAddress.getAllByName(hosts.ownHost())[0]);
-    threads.execute(
-        () -> {
-          try (listener) {
-            while (true) {
-              Socket caller = listener.accept();
-              threads.execute(() -> serve(ends, caller, target));
-            }
-          } catch (IOException | RejectedExecutionException e) {
-            // The relay was closed.
-          }
-        });
+    threads.execute(() -> {
+      try (listener) {
+        while (true) {
+          Socket caller = listener.accept();
+          threads.execute(() -> serve(ends, caller, target));
+        }
+      } catch (IOException | RejectedExecutionException e) {
+        // The relay was closed.
+      }
+    });
     return new ServerAddress(hosts.ownHost(), listener.getLocalPort());
   }
 

@@ -105,10 +105,8 @@ public final class BlockRepairer {
    */
   public synchronized List<ChunkHandle> progressing() {
     return running.values().stream()
-        .filter(
-            one ->
-                pauses.isProgress(
-                    one.command.chunk(), one.command.member().replica(), one.replaced))
+        .filter(one ->
+            pauses.isProgress(one.command.chunk(), one.command.member().replica(), one.replaced))
         .map(one -> one.command.chunk())
         .toList();
   }
@@ -178,14 +176,13 @@ public final class BlockRepairer {
     }
 
     private void step(Step step) {
-      disk.execute(
-          () -> {
-            try {
-              step.run();
-            } catch (IOException | RuntimeException e) {
-              giveUp(e.toString());
-            }
-          });
+      disk.execute(() -> {
+        try {
+          step.run();
+        } catch (IOException | RuntimeException e) {
+          giveUp(e.toString());
+        }
+      });
     }
 
     private void begin() throws IOException {
@@ -241,9 +238,8 @@ public final class BlockRepairer {
       var _ =
           stripe
               .read(start, start + stored.blockLength(bad.get(at)))
-              .whenComplete(
-                  (slice, _) ->
-                      step(() -> putBack(at, tried, first, slice == null ? null : copyOf(slice))));
+              .whenComplete((slice, _) ->
+                  step(() -> putBack(at, tried, first, slice == null ? null : copyOf(slice))));
     }
 
     private ByteBuffer copyOf(StripeDecoder.Slice slice) {
@@ -260,20 +256,18 @@ public final class BlockRepairer {
       var _ =
           stored
               .putBack(bad.get(at), whole)
-              .whenComplete(
-                  (matches, failure) ->
-                      step(
-                          () -> {
-                            if (failure != null) {
-                              giveUp("the block cannot be written: " + Causes.describe(failure));
-                            } else if (matches) {
-                              first = asked;
-                              replaced = at + 1;
-                              repairFrom(at + 1);
-                            } else {
-                              fetch(at, tried + 1);
-                            }
-                          }));
+              .whenComplete((matches, failure) ->
+                  step(() -> {
+                    if (failure != null) {
+                      giveUp("the block cannot be written: " + Causes.describe(failure));
+                    } else if (matches) {
+                      first = asked;
+                      replaced = at + 1;
+                      repairFrom(at + 1);
+                    } else {
+                      fetch(at, tried + 1);
+                    }
+                  }));
     }
 
     private void giveUp(String reason) {

@@ -89,13 +89,12 @@ public final class ChunkCopier {
    */
   public synchronized List<ChunkHandle> progressing() {
     List<ChunkHandle> chunks = new ArrayList<>();
-    jobs.forEach(
-        (chunk, job) -> {
-          if (!job.cancelled
-              && pauses.isProgress(chunk, job.command.learner().replica(), job.lengthBytes)) {
-            chunks.add(chunk);
-          }
-        });
+    jobs.forEach((chunk, job) -> {
+      if (!job.cancelled
+          && pauses.isProgress(chunk, job.command.learner().replica(), job.lengthBytes)) {
+        chunks.add(chunk);
+      }
+    });
     return chunks;
   }
 
@@ -166,13 +165,12 @@ public final class ChunkCopier {
     CopyCommand command = job.command;
     CopyTask task = new CopyTask(with, job);
     var _ =
-        task.result.whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                logFailure(command, failure);
-              }
-              ended(job, queue, failure != null);
-            });
+        task.result.whenComplete((_, failure) -> {
+          if (failure != null) {
+            logFailure(command, failure);
+          }
+          ended(job, queue, failure != null);
+        });
     task.begin();
   }
 

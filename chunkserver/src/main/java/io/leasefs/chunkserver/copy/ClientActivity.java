@@ -21,11 +21,10 @@ public final class ClientActivity {
   public <T> CompletableFuture<T> during(CompletableFuture<T> call) {
     calls.incrementAndGet();
     var _ =
-        call.whenComplete(
-            (_, _) -> {
-              record();
-              calls.decrementAndGet();
-            });
+        call.whenComplete((_, _) -> {
+          record();
+          calls.decrementAndGet();
+        });
     return call;
   }
 

@@ -69,26 +69,25 @@ final class CopyTask {
   }
 
   void begin() {
-    executor.execute(
-        () -> {
-          try {
-            CopyTarget target = with.targets().begin(command);
-            install = target;
-            if (command.original().filter(ChunkHandle::isHole).isPresent()) {
-              fill(target, command.seal().orElseThrow());
-            } else if (command.rebuild().isPresent()) {
-              rebuild(
-                  target,
-                  new MemberBuilder(
-                      with.decoding(), command.rebuild().get(), target, executor, job::isUrgent));
-            } else {
-              pulls++;
-              pullNext(target);
-            }
-          } catch (IOException | LeaseFsException e) {
-            giveUp(e);
-          }
-        });
+    executor.execute(() -> {
+      try {
+        CopyTarget target = with.targets().begin(command);
+        install = target;
+        if (command.original().filter(ChunkHandle::isHole).isPresent()) {
+          fill(target, command.seal().orElseThrow());
+        } else if (command.rebuild().isPresent()) {
+          rebuild(
+              target,
+              new MemberBuilder(
+                  with.decoding(), command.rebuild().get(), target, executor, job::isUrgent));
+        } else {
+          pulls++;
+          pullNext(target);
+        }
+      } catch (IOException | LeaseFsException e) {
+        giveUp(e);
+      }
+    });
   }
 
   private void fill(CopyTarget target, ChunkSeal seal) throws IOException {

@@ -35,17 +35,16 @@ final class PartReceiver implements Sink<CopyPart> {
     ByteBuffer payload = ByteBuffer.allocate(part.payload().remaining());
     payload.put(part.payload().duplicate()).flip();
     waitingBytes.addAndGet(payload.remaining());
-    executor.execute(
-        () -> {
-          try {
-            take(part, payload);
-            onLength.accept(target.length());
-          } catch (IOException | RuntimeException e) {
-            broken = e;
-          }
-          waitingBytes.addAndGet(-payload.remaining());
-          listener.run();
-        });
+    executor.execute(() -> {
+      try {
+        take(part, payload);
+        onLength.accept(target.length());
+      } catch (IOException | RuntimeException e) {
+        broken = e;
+      }
+      waitingBytes.addAndGet(-payload.remaining());
+      listener.run();
+    });
   }
 
   private void take(CopyPart part, ByteBuffer payload) throws IOException {

@@ -45,11 +45,10 @@ final class MemberReader {
       return readOverGrpc(source, offset, target);
     }
     return CompletableFuture.runAsync(() -> readDirect(direct, source, offset, target), executor)
-        .thenCompose(
-            _ ->
-                target.hasRemaining()
-                    ? readOverGrpc(source, offset, target).thenRun(() -> {})
-                    : CompletableFuture.allOf());
+        .thenCompose(_ ->
+            target.hasRemaining()
+                ? readOverGrpc(source, offset, target).thenRun(() -> {})
+                : CompletableFuture.allOf());
   }
 
   private void readDirect(

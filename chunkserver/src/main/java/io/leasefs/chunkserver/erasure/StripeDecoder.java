@@ -72,11 +72,8 @@ public final class StripeDecoder {
     Gathering gathering = new Gathering(offset, (int) (limit - offset));
     mailbox.execute(gathering::begin);
     long blockEnd = offset - offset % Frame.PIECE + Frame.PIECE;
-    return gathering.result.exceptionallyCompose(
-        _ ->
-            gathering.metCorruption && blockEnd < limit
-                ? read(offset, blockEnd)
-                : gathering.result);
+    return gathering.result.exceptionallyCompose(_ ->
+        gathering.metCorruption && blockEnd < limit ? read(offset, blockEnd) : gathering.result);
   }
 
   /** Collects one range from enough sources. Confined to the mailbox. */
@@ -150,14 +147,12 @@ public final class StripeDecoder {
           context
               .members
               .read(source, offset, input, urgent.getAsBoolean())
-              .whenComplete(
-                  (_, thrown) ->
-                      mailbox.execute(
-                          () ->
-                              arrived(
-                                  source,
-                                  thrown == null && !input.hasRemaining() ? padded : null,
-                                  thrown)));
+              .whenComplete((_, thrown) ->
+                  mailbox.execute(() ->
+                      arrived(
+                          source,
+                          thrown == null && !input.hasRemaining() ? padded : null,
+                          thrown)));
     }
 
     private void arrived(

@@ -101,10 +101,8 @@ public final class Faults {
   }
 
   private ProcessFaults processFaults() {
-    return processFaults.orElseThrow(
-        () ->
-            new LeaseFsException(
-                ErrorCode.PERMISSION, "this server shares its process with others"));
+    return processFaults.orElseThrow(() ->
+        new LeaseFsException(ErrorCode.PERMISSION, "this server shares its process with others"));
   }
 
   private void hangDisk(List<String> arguments) {

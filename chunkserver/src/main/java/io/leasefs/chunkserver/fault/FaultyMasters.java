@@ -50,14 +50,13 @@ public final class FaultyMasters implements ClusterConnector {
       }
       return network
           .later(faults.delayToNanos(Faults.MASTER), request)
-          .thenCompose(
-              response ->
-                  network.later(
-                      faults.delayFromNanos(Faults.MASTER),
-                      () ->
-                          faults.dropsFrom(Faults.MASTER)
-                              ? network.unanswered(Faults.MASTER)
-                              : CompletableFuture.completedFuture(response)));
+          .thenCompose(response ->
+              network.later(
+                  faults.delayFromNanos(Faults.MASTER),
+                  () ->
+                      faults.dropsFrom(Faults.MASTER)
+                          ? network.unanswered(Faults.MASTER)
+                          : CompletableFuture.completedFuture(response)));
     }
 
     @Override

@@ -78,19 +78,18 @@ final class ForwardMeter {
     }
     periodStart = now;
     List<PeerRate> rates = new ArrayList<>();
-    peers.forEach(
-        (id, peer) -> {
-          if (peer.bytes > 0) {
-            // A mutation may have taken longer than the period.
-            long nanos = Math.max(period, peer.busyNanos);
-            rates.add(
-                new PeerRate(
-                    id, (long) (peer.bytes * 1e9 / nanos), (int) (peer.busyNanos * 1e3 / nanos)));
-          }
-          peer.bytes = 0;
-          peer.busyNanos = 0;
-          peer.pending.removeIf(sent -> now - sent.nanos > MAX_AGE_NANOS);
-        });
+    peers.forEach((id, peer) -> {
+      if (peer.bytes > 0) {
+        // A mutation may have taken longer than the period.
+        long nanos = Math.max(period, peer.busyNanos);
+        rates.add(
+            new PeerRate(
+                id, (long) (peer.bytes * 1e9 / nanos), (int) (peer.busyNanos * 1e3 / nanos)));
+      }
+      peer.bytes = 0;
+      peer.busyNanos = 0;
+      peer.pending.removeIf(sent -> now - sent.nanos > MAX_AGE_NANOS);
+    });
     peers.values().removeIf(peer -> peer.pending.isEmpty());
     return rates;
   }

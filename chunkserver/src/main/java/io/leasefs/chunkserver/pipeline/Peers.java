@@ -141,9 +141,8 @@ public final class Peers {
       if (fromMaster
           && !each.getKey().equals(self)
           && !new KnownAddress(each.getValue(), true).equals(before)) {
-        executor.execute(
-            () ->
-                detector.greet(each.getValue(), connector.connect(each.getKey(), each.getValue())));
+        executor.execute(() ->
+            detector.greet(each.getValue(), connector.connect(each.getKey(), each.getValue())));
       }
       if (before == null || !before.address.equals(each.getValue())) {
         unreachableUntil.remove(each.getKey());

@@ -244,12 +244,11 @@ final class DedupTable {
   /** Sessions with a committed DEAD mutation, in ascending order. */
   List<SessionId> deadSessions(long committedSerial) {
     List<SessionId> out = new ArrayList<>();
-    dead.forEach(
-        (session, serial) -> {
-          if (serial <= committedSerial) {
-            out.add(new SessionId(session));
-          }
-        });
+    dead.forEach((session, serial) -> {
+      if (serial <= committedSerial) {
+        out.add(new SessionId(session));
+      }
+    });
     return out;
   }
 

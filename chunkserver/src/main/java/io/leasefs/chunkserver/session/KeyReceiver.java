@@ -22,15 +22,14 @@ public final class KeyReceiver extends ForwardingClusterApi {
     CompletableFuture<Registration.Response> result = new CompletableFuture<>();
     var _ =
         super.register(request)
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure != null) {
-                    result.completeExceptionally(failure);
-                  } else {
-                    verifier.accept(response.tokenKeys());
-                    result.complete(response);
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+              } else {
+                verifier.accept(response.tokenKeys());
+                result.complete(response);
+              }
+            });
     return result;
   }
 

@@ -197,18 +197,17 @@ public final class MasterSession {
   // ---- disk ----------------------------------------------------------------------------------
 
   private void raiseIncarnation(SessionAction.RaiseIncarnation raise) {
-    diskExecutor.execute(
-        () -> {
-          try {
-            if (raise.restoring()) {
-              store.markOpenReplicasFailed();
-            }
-            long incarnation = store.raiseIncarnation(raise.by());
-            post(new SessionEvent.IncarnationRaised(incarnation, nonce(), store.lineage()));
-          } catch (IOException e) {
-            notStored(e);
-          }
-        });
+    diskExecutor.execute(() -> {
+      try {
+        if (raise.restoring()) {
+          store.markOpenReplicasFailed();
+        }
+        long incarnation = store.raiseIncarnation(raise.by());
+        post(new SessionEvent.IncarnationRaised(incarnation, nonce(), store.lineage()));
+      } catch (IOException e) {
+        notStored(e);
+      }
+    });
   }
 
   private long nonce() {
@@ -220,26 +219,24 @@ public final class MasterSession {
   }
 
   private void storeTerm(long term) {
-    diskExecutor.execute(
-        () -> {
-          try {
-            record.storeTerm(term);
-            post(new SessionEvent.TermStored(term));
-          } catch (IOException e) {
-            notStored(e);
-          }
-        });
+    diskExecutor.execute(() -> {
+      try {
+        record.storeTerm(term);
+        post(new SessionEvent.TermStored(term));
+      } catch (IOException e) {
+        notStored(e);
+      }
+    });
   }
 
   private void storeOrdinal(long ordinal) {
-    diskExecutor.execute(
-        () -> {
-          try {
-            record.storeOrdinal(ordinal);
-          } catch (IOException e) {
-            logger.warn("the newest ordinal cannot be written reason=\"{}\"", e.toString());
-          }
-        });
+    diskExecutor.execute(() -> {
+      try {
+        record.storeOrdinal(ordinal);
+      } catch (IOException e) {
+        logger.warn("the newest ordinal cannot be written reason=\"{}\"", e.toString());
+      }
+    });
   }
 
   /** After a failure, the next heartbeat tries again. */
@@ -248,16 +245,15 @@ public final class MasterSession {
       return;
     }
     storingLevel = true;
-    diskExecutor.execute(
-        () -> {
-          try {
-            record.storeFeatureLevel(level);
-          } catch (IOException e) {
-            executor.execute(() -> warn("the feature level cannot be stored: " + e));
-          } finally {
-            storingLevel = false;
-          }
-        });
+    diskExecutor.execute(() -> {
+      try {
+        record.storeFeatureLevel(level);
+      } catch (IOException e) {
+        executor.execute(() -> warn("the feature level cannot be stored: " + e));
+      } finally {
+        storingLevel = false;
+      }
+    });
   }
 
   private void notStored(IOException e) {
@@ -281,12 +277,11 @@ public final class MasterSession {
     var _ =
         master(register.master())
             .register(register.request())
-            .whenComplete(
-                (response, failure) ->
-                    post(
-                        failure == null
-                            ? new SessionEvent.Registered(register.attempt(), response)
-                            : SessionEvent.RegistrationFailed.of(register.attempt(), failure)));
+            .whenComplete((response, failure) ->
+                post(
+                    failure == null
+                        ? new SessionEvent.Registered(register.attempt(), response)
+                        : SessionEvent.RegistrationFailed.of(register.attempt(), failure)));
   }
 
   private void joined(SessionAction.Joined joined) {
@@ -296,15 +291,14 @@ public final class MasterSession {
         joined.clusterId(),
         joined.session(),
         joined.terms().ttlNanos() / 1_000_000);
-    diskExecutor.execute(
-        () -> {
-          try {
-            record.storeCluster(joined.clusterId());
-            store.confirmIncarnation();
-          } catch (IOException e) {
-            logger.error("the registration cannot be stored reason=\"{}\"", e.toString());
-          }
-        });
+    diskExecutor.execute(() -> {
+      try {
+        record.storeCluster(joined.clusterId());
+        store.confirmIncarnation();
+      } catch (IOException e) {
+        logger.error("the registration cannot be stored reason=\"{}\"", e.toString());
+      }
+    });
     listener.joined(joined.clusterId(), joined.session(), joined.terms());
   }
 

@@ -54,12 +54,11 @@ final class PeerProbes {
     long now = clock.nanos();
     List<ServerId> reached = new ArrayList<>();
     List<ServerId> notReached = new ArrayList<>();
-    running.forEach(
-        (peer, probe) -> {
-          if (probe.reached.isDone() || now - probe.sentNanos >= TIMEOUT_NANOS) {
-            (probe.reached.getNow(false) ? reached : notReached).add(peer);
-          }
-        });
+    running.forEach((peer, probe) -> {
+      if (probe.reached.isDone() || now - probe.sentNanos >= TIMEOUT_NANOS) {
+        (probe.reached.getNow(false) ? reached : notReached).add(peer);
+      }
+    });
     reached.forEach(running::remove);
     notReached.forEach(running::remove);
     reached.forEach(failing::remove);
@@ -99,10 +98,8 @@ final class PeerProbes {
   /** A peer that is busy, or too old to know the call, has still been reached. */
   private static boolean isAnswer(Throwable failure) {
     return Throwables.getCausalChain(failure).stream()
-        .anyMatch(
-            cause ->
-                cause instanceof LeaseFsException known
-                    && (known.reason() == ErrorReason.UNSUPPORTED
-                        || known.code() == ErrorCode.BUSY));
+        .anyMatch(cause ->
+            cause instanceof LeaseFsException known
+                && (known.reason() == ErrorReason.UNSUPPORTED || known.code() == ErrorCode.BUSY));
   }
 }

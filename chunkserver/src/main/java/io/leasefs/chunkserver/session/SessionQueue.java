@@ -29,10 +29,9 @@ final class SessionQueue implements Executor {
   public synchronized void execute(Runnable task) {
     List<Runnable> earlier = List.copyOf(deferred);
     deferred.clear();
-    thread.execute(
-        () -> {
-          earlier.forEach(Runnable::run);
-          task.run();
-        });
+    thread.execute(() -> {
+      earlier.forEach(Runnable::run);
+      task.run();
+    });
   }
 }

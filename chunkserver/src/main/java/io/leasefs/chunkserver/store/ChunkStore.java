@@ -250,10 +250,8 @@ public final class ChunkStore {
 
   /** Sets who is told of a replica that compaction cannot read. The listener must not block. */
   public void onBadSector(BiConsumer<ReplicaContent, String> listener) {
-    packs.onBadSector(
-        (chunk, reason) ->
-            Optional.ofNullable(sealed(chunk))
-                .ifPresent(replica -> listener.accept(replica, reason)));
+    packs.onBadSector((chunk, reason) ->
+        Optional.ofNullable(sealed(chunk)).ifPresent(replica -> listener.accept(replica, reason)));
   }
 
   public Incarnation incarnation() {
@@ -281,10 +279,9 @@ public final class ChunkStore {
       }
     }
     unreadable()
-        .forEach(
-            lost ->
-                record.distrust(
-                    lost.handle())); // Unreadable replicas are marked too, because a later start
+        .forEach(lost ->
+            record.distrust(
+                lost.handle())); // Unreadable replicas are marked too, because a later start
     // might be able to read them.
     record.write(false);
   }
@@ -540,14 +537,13 @@ public final class ChunkStore {
     reserve(handles);
     return packs
         .append(records, force)
-        .whenComplete(
-            (entries, failure) -> {
-              if (failure == null) {
-                entries.forEach(packs::publish);
-              }
-              health.packWritten(failure);
-              release(handles);
-            })
+        .whenComplete((entries, failure) -> {
+          if (failure == null) {
+            entries.forEach(packs::publish);
+          }
+          health.packWritten(failure);
+          release(handles);
+        })
         .thenApply(this::reports);
   }
 

@@ -138,15 +138,14 @@ public final class ReplicaMove {
     var _ =
         target
             .appendDurably(record)
-            .whenComplete(
-                (entry, failure) -> {
-                  if (failure == null) {
-                    written = entry;
-                    on(target, () -> verify(entry));
-                  } else {
-                    verified.completeExceptionally(failure);
-                  }
-                });
+            .whenComplete((entry, failure) -> {
+              if (failure == null) {
+                written = entry;
+                on(target, () -> verify(entry));
+              } else {
+                verified.completeExceptionally(failure);
+              }
+            });
   }
 
   private void verify(PackEntry entry) throws IOException {
@@ -158,13 +157,12 @@ public final class ReplicaMove {
 
   private void on(ChunkStore disk, DiskCall step) {
     disk.threads()
-        .execute(
-            () -> {
-              try {
-                step.run();
-              } catch (IOException | LeaseFsException e) {
-                verified.completeExceptionally(e);
-              }
-            });
+        .execute(() -> {
+          try {
+            step.run();
+          } catch (IOException | LeaseFsException e) {
+            verified.completeExceptionally(e);
+          }
+        });
   }
 }

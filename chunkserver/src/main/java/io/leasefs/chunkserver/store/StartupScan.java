@@ -77,14 +77,13 @@ final class StartupScan {
     List<Runnable> tasks = new ArrayList<>();
     for (int index = 0; index < DIRECTORIES; index++) {
       String directory = ChunkNames.folder(index);
-      tasks.add(
-          () -> {
-            try {
-              scan(directory);
-            } catch (IOException | RuntimeException e) {
-              failures.add(e);
-            }
-          });
+      tasks.add(() -> {
+        try {
+          scan(directory);
+        } catch (IOException | RuntimeException e) {
+          failures.add(e);
+        }
+      });
     }
     runner.accept(tasks);
     if (!failures.isEmpty()) {
@@ -151,10 +150,8 @@ final class StartupScan {
     List<ChunkHandle> staged =
         names.stream()
             .filter(name -> name.endsWith(ChunkNames.STAGED))
-            .flatMap(
-                name ->
-                    ChunkNames.ofJournal(name.replace(ChunkNames.STAGED, ChunkNames.JOURNAL))
-                        .stream())
+            .flatMap(name ->
+                ChunkNames.ofJournal(name.replace(ChunkNames.STAGED, ChunkNames.JOURNAL)).stream())
             .toList();
     for (ChunkHandle handle : staged) {
       files.settleStaged(handle, packs.find(handle) != null);

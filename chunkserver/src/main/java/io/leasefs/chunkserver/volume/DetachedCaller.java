@@ -24,11 +24,10 @@ public final class DetachedCaller {
   public void call(DiskCall call) throws IOException {
     progress.requireResponsive();
     FutureTask<Boolean> task =
-        new FutureTask<>(
-            () -> {
-              progress.run(call);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          progress.run(call);
+          return true;
+        });
     calls.execute(task);
     while (true) {
       try {

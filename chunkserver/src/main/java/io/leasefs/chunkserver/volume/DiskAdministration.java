@@ -166,12 +166,10 @@ public final class DiskAdministration {
     }
     CompletableFuture<Void> added = new CompletableFuture<>();
     var _ =
-        added.whenComplete(
-            (_, failure) -> {
-              adding.set(false);
-              var _ =
-                  failure == null ? result.complete(null) : result.completeExceptionally(failure);
-            });
+        added.whenComplete((_, failure) -> {
+          adding.set(false);
+          var _ = failure == null ? result.complete(null) : result.completeExceptionally(failure);
+        });
     run(
         background,
         path,
@@ -254,15 +252,13 @@ public final class DiskAdministration {
   private static void purge(ChunkStore volume) {
     volume
         .threads()
-        .execute(
-            () -> {
-              try {
-                volume.deleteQuarantined();
-              } catch (IOException e) {
-                LOG.warn(
-                    "quarantined files remain disk={} error={}", volume.diskId(), e.toString());
-              }
-            });
+        .execute(() -> {
+          try {
+            volume.deleteQuarantined();
+          } catch (IOException e) {
+            LOG.warn("quarantined files remain disk={} error={}", volume.diskId(), e.toString());
+          }
+        });
   }
 
   private void close(ChunkStore volume) {
@@ -277,12 +273,9 @@ public final class DiskAdministration {
     return volumes
         .known()
         .find(disk)
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.NOT_FOUND,
-                    disk + ": no such disk",
-                    "see them with 'leasefs disk ls'"));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.NOT_FOUND, disk + ": no such disk", "see them with 'leasefs disk ls'"));
   }
 
   private ChunkStore working(String disk) {
@@ -314,20 +307,19 @@ public final class DiskAdministration {
 
   private static void run(
       Executor executor, String disk, CompletableFuture<Void> result, DiskCall step) {
-    executor.execute(
-        () -> {
-          try {
-            step.run();
-          } catch (LeaseFsException e) {
-            result.completeExceptionally(e);
-          } catch (IOException e) {
-            ErrorCode code =
-                e instanceof DiskFullException
-                    ? ErrorCode.NO_SPACE
-                    : e instanceof TransientDiskException ? ErrorCode.BUSY : ErrorCode.INTERNAL;
-            result.completeExceptionally(
-                new LeaseFsException(code, disk + ": " + e.getMessage(), null, e));
-          }
-        });
+    executor.execute(() -> {
+      try {
+        step.run();
+      } catch (LeaseFsException e) {
+        result.completeExceptionally(e);
+      } catch (IOException e) {
+        ErrorCode code =
+            e instanceof DiskFullException
+                ? ErrorCode.NO_SPACE
+                : e instanceof TransientDiskException ? ErrorCode.BUSY : ErrorCode.INTERNAL;
+        result.completeExceptionally(
+            new LeaseFsException(code, disk + ": " + e.getMessage(), null, e));
+      }
+    });
   }
 }

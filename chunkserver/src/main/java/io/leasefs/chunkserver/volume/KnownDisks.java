@@ -70,10 +70,9 @@ public final class KnownDisks {
         .forEach(this::parse);
     disks
         .entrySet()
-        .removeIf(
-            one ->
-                !configured.contains(one.getKey())
-                    && (!has(one.getValue(), Mark.ADDED) || has(one.getValue(), Mark.REMOVED)));
+        .removeIf(one ->
+            !configured.contains(one.getKey())
+                && (!has(one.getValue(), Mark.ADDED) || has(one.getValue(), Mark.REMOVED)));
   }
 
   private KnownDisks(KnownDisks other, long generation) {

@@ -102,12 +102,11 @@ public final class VolumeSet implements IncarnationStore {
     Set<AbsentDisks> copies = ConcurrentHashMap.newKeySet();
     onEachWorking(volume -> copies.add(AbsentDisks.read(volume.progress().watchedDisk())));
     this.absent = AbsentDisks.newest(copies, lineage().confirmed());
-    onEachWorking(
-        volume -> {
-          if (mayBeOldImage(volume)) {
-            volume.markOpenReplicasFailed();
-          }
-        });
+    onEachWorking(volume -> {
+      if (mayBeOldImage(volume)) {
+        volume.markOpenReplicasFailed();
+      }
+    });
     if (volumes.size() > 1) {
       Set<Location> worse = ConcurrentHashMap.newKeySet();
       onEachWorking(volume -> removeDuplicates(volume, worse));
@@ -476,11 +475,10 @@ public final class VolumeSet implements IncarnationStore {
           .findFirst()
           .orElseGet(() -> new IOException("every data directory has failed"));
     }
-    failures.forEach(
-        (volume, e) -> {
-          LOG.error(
-              "data directory cannot be written disk={} error={}", volume.diskId(), e.getMessage());
-          volume.health().fail(String.valueOf(e.getMessage()));
-        });
+    failures.forEach((volume, e) -> {
+      LOG.error(
+          "data directory cannot be written disk={} error={}", volume.diskId(), e.getMessage());
+      volume.health().fail(String.valueOf(e.getMessage()));
+    });
   }
 }

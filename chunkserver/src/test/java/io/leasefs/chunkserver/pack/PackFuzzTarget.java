@@ -41,13 +41,12 @@ public final class PackFuzzTarget implements Supplier<List<byte[]>>, Consumer<by
       byte[] index = disk.bytes(Pack.name(1, Pack.INDEX));
       byte[] data = disk.bytes(Pack.name(1, Pack.DATA));
       return IntStream.rangeClosed(0, 2)
-          .mapToObj(
-              indexed ->
-                  ByteBuffer.allocate(1 + indexed * ENTRY_BYTES + data.length)
-                      .put((byte) indexed)
-                      .put(index, 0, indexed * ENTRY_BYTES)
-                      .put(data)
-                      .array())
+          .mapToObj(indexed ->
+              ByteBuffer.allocate(1 + indexed * ENTRY_BYTES + data.length)
+                  .put((byte) indexed)
+                  .put(index, 0, indexed * ENTRY_BYTES)
+                  .put(data)
+                  .array())
           .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -15,8 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- *
- *
  * <pre>
  *   client -> a (primary) -> b -> c        version 1; readers ask any of them
  * </pre>

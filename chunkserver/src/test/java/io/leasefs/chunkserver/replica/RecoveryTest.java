@@ -37,8 +37,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- *
- *
  * <pre>
  *   client -> a (primary) -> b -> c        version 1; then one of them is lost
  * </pre>
@@ -113,13 +111,12 @@ class RecoveryTest {
     assertThat(sealed(b)).isEmpty();
     b.runOne(); // the promise
     assertThat(sealed(b))
-        .hasValueSatisfying(
-            s -> {
-              assertThat(s.promised()).isEqualTo(2);
-              assertThat(s.accepted()).isEqualTo(1);
-              assertThat(s.lastSerial()).isEqualTo(1);
-              assertThat(s.certainty()).isEqualTo(Certainty.CERTAIN);
-            });
+        .hasValueSatisfying(s -> {
+          assertThat(s.promised()).isEqualTo(2);
+          assertThat(s.accepted()).isEqualTo(1);
+          assertThat(s.lastSerial()).isEqualTo(1);
+          assertThat(s.certainty()).isEqualTo(Certainty.CERTAIN);
+        });
   }
 
   @Test
@@ -155,11 +152,10 @@ class RecoveryTest {
         .isEqualTo(b.all(ReplicaAction.ReportSeal.class).get(1));
     chain.seal(2, "b");
     assertThat(sealed(b))
-        .hasValueSatisfying(
-            s -> {
-              assertThat(s.version()).isEqualTo(2);
-              assertThat(s.promised()).isEqualTo(3);
-            });
+        .hasValueSatisfying(s -> {
+          assertThat(s.version()).isEqualTo(2);
+          assertThat(s.promised()).isEqualTo(3);
+        });
   }
 
   @Test
@@ -427,11 +423,10 @@ class RecoveryTest {
                 1,
                 0)));
     assertThat(chain.network)
-        .anySatisfy(
-            s ->
-                assertThat(s.message())
-                    .isInstanceOfSatisfying(
-                        PeerMessage.ReconcileRefused.class, r -> assertThat(r.damaged()).isTrue()));
+        .anySatisfy(s ->
+            assertThat(s.message())
+                .isInstanceOfSatisfying(
+                    PeerMessage.ReconcileRefused.class, r -> assertThat(r.damaged()).isTrue()));
     assertThat(c.journal).hasSize(1);
   }
 
@@ -457,12 +452,11 @@ class RecoveryTest {
     chain.recover("a", 2, false, false, "d");
     chain.deliverAll();
     assertThat(a.all(ReplicaAction.ReportFailedMember.class))
-        .anySatisfy(
-            r -> {
-              assertThat(r.failed().member()).isEqualTo(new ServerId("d"));
-              assertThat(r.failed().version()).isEqualTo(2);
-              assertThat(r.failed().failure()).isEqualTo(MemberFailure.NEEDS_COPY);
-            });
+        .anySatisfy(r -> {
+          assertThat(r.failed().member()).isEqualTo(new ServerId("d"));
+          assertThat(r.failed().version()).isEqualTo(2);
+          assertThat(r.failed().failure()).isEqualTo(MemberFailure.NEEDS_COPY);
+        });
     assertThat(d.last()).isZero();
   }
 

@@ -195,11 +195,10 @@ final class ReplicaSimulation {
     if (deadFromNow) { // the third client's session, though the client does not know
       servers
           .values()
-          .forEach(
-              s ->
-                  s.step(
-                      new ReplicaEvent.SessionsDead(
-                          4, List.of(new SessionId(1), new SessionId(2)), false)));
+          .forEach(s ->
+              s.step(
+                  new ReplicaEvent.SessionsDead(
+                      4, List.of(new SessionId(1), new SessionId(2)), false)));
     }
     at(between(10, wildness), this::trouble);
   }
@@ -644,10 +643,8 @@ final class ReplicaSimulation {
               version,
               new Configuration(version, Optional.of(to.self.server()), active, firstSerial),
               Map.of());
-      to.toMaster(
-          () ->
-              to.step(
-                  new ReplicaEvent.Granted(grant, at -> clocksWrong || at < granted.holderEnd)));
+      to.toMaster(() ->
+          to.step(new ReplicaEvent.Granted(grant, at -> clocksWrong || at < granted.holderEnd)));
     }
 
     private void renew() {
@@ -1223,18 +1220,12 @@ final class ReplicaSimulation {
 
     void activated(long version, long firstSerial, List<Server> members) {
       for (Server member : members) {
-        acknowledged.forEach(
-            (serial, mutation) -> {
-              if (serial > firstSerial || !has(member, serial, mutation)) {
-                throw violated(
-                    "I6: version "
-                        + version
-                        + " starts at "
-                        + member.self
-                        + " without "
-                        + mutation);
-              }
-            });
+        acknowledged.forEach((serial, mutation) -> {
+          if (serial > firstSerial || !has(member, serial, mutation)) {
+            throw violated(
+                "I6: version " + version + " starts at " + member.self + " without " + mutation);
+          }
+        });
       }
     }
 
@@ -1268,12 +1259,11 @@ final class ReplicaSimulation {
           throw violated("not all is committed at rest: " + server);
         }
       }
-      acknowledged.forEach(
-          (serial, mutation) -> {
-            if (!has(first, serial, mutation)) {
-              throw violated("lost: " + mutation);
-            }
-          });
+      acknowledged.forEach((serial, mutation) -> {
+        if (!has(first, serial, mutation)) {
+          throw violated("lost: " + mutation);
+        }
+      });
       for (Mutation mutation : first.journal) {
         if (mutation.session().value() != 0 && mutation.kind() != MutationKind.ABORT) {
           String name = mutation.session() + "#" + mutation.sequence();

@@ -268,11 +268,10 @@ final class TestChain {
                     SPEC,
                     version,
                     Arrays.stream(targets)
-                        .map(
-                            t ->
-                                new Heartbeat.Target(
-                                    member(t),
-                                    new io.leasefs.common.model.ServerAddress("localhost", 1)))
+                        .map(t ->
+                            new Heartbeat.Target(
+                                member(t),
+                                new io.leasefs.common.model.ServerAddress("localhost", 1)))
                         .toList(),
                     seals,
                     reopen,

@@ -32,8 +32,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- *
- *
  * <pre>
  *   client -> a (primary) -> b -> c        version 1, all granted
  * </pre>
@@ -187,15 +185,14 @@ class WritePathTest {
     assertThat(a.answer(behind)).isEmpty();
     chain.deliverAll();
     assertThat(a.answer(full))
-        .hasValueSatisfying(
-            r ->
-                assertThat(r)
-                    .isInstanceOfSatisfying(
-                        ChunkFull.class,
-                        f -> {
-                          assertThat(f.seal().serial()).isEqualTo(2);
-                          assertThat(f.seal().lengthBytes()).isEqualTo(600_000);
-                        }));
+        .hasValueSatisfying(r ->
+            assertThat(r)
+                .isInstanceOfSatisfying(
+                    ChunkFull.class,
+                    f -> {
+                      assertThat(f.seal().serial()).isEqualTo(2);
+                      assertThat(f.seal().lengthBytes()).isEqualTo(600_000);
+                    }));
     assertThat(a.answer(behind)).isEqualTo(a.answer(full));
     chain.pass(100 * MILLI);
     assertThat(c.core.report().seal()).isEqualTo(a.core.report().seal()).isPresent();
@@ -209,15 +206,14 @@ class WritePathTest {
     long ticket = chain.frame("a", sealing(plain));
     chain.deliverAll();
     assertThat(a.answer(ticket))
-        .hasValueSatisfying(
-            r ->
-                assertThat(r)
-                    .isInstanceOfSatisfying(
-                        Applied.class,
-                        f -> {
-                          assertThat(f.serial()).isEqualTo(1);
-                          assertThat(f.seal().orElseThrow().lengthBytes()).isEqualTo(4);
-                        }));
+        .hasValueSatisfying(r ->
+            assertThat(r)
+                .isInstanceOfSatisfying(
+                    Applied.class,
+                    f -> {
+                      assertThat(f.serial()).isEqualTo(1);
+                      assertThat(f.seal().orElseThrow().lengthBytes()).isEqualTo(4);
+                    }));
     assertThat(a.last()).isEqualTo(1);
   }
 
@@ -360,12 +356,11 @@ class WritePathTest {
     chain.network.clear();
     chain.deliver(first);
     assertThat(chain.network)
-        .anySatisfy(
-            s -> {
-              assertThat(s.to()).isEqualTo(new ServerId("a"));
-              assertThat(((PeerMessage.ChainProgress) s.message()).members().get(0).lastSerial())
-                  .isEqualTo(1);
-            });
+        .anySatisfy(s -> {
+          assertThat(s.to()).isEqualTo(new ServerId("a"));
+          assertThat(((PeerMessage.ChainProgress) s.message()).members().get(0).lastSerial())
+              .isEqualTo(1);
+        });
   }
 
   @Test
@@ -488,10 +483,9 @@ class WritePathTest {
     a.step(new ReplicaEvent.DiskFailed("I/O error"));
     assertThat(a.all(ReplicaAction.ReleaseLease.class)).hasSize(1);
     assertThat(a.all(ReplicaAction.ReportReplica.class))
-        .anySatisfy(
-            r ->
-                assertThat(r.report().state())
-                    .isEqualTo(io.leasefs.common.api.Heartbeat.ReplicaState.DAMAGED));
+        .anySatisfy(r ->
+            assertThat(r.report().state())
+                .isEqualTo(io.leasefs.common.api.Heartbeat.ReplicaState.DAMAGED));
   }
 
   static List<ReplicaEvent> faultsOfOneReplica() {

@@ -414,13 +414,12 @@ class SessionCoreTest {
       answerWithEverything(4, commandOf(kind), 10);
       assertThat(done.subList(before, done.size()))
           .as("%s of term 4", kind.getSimpleName())
-          .noneMatch(
-              action ->
-                  action instanceof SessionAction.Granted
-                      || action instanceof SessionAction.Renewed
-                      || action instanceof SessionAction.Over
-                      || action instanceof SessionAction.Obey
-                      || action instanceof SessionAction.SessionsDead);
+          .noneMatch(action ->
+              action instanceof SessionAction.Granted
+                  || action instanceof SessionAction.Renewed
+                  || action instanceof SessionAction.Over
+                  || action instanceof SessionAction.Obey
+                  || action instanceof SessionAction.SessionsDead);
       answerWithEverything(5, commandOf(kind), 10);
       assertThat(done.subList(before, done.size()))
           .as("%s of term 5", kind.getSimpleName())

@@ -61,12 +61,11 @@ class ActionQueueTest {
             new ReplicaId(0x51d),
             Certainty.CERTAIN);
     StoredChunk chunk = fixture.chunk(opened, HANDLE);
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation != Operation.OPEN && operation != Operation.READ) {
-            operations.add(operation + " " + name.substring(name.lastIndexOf('.') + 1));
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation != Operation.OPEN && operation != Operation.READ) {
+        operations.add(operation + " " + name.substring(name.lastIndexOf('.') + 1));
+      }
+    });
     return chunk;
   }
 
@@ -147,15 +146,14 @@ class ActionQueueTest {
     assertThat(fixture.runOne()).isTrue();
     fixture.submit(chunk, new StorePromise(2, 5));
     List<Long> meanwhile = new ArrayList<>();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.FORCE && name.equals(DATA)) {
-            fixture.runAll();
-            fixture.pass(100_000_000);
-            meanwhile.add(fixture.doneThrough());
-            meanwhile.add(watermark().dataSerial());
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.FORCE && name.equals(DATA)) {
+        fixture.runAll();
+        fixture.pass(100_000_000);
+        meanwhile.add(fixture.doneThrough());
+        meanwhile.add(watermark().dataSerial());
+      }
+    });
     fixture.runAll();
     assertThat(meanwhile).containsExactly(0L, 0L);
     fixture.pass(100_000_000);
@@ -197,12 +195,11 @@ class ActionQueueTest {
               new ReplicaId(0x51d),
               Certainty.CERTAIN);
       StoredChunk chunk = other.chunk(store, HANDLE);
-      other.disk.setHook(
-          (operation, name) -> {
-            if (operation == Operation.FORCE_FOLDER) {
-              throw new AssertionError("killed"); // no exception: nothing may handle it
-            }
-          });
+      other.disk.setHook((operation, name) -> {
+        if (operation == Operation.FORCE_FOLDER) {
+          throw new AssertionError("killed"); // no exception: nothing may handle it
+        }
+      });
       other.submit(chunk, new StorePromise(1, 2));
       try {
         other.runAll();
@@ -629,12 +626,11 @@ class ActionQueueTest {
       StoredChunk chunk = other.chunk(store, HANDLE);
       other.submit(chunk, new StorePromise(1, 2));
       other.runAll();
-      other.disk.setHook(
-          (operation, name) -> {
-            if (operation == Operation.FORCE) {
-              throw new AssertionError("killed"); // no exception: nothing may handle it
-            }
-          });
+      other.disk.setHook((operation, name) -> {
+        if (operation == Operation.FORCE) {
+          throw new AssertionError("killed"); // no exception: nothing may handle it
+        }
+      });
       other.submit(chunk, new StorePromise(2, 3));
       try {
         other.runAll();
@@ -810,12 +806,11 @@ class ActionQueueTest {
   @Tag("F56")
   void copyWithoutRoomIsTriedAgainUntilThereIsSome() throws IOException {
     StoredChunk chunk = withoutRoom();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.TRUNCATE && name.contains("51c")) {
-            throw new DiskFullException(name + ": No space left on device");
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.TRUNCATE && name.contains("51c")) {
+        throw new DiskFullException(name + ": No space left on device");
+      }
+    });
     assertThatThrownBy(() -> store().reopen(chunk)).isInstanceOf(DiskFullException.class);
     assertThat(store().outOfSpace()).containsExactly(chunk);
 
@@ -874,12 +869,11 @@ class ActionQueueTest {
     StoredChunk chunk = create(Durability.SYNCED);
     fixture.submit(chunk, append(1, 10, true));
     fixture.runAll();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.OPEN && name.endsWith(".failed")) {
-            throw new IOException(name + ": Permission denied");
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.OPEN && name.endsWith(".failed")) {
+        throw new IOException(name + ": Permission denied");
+      }
+    });
     fixture.disk.failForces("51c.data", 1);
     fixture.submit(chunk, append(2, 100_000, true));
     fixture.runAll();
@@ -903,12 +897,11 @@ class ActionQueueTest {
     fixture.runAll();
     fixture.disk.flipBit(JOURNAL, fixture.disk.bytes(JOURNAL).length - 5, 3);
     fixture.cutPower();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.WRITE && name.equals(JOURNAL)) {
-            throw new DiskFullException(name + ": No space left on device");
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.WRITE && name.equals(JOURNAL)) {
+        throw new DiskFullException(name + ": No space left on device");
+      }
+    });
     assertThat(fixture.chunk(fixture.open(), HANDLE).image().certainty())
         .isEqualTo(Certainty.DAMAGED);
 

@@ -117,12 +117,11 @@ class ChunkStoreTest {
       StoreFixture other = new StoreFixture(seed);
       ChunkStore store = other.open();
       int[] left = {seed / 4};
-      other.disk.setHook(
-          (operation, name) -> {
-            if (left[0]-- == 0) {
-              throw new AssertionError("killed"); // no exception: nothing may handle it
-            }
-          });
+      other.disk.setHook((operation, name) -> {
+        if (left[0]-- == 0) {
+          throw new AssertionError("killed"); // no exception: nothing may handle it
+        }
+      });
       try {
         var _ =
             store.create(
@@ -348,12 +347,11 @@ class ChunkStoreTest {
   }
 
   private void refuse(BiPredicate<Operation, String> which, Supplier<? extends IOException> error) {
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (which.test(operation, name)) {
-            throw error.get();
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (which.test(operation, name)) {
+        throw error.get();
+      }
+    });
   }
 
   private void refuseNothing() {
@@ -790,10 +788,9 @@ class ChunkStoreTest {
         new Append(4, model.add(MutationKind.APPEND, 100, new byte[200]), false));
     fixture.runAll();
 
-    assertThatCode(
-            () ->
-                assertThat(chunk.read(0, 1_000, Long.MAX_VALUE, ByteBuffer::allocate).payload())
-                    .isEqualTo(committed))
+    assertThatCode(() ->
+            assertThat(chunk.read(0, 1_000, Long.MAX_VALUE, ByteBuffer::allocate).payload())
+                .isEqualTo(committed))
         .doesNotThrowAnyException();
   }
 

@@ -120,12 +120,11 @@ class CorruptReplicasTest {
   @Test
   void transientErrorPostponesTheVerification() throws IOException {
     findAll();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.READ && name.equals(new ChunkNames(LARGE).data())) {
-            throw new TransientDiskException("too many open files");
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.READ && name.equals(new ChunkNames(LARGE).data())) {
+        throw new TransientDiskException("too many open files");
+      }
+    });
 
     restart();
 
@@ -137,12 +136,11 @@ class CorruptReplicasTest {
   @Test
   void slowDiskLeavesTheRemainingReplicasForLater() throws IOException {
     findAll();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.READ && name.equals(new ChunkNames(LARGE).data())) {
-            fixture.pass(CorruptReplicas.VERIFY_NANOS);
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.READ && name.equals(new ChunkNames(LARGE).data())) {
+        fixture.pass(CorruptReplicas.VERIFY_NANOS);
+      }
+    });
 
     restart();
 

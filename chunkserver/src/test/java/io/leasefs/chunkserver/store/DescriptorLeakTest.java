@@ -54,12 +54,11 @@ class DescriptorLeakTest {
   }
 
   private void refuse(Operation refused) {
-    fixture.disk.setHook(
-        (operation, _) -> {
-          if (operation == refused) {
-            throw new TransientDiskException("refused");
-          }
-        });
+    fixture.disk.setHook((operation, _) -> {
+      if (operation == refused) {
+        throw new TransientDiskException("refused");
+      }
+    });
   }
 
   /** Wraps a disk or a file, and records which files are open. */

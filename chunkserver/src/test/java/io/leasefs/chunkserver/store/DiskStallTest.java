@@ -61,12 +61,11 @@ class DiskStallTest {
   @Test
   void aCallThatHangsOnAnyThreadIsAStall() throws IOException {
     List<Long> seen = new ArrayList<>();
-    fixture.disk.setHook(
-        (_, _) -> {
-          seen.add(store.stalledNanos());
-          fixture.pass(SECOND);
-          seen.add(store.stalledNanos());
-        });
+    fixture.disk.setHook((_, _) -> {
+      seen.add(store.stalledNanos());
+      fixture.pass(SECOND);
+      seen.add(store.stalledNanos());
+    });
     store.storeIncarnation(store.incarnation());
     assertThat(seen).startsWith(0L, SECOND);
   }
@@ -86,15 +85,14 @@ class DiskStallTest {
     for (int i = 0; i < 200; i++) {
       seen.add(store.progress().checkForHang());
     }
-    fixture.disk.setHook(
-        (_, _) -> {
-          for (int i = 0; i < 200; i++) {
-            fixture.disk.requestCompleted();
-            seen.add(store.progress().checkForHang());
-          }
-          fixture.pass(3600 * SECOND);
-          seen.add(store.progress().checkForHang());
-        });
+    fixture.disk.setHook((_, _) -> {
+      for (int i = 0; i < 200; i++) {
+        fixture.disk.requestCompleted();
+        seen.add(store.progress().checkForHang());
+      }
+      fixture.pass(3600 * SECOND);
+      seen.add(store.progress().checkForHang());
+    });
     store.storeIncarnation(store.incarnation());
     assertThat(seen).containsOnly(0L, 1L);
   }
@@ -110,10 +108,8 @@ class DiskStallTest {
                 var _ = progress.checkForHang();
               }
             });
-    progress.run(
-        () ->
-            assertThatThrownBy(() -> caller.call(() -> {}))
-                .isInstanceOf(TransientDiskException.class));
+    progress.run(() ->
+        assertThatThrownBy(() -> caller.call(() -> {})).isInstanceOf(TransientDiskException.class));
   }
 
   @Test

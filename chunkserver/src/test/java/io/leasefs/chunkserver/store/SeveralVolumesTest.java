@@ -454,13 +454,12 @@ class SeveralVolumesTest {
       install.write(0, Checksums.of(rebuilt.content(), Frame.PIECE), rebuilt.content().duplicate());
       target.disk.dieAfter(run / 3);
       Throwable crash =
-          catchThrowable(
-              () -> {
-                install.prepare(1, rebuilt.snapshot());
-                before.getFirst().delete(MOVED);
-                install.claim();
-                var _ = install.commit();
-              });
+          catchThrowable(() -> {
+            install.prepare(1, rebuilt.snapshot());
+            before.getFirst().delete(MOVED);
+            install.claim();
+            var _ = install.commit();
+          });
       crashed = target.disk.isDead();
       assertThat(crash != null).isEqualTo(crashed);
       if (run % 3 > 0) {
@@ -516,14 +515,13 @@ class SeveralVolumesTest {
     VolumeSet volumes = register(first, second);
     DiskProgress hanging = volumes.all().getFirst().progress();
 
-    hanging.run(
-        () -> {
-          while (!hanging.isUnresponsive()) {
-            var _ = hanging.checkForHang();
-          }
-          assertThat(volumes.raiseIncarnation(1))
-              .isEqualTo(volumes.all().getLast().incarnation().number());
-        });
+    hanging.run(() -> {
+      while (!hanging.isUnresponsive()) {
+        var _ = hanging.checkForHang();
+      }
+      assertThat(volumes.raiseIncarnation(1))
+          .isEqualTo(volumes.all().getLast().incarnation().number());
+    });
 
     assertThat(volumes.working()).containsExactly(volumes.all().getLast());
   }

@@ -28,11 +28,8 @@ public final class StoreFixture {
   int blockingTasks;
 
   private final PriorityQueue<Timer> timers =
-      new PriorityQueue<>(
-          (a, b) ->
-              a.at() != b.at()
-                  ? Long.compare(a.at(), b.at())
-                  : Long.compare(a.number(), b.number()));
+      new PriorityQueue<>((a, b) ->
+          a.at() != b.at() ? Long.compare(a.at(), b.at()) : Long.compare(a.number(), b.number()));
   private final Random random;
   private long now = 1;
   private long timerNumber;

@@ -56,12 +56,11 @@ class TransientErrorsTest {
   }
 
   private void refuse(Operation refused) {
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == refused && name.contains("51c")) {
-            throw new TransientDiskException("refused");
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == refused && name.contains("51c")) {
+        throw new TransientDiskException("refused");
+      }
+    });
   }
 
   private void allow() {
@@ -149,12 +148,11 @@ class TransientErrorsTest {
       fixture.disk.failForces("51c.data", 1);
       assertThatThrownBy(store::stopClean).isInstanceOf(IOException.class);
       int[] left = {step};
-      fixture.disk.setHook(
-          (_, name) -> {
-            if (name.contains("51c") && left[0]-- == 0) {
-              throw new AssertionError("killed");
-            }
-          });
+      fixture.disk.setHook((_, name) -> {
+        if (name.contains("51c") && left[0]-- == 0) {
+          throw new AssertionError("killed");
+        }
+      });
       try {
         restart();
       } catch (AssertionError e) {

@@ -60,10 +60,9 @@ final class ConsoleCommand extends BaseCommand {
         await(client().admin().masters().list()).stream()
             .filter(one -> one.adminAddress().isPresent() && one.address().isPresent())
             .min(Comparator.comparing(MastersApi.MasterStatus::state))
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.STARTING, "no master has an admin port yet", "try again"));
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.STARTING, "no master has an admin port yet", "try again"));
     ServerAddress admin = master.adminAddress().orElseThrow();
     boolean wildcard = admin.host().matches("[0.:]+");
     return wildcard

@@ -154,9 +154,8 @@ final class EcCommand extends CommandGroup {
                 .map(Erasure.DirectoryPolicy::directory)
                 .filter(path::isWithin)
                 .findFirst()
-                .ifPresent(
-                    above ->
-                        note("leasefs: warning: the policy of " + above + " applies to " + path));
+                .ifPresent(above ->
+                    note("leasefs: warning: the policy of " + above + " applies to " + path));
           });
     }
   }

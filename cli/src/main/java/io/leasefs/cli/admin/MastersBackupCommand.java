@@ -30,18 +30,18 @@ import picocli.CommandLine.Parameters;
     description = "Save the metadata of a cluster or a stopped master to a local file.",
     footer =
         """
-          The backup has the namespace and the chunk table, but no file data.
-          Restore it with 'leasefs master --data EMPTY_DIR --restore FILE'.
+        The backup has the namespace and the chunk table, but no file data.
+        Restore it with 'leasefs master --data EMPTY_DIR --restore FILE'.
 
-          If a majority of the masters is lost for good, you need no backup: a surviving master
-          can restore from its own log (docs/operating/backup.md). To restore on another host,
-          stop the survivor and pass its data directory to --from. Of several such backups,
-          restore the one with the highest term or, for equal terms, the highest entry.
+        If a majority of the masters is lost for good, you need no backup: a surviving master
+        can restore from its own log (docs/operating/backup.md). To restore on another host,
+        stop the survivor and pass its data directory to --from. Of several such backups,
+        restore the one with the highest term or, for equal terms, the highest entry.
 
-          Examples:
-            leasefs masters backup metadata.backup
-            leasefs masters backup -f metadata.backup --json
-          """)
+        Examples:
+          leasefs masters backup metadata.backup
+          leasefs masters backup -f metadata.backup --json
+        """)
 final class MastersBackupCommand extends BaseCommand {
   @Parameters(paramLabel = "FILE", description = "The local file to write.")
   private String file = "";

@@ -136,9 +136,8 @@ final class NodeCommand extends CommandGroup {
       NodeStatus node = find(this, name);
       Map<String, Object> shown = new LinkedHashMap<>();
       json(node)
-          .forEach(
-              (key, value) ->
-                  shown.put(key.equals("silentNanos") ? "heartbeatAgeNanos" : key, value));
+          .forEach((key, value) ->
+              shown.put(key.equals("silentNanos") ? "heartbeatAgeNanos" : key, value));
       shown.put("state", state(node));
       out().answer(json(node), HumanValues.lines(shown));
       return ExitCode.DONE;

@@ -91,18 +91,17 @@ record SpaceTables(Output out, boolean human) {
     object.put("owners", report.owners().stream().map(row -> json("owner", row)).toList());
     report
         .disks()
-        .ifPresent(
-            disks -> {
-              Map<String, Object> parts = Json.object();
-              disks.overhead().forEach(part -> parts.put(part.name(), part.bytes()));
-              object.putAll(
-                  Json.object(
-                      "overhead", parts,
-                      "overheadBytes", disks.overheadBytes(),
-                      "accountedBytes", disks.accountedBytes(),
-                      "measuredBytes", disks.measuredBytes(),
-                      "otherBytes", disks.otherBytes()));
-            });
+        .ifPresent(disks -> {
+          Map<String, Object> parts = Json.object();
+          disks.overhead().forEach(part -> parts.put(part.name(), part.bytes()));
+          object.putAll(
+              Json.object(
+                  "overhead", parts,
+                  "overheadBytes", disks.overheadBytes(),
+                  "accountedBytes", disks.accountedBytes(),
+                  "measuredBytes", disks.measuredBytes(),
+                  "otherBytes", disks.otherBytes()));
+        });
     object.put("warnings", report.warnings());
     return object;
   }

@@ -45,13 +45,12 @@ final class UpgradeCommand extends CommandGroup {
       FeatureLevel before =
           status
               .featureLevel()
-              .orElseThrow(
-                  () ->
-                      invalid(
-                          "cannot raise the feature level: the leader, "
-                              + status.leader()
-                              + ", is too old",
-                          "upgrade all masters and chunkservers first"));
+              .orElseThrow(() ->
+                  invalid(
+                      "cannot raise the feature level: the leader, "
+                          + status.leader()
+                          + ", is too old",
+                      "upgrade all masters and chunkservers first"));
       requireUpgradedLeader(await(client().admin().masters().list()), status.leader());
       FeatureLevel level = await(client().admin().finalizeUpgrade());
       out()

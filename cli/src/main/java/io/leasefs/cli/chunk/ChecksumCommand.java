@@ -63,12 +63,11 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
                 ChunkSeal seal =
                     chunk
                         .seal()
-                        .orElseThrow(
-                            () ->
-                                new LeaseFsException(
-                                    ErrorCode.BUSY,
-                                    path + ": is being written, so it has no checksum yet",
-                                    "try again when it is closed"));
+                        .orElseThrow(() ->
+                            new LeaseFsException(
+                                ErrorCode.BUSY,
+                                path + ": is being written, so it has no checksum yet",
+                                "try again when it is closed"));
                 crc = Crc32c.combine(crc, seal.checksum(), seal.lengthBytes());
                 length += seal.lengthBytes();
                 if (replicas) {
@@ -96,11 +95,10 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
     if (!isSealed(layout[0]) && client().stat(path.text()).openWriters() == 0) {
       var _ =
           waiting(path + " to be sealed")
-              .within(
-                  () -> {
-                    layout[0] = client().layout(path.text());
-                    return isSealed(layout[0]);
-                  });
+              .within(() -> {
+                layout[0] = client().layout(path.text());
+                return isSealed(layout[0]);
+              });
     }
     return layout[0];
   }

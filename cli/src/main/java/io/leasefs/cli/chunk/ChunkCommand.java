@@ -85,26 +85,24 @@ final class ChunkCommand extends CommandGroup {
         "pending",
         status
             .pending()
-            .map(
-                p ->
-                    Json.object(
-                        "version", p.version(),
-                        "step", p.step(),
-                        "reason", p.reason(),
-                        "seed", p.seed().map(Object::toString).orElse(null),
-                        "forNanos", p.forNanos()))
+            .map(p ->
+                Json.object(
+                    "version", p.version(),
+                    "step", p.step(),
+                    "reason", p.reason(),
+                    "seed", p.seed().map(Object::toString).orElse(null),
+                    "forNanos", p.forNanos()))
             .orElse(null),
         "replicas",
         status.replicas().stream()
-            .map(
-                r ->
-                    Json.object(
-                        "node", r.server().name(),
-                        "replica", r.replica().toString(),
-                        "member", r.member(),
-                        "state", r.state().name().toLowerCase(Locale.ROOT),
-                        "version", r.version(),
-                        "lengthBytes", r.lengthBytes()))
+            .map(r ->
+                Json.object(
+                    "node", r.server().name(),
+                    "replica", r.replica().toString(),
+                    "member", r.member(),
+                    "state", r.state().name().toLowerCase(Locale.ROOT),
+                    "version", r.version(),
+                    "lengthBytes", r.lengthBytes()))
             .toList());
   }
 

@@ -89,15 +89,12 @@ final class ChunkNames {
         Pattern.compile(
             Pattern.quote(FilePath.HIDDEN_PREFIX) + "[0-9a-f]+-" + Pattern.quote(target.name()));
     return LeaseFs.join(client.admin().leases(Optional.empty())).stream()
-        .filter(
-            lease ->
-                lease
-                    .path()
-                    .filter(
-                        path ->
-                            path.parent().equals(target.parent())
-                                && hidden.matcher(path.name()).matches())
-                    .isPresent())
+        .filter(lease ->
+            lease
+                .path()
+                .filter(path ->
+                    path.parent().equals(target.parent()) && hidden.matcher(path.name()).matches())
+                .isPresent())
         .map(AdminApi.LeaseStatus::chunk)
         .max(Comparator.naturalOrder())
         .map(chunk -> LeaseFs.join(client.admin().chunk(chunk)).layout().spec().file())

@@ -85,13 +85,12 @@ final class FsckCommand extends BaseCommand {
                 finding.what(),
                 "lostRanges",
                 lost.asRanges().stream()
-                    .map(
-                        range ->
-                            Json.object(
-                                "offset",
-                                range.lowerEndpoint(),
-                                "lengthBytes",
-                                range.upperEndpoint() - range.lowerEndpoint()))
+                    .map(range ->
+                        Json.object(
+                            "offset",
+                            range.lowerEndpoint(),
+                            "lengthBytes",
+                            range.upperEndpoint() - range.lowerEndpoint()))
                     .toList()),
             severity,
             finding.path().text(),

@@ -63,12 +63,9 @@ final class LeaseCommand extends CommandGroup {
             : "see 'leasefs why " + chunk + "'";
     return status
         .lease()
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.NOT_FOUND,
-                    chunk + ": chunk " + handle + " has no primary now",
-                    hint));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.NOT_FOUND, chunk + ": chunk " + handle + " has no primary now", hint));
   }
 
   static Map<String, Object> json(LeaseStatus lease) {

@@ -44,14 +44,13 @@ abstract class LeaseMoveCommand extends BaseCommand {
     Optional<LeaseStatus> after = status.lease();
     String outcome =
         after
-            .map(
-                lease ->
-                    (lease.holder().equals(before.holder())
-                            ? lease.holder() + " has a new lease"
-                            : "lease moved from " + before.holder() + " to " + lease.holder())
-                        + " (version "
-                        + lease.version()
-                        + ")")
+            .map(lease ->
+                (lease.holder().equals(before.holder())
+                        ? lease.holder() + " has a new lease"
+                        : "lease moved from " + before.holder() + " to " + lease.holder())
+                    + " (version "
+                    + lease.version()
+                    + ")")
             .orElse(
                 "the lease of "
                     + before.holder()

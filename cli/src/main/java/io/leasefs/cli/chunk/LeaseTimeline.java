@@ -104,16 +104,15 @@ final class LeaseTimeline {
         "to", Quantities.instant(nowMillis),
         "tenures",
             tenures.stream()
-                .map(
-                    t ->
-                        Json.object(
-                            "chunk", t.chunk().toString(),
-                            "holder", t.holder().name(),
-                            "version", t.version(),
-                            "from", Quantities.instant(t.fromMillis()),
-                            "to", t.endMillis().map(Quantities::instant).orElse(null),
-                            "ended", t.how().isEmpty() ? null : t.how(),
-                            "lost", t.lostMillis().map(Quantities::instant).orElse(null)))
+                .map(t ->
+                    Json.object(
+                        "chunk", t.chunk().toString(),
+                        "holder", t.holder().name(),
+                        "version", t.version(),
+                        "from", Quantities.instant(t.fromMillis()),
+                        "to", t.endMillis().map(Quantities::instant).orElse(null),
+                        "ended", t.how().isEmpty() ? null : t.how(),
+                        "lost", t.lostMillis().map(Quantities::instant).orElse(null)))
                 .toList(),
         "gapsMillis", gapsMillis(),
         "events", marks.stream().map(EventRows::json).toList());

@@ -23,15 +23,14 @@ final class SettledReplica {
     ReplicaStatus[] found = new ReplicaStatus[1];
     var _ =
         new Waiting("the replica of " + handle + " at " + location.member().server(), LIMIT_NANOS)
-            .within(
-                () -> {
-                  found[0] =
-                      command.await(
-                          command.client().chunkServer(location.address()).inspect(handle, true));
-                  return found[0].report().lengthBytes() >= wanted
-                      && found[0].report().committedSerial()
-                          >= chunk.seal().map(ChunkSeal::serial).orElse(0L);
-                });
+            .within(() -> {
+              found[0] =
+                  command.await(
+                      command.client().chunkServer(location.address()).inspect(handle, true));
+              return found[0].report().lengthBytes() >= wanted
+                  && found[0].report().committedSerial()
+                      >= chunk.seal().map(ChunkSeal::serial).orElse(0L);
+            });
     return found[0];
   }
 }

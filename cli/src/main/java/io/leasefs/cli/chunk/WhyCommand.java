@@ -145,11 +145,8 @@ final class WhyCommand extends BaseCommand {
     String what =
         holder
             .directory()
-            .map(
-                directory ->
-                    " holds the delegation of "
-                        + directory
-                        + "; another client's change recalls it")
+            .map(directory ->
+                " holds the delegation of " + directory + "; another client's change recalls it")
             .orElse(
                 " holds "
                     + count(holder, holder.leases())

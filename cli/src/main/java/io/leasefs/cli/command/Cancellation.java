@@ -31,16 +31,15 @@ final class Cancellation implements AutoCloseable {
     Thread.ofPlatform()
         .daemon()
         .name("deadline")
-        .start(
-            () -> {
-              if (!Uninterruptibles.awaitUninterruptibly(closed, Duration.ofNanos(nanos))) {
-                cancel(
-                    new LeaseFsException(
-                        ErrorCode.TIMED_OUT,
-                        "the --deadline of " + Quantities.duration(nanos) + " has passed",
-                        "pass a longer --deadline"));
-              }
-            });
+        .start(() -> {
+          if (!Uninterruptibles.awaitUninterruptibly(closed, Duration.ofNanos(nanos))) {
+            cancel(
+                new LeaseFsException(
+                    ErrorCode.TIMED_OUT,
+                    "the --deadline of " + Quantities.duration(nanos) + " has passed",
+                    "pass a longer --deadline"));
+          }
+        });
   }
 
   private void onSignal() {

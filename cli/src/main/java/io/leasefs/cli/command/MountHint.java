@@ -34,12 +34,11 @@ final class MountHint {
           .filter(path -> isAbout(failure, path))
           .findFirst()
           .flatMap(path -> of(directory.resolve(path).toAbsolutePath(), mounts.get()))
-          .map(
-              hint ->
-                  failure.hinting(
-                      failure.code() == ErrorCode.NOT_FOUND && failure.hint() != null
-                          ? failure.hint() + "; " + hint
-                          : hint))
+          .map(hint ->
+              failure.hinting(
+                  failure.code() == ErrorCode.NOT_FOUND && failure.hint() != null
+                      ? failure.hint() + "; " + hint
+                      : hint))
           .orElse(failure);
     } catch (InvalidPathException notLocal) {
       return failure;
@@ -74,9 +73,8 @@ final class MountHint {
         .map(fields -> Path.of(fields.get(1).replace("\\040", " ")))
         .filter(path::startsWith)
         .findFirst()
-        .map(
-            point ->
-                "%s is a mount, so give the path in the cluster: /%s, if the root is mounted"
-                    .formatted(point, point.relativize(path)));
+        .map(point ->
+            "%s is a mount, so give the path in the cluster: /%s, if the root is mounted"
+                .formatted(point, point.relativize(path)));
   }
 }

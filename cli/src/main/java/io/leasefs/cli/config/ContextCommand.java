@@ -53,23 +53,22 @@ final class ContextCommand extends CommandGroup {
       ContextFile file = settings().contexts();
       Listing listing = out().listing("IN USE", "NAME", "MASTERS", "CLUSTER", "DIRECTORY");
       file.contexts()
-          .forEach(
-              (name, context) -> {
-                boolean current = file.inUse().filter(name::equals).isPresent();
-                listing.add(
-                    name,
-                    Json.object(
-                        "name", name,
-                        "current", current,
-                        "masters", context.masters(),
-                        "cluster", context.cluster().orElse(null),
-                        "folder", context.folder()),
-                    current ? "*" : "",
-                    name,
-                    String.join(",", context.masters()),
-                    context.cluster().orElse(""),
-                    context.folder());
-              });
+          .forEach((name, context) -> {
+            boolean current = file.inUse().filter(name::equals).isPresent();
+            listing.add(
+                name,
+                Json.object(
+                    "name", name,
+                    "current", current,
+                    "masters", context.masters(),
+                    "cluster", context.cluster().orElse(null),
+                    "folder", context.folder()),
+                current ? "*" : "",
+                name,
+                String.join(",", context.masters()),
+                context.cluster().orElse(""),
+                context.folder());
+          });
       listing.finish();
       return ExitCode.DONE;
     }

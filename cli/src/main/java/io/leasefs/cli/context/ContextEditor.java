@@ -57,22 +57,18 @@ final class ContextEditor {
       set("previous", wanted.previous());
       wanted.settings().forEach((key, setting) -> set(key, Optional.of(setting.text())));
       old.contexts()
-          .forEach(
-              (name, context) -> {
-                if (!context.equals(wanted.contexts().get(name))) {
-                  top(CONTEXTS)
-                      .flatMap(all -> entry(all.getValueNode(), name))
-                      .ifPresent(this::remove);
-                }
-              });
+          .forEach((name, context) -> {
+            if (!context.equals(wanted.contexts().get(name))) {
+              top(CONTEXTS).flatMap(all -> entry(all.getValueNode(), name)).ifPresent(this::remove);
+            }
+          });
       wanted
           .contexts()
-          .forEach(
-              (name, context) -> {
-                if (!context.equals(old.contexts().get(name))) {
-                  add(name, context);
-                }
-              });
+          .forEach((name, context) -> {
+            if (!context.equals(old.contexts().get(name))) {
+              add(name, context);
+            }
+          });
       ContextFile result = parser.parse(text.toString());
       boolean correct =
           result.current().equals(wanted.current())
@@ -105,12 +101,11 @@ final class ContextEditor {
     context.cluster().ifPresent(id -> fields.put("cluster", id));
     context
         .credentials()
-        .ifPresent(
-            files -> {
-              fields.put("tls-cert", files.cert().toString());
-              fields.put("tls-key", files.key().toString());
-              fields.put("tls-ca", files.ca().toString());
-            });
+        .ifPresent(files -> {
+          fields.put("tls-cert", files.cert().toString());
+          fields.put("tls-key", files.key().toString());
+          fields.put("tls-ca", files.ca().toString());
+        });
     String block = dump(name, fields);
     NodeTuple all = top(CONTEXTS).orElse(null);
     if (all == null) {

@@ -98,11 +98,10 @@ public record ContextFile(
   public Optional<String> inUse() {
     return current
         .filter(contexts::containsKey)
-        .or(
-            () ->
-                contexts.size() == 1
-                    ? Optional.of(contexts.keySet().iterator().next())
-                    : Optional.empty());
+        .or(() ->
+            contexts.size() == 1
+                ? Optional.of(contexts.keySet().iterator().next())
+                : Optional.empty());
   }
 
   /** Returns a copy without a context. If it was the current one, the previous one is selected. */

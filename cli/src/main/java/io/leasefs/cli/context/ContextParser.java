@@ -80,13 +80,12 @@ final class ContextParser {
     mapping(top.get("contexts"), List.of())
         .forEach((name, node) -> contexts.put(name, context(name, node)));
     Map<String, ContextFile.Setting> settings = new TreeMap<>();
-    top.forEach(
-        (key, node) -> {
-          if (SETTINGS.contains(key)) {
-            scalar(node)
-                .ifPresent(value -> settings.put(key, new ContextFile.Setting(value, line(node))));
-          }
-        });
+    top.forEach((key, node) -> {
+      if (SETTINGS.contains(key)) {
+        scalar(node)
+            .ifPresent(value -> settings.put(key, new ContextFile.Setting(value, line(node))));
+      }
+    });
     return new ContextFile(
         path, scalar(top.get("current")), scalar(top.get("previous")), contexts, settings);
   }

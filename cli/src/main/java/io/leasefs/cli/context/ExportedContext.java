@@ -57,12 +57,11 @@ public record ExportedContext(List<String> masters, Optional<String> cluster, Op
           Optional.ofNullable(json.get("cluster")).map(JsonElement::getAsString),
           Optional.ofNullable(json.get("tls"))
               .map(JsonElement::getAsJsonObject)
-              .map(
-                  tls ->
-                      new Pems(
-                          required(tls, "cert").getAsString(),
-                          required(tls, "key").getAsString(),
-                          required(tls, "ca").getAsString())));
+              .map(tls ->
+                  new Pems(
+                      required(tls, "cert").getAsString(),
+                      required(tls, "key").getAsString(),
+                      required(tls, "ca").getAsString())));
     } catch (JsonParseException | IllegalStateException | UnsupportedOperationException _) {
       // Gson's message may quote the private key.
       throw invalid(

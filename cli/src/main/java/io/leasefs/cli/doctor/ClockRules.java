@@ -42,17 +42,16 @@ final class ClockRules {
     List<Finding> findings = new ArrayList<>();
     Map<String, Bounds> rates = new TreeMap<>(Map.of(Finding.CLIENT, new Bounds(1, 1)));
     Map<String, Bounds> offsets = new TreeMap<>(Map.of(Finding.CLIENT, new Bounds(0, 0)));
-    servers.forEach(
-        (name, clock) -> {
-          offsets.put(name, offsetMillis(clock.last));
-          if (clock.first.reading.process() == clock.last.reading.process()) {
-            rates.put(name, rate(clock.first, clock.last));
-          } else {
-            findings.add(
-                Check.CLOCKS.notChecked(
-                    name, "restarted while its clock was measured", "run the command again"));
-          }
-        });
+    servers.forEach((name, clock) -> {
+      offsets.put(name, offsetMillis(clock.last));
+      if (clock.first.reading.process() == clock.last.reading.process()) {
+        rates.put(name, rate(clock.first, clock.last));
+      } else {
+        findings.add(
+            Check.CLOCKS.notChecked(
+                name, "restarted while its clock was measured", "run the command again"));
+      }
+    });
     Bounds medianRate = median(rates.values());
     rates.forEach((name, rate) -> judgeRate(name, rate, medianRate).ifPresent(findings::add));
     Bounds medianOffset = median(offsets.values());

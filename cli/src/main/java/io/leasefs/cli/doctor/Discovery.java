@@ -96,28 +96,26 @@ final class Discovery {
   /** This client's links to the masters, without working aliases of their addresses. */
   List<Link> masters() {
     List<Link> links = new ArrayList<>();
-    contacts.forEach(
-        (address, contact) -> {
-          if (names.containsKey(address) || contact.group.isEmpty()) {
-            links.add(
-                new Link(
-                    new Target(name(address), true, address),
-                    contact.link.state(),
-                    contact.link.detail()));
-          }
-        });
+    contacts.forEach((address, contact) -> {
+      if (names.containsKey(address) || contact.group.isEmpty()) {
+        links.add(
+            new Link(
+                new Target(name(address), true, address),
+                contact.link.state(),
+                contact.link.detail()));
+      }
+    });
     return links;
   }
 
   /** The group as each master sees it. */
   Map<String, List<MasterStatus>> views() {
     Map<String, List<MasterStatus>> views = new TreeMap<>();
-    contacts.forEach(
-        (address, contact) -> {
-          if (names.containsKey(address)) {
-            views.put(name(address), contact.group);
-          }
-        });
+    contacts.forEach((address, contact) -> {
+      if (names.containsKey(address)) {
+        views.put(name(address), contact.group);
+      }
+    });
     return views;
   }
 
@@ -137,11 +135,8 @@ final class Discovery {
   /** Empty if no master could list them. */
   Optional<List<Target>> chunkservers() {
     return nodes()
-        .map(
-            nodes ->
-                nodes.stream()
-                    .map(node -> Target.chunkserver(node.server(), node.address()))
-                    .toList())
+        .map(nodes ->
+            nodes.stream().map(node -> Target.chunkserver(node.server(), node.address())).toList())
         .or(() -> bestInformed().flatMap(Contact::registered).filter(all -> !all.isEmpty()));
   }
 

@@ -156,13 +156,12 @@ final class Examination {
         .flatMap(
             admin -> DiagnosticsClient.connect(new InetSocketAddress(admin.host(), admin.port())))
         .filter(_ -> !Thread.currentThread().isInterrupted())
-        .ifPresent(
-            failure ->
-                findings.add(
-                    Check.PORTS.warning(
-                        server.name(),
-                        "admin port, from this client: " + failure,
-                        "allow it in the firewall if this host needs the metrics or the console")));
+        .ifPresent(failure ->
+            findings.add(
+                Check.PORTS.warning(
+                    server.name(),
+                    "admin port, from this client: " + failure,
+                    "allow it in the firewall if this host needs the metrics or the console")));
   }
 
   /** Empty if the server is too old. In secure mode, it denies the calls that it does not know. */
@@ -177,13 +176,12 @@ final class Examination {
     List<Target> sources = running.stream().filter(hosts::containsKey).toList();
     Target relay = cluster.relay().orElse(null);
     if (relay == null) {
-      sources.forEach(
-          source ->
-              findings.add(
-                  Check.PORTS.notChecked(
-                      source.name(),
-                      "its connections can be tested only through a master of this release",
-                      "upgrade the masters")));
+      sources.forEach(source ->
+          findings.add(
+              Check.PORTS.notChecked(
+                  source.name(),
+                  "its connections can be tested only through a master of this release",
+                  "upgrade the masters")));
       return;
     }
     List<ServerId> names = running.stream().map(server -> new ServerId(server.name())).toList();

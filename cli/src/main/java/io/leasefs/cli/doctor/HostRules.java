@@ -33,12 +33,11 @@ final class HostRules {
 
   static List<Finding> judge(Map<Target, HostReport> hosts, long wallMillis) {
     List<Finding> findings = new ArrayList<>();
-    hosts.forEach(
-        (server, host) -> {
-          findings.addAll(certificate(server, host, wallMillis));
-          findings.addAll(limits(server.name(), host.limits()));
-          host.mounts().forEach(mount -> findings.addAll(mount(server.name(), mount)));
-        });
+    hosts.forEach((server, host) -> {
+      findings.addAll(certificate(server, host, wallMillis));
+      findings.addAll(limits(server.name(), host.limits()));
+      host.mounts().forEach(mount -> findings.addAll(mount(server.name(), mount)));
+    });
     findings.addAll(clients(hosts.values(), wallMillis));
     findings.addAll(sharing(hosts));
     return findings;
@@ -87,12 +86,11 @@ final class HostRules {
     }
     return latest.entrySet().stream()
         .filter(client -> client.getValue() - wallMillis < RENEW_MILLIS)
-        .map(
-            client ->
-                Check.CERTIFICATES.warning(
-                    "client " + client.getKey(),
-                    "the certificate " + expiresAt(client.getValue(), wallMillis),
-                    "renew it with 'leasefs certs renew' or 'leasefs init --renew'; this warning ends when the client connects with the new one, or is revoked"))
+        .map(client ->
+            Check.CERTIFICATES.warning(
+                "client " + client.getKey(),
+                "the certificate " + expiresAt(client.getValue(), wallMillis),
+                "renew it with 'leasefs certs renew' or 'leasefs init --renew'; this warning ends when the client connects with the new one, or is revoked"))
         .toList();
   }
 
@@ -210,16 +208,15 @@ final class HostRules {
   private static List<Finding> sharing(Map<Target, HostReport> hosts) {
     record Disk(String server, String path) {}
     Map<String, List<Disk>> byFileSystem = new LinkedHashMap<>();
-    hosts.forEach(
-        (server, host) -> {
-          for (Mount mount : host.mounts()) {
-            if (!server.master() && mount.failure().isEmpty()) {
-              byFileSystem
-                  .computeIfAbsent(mount.id(), _ -> new ArrayList<>())
-                  .add(new Disk(server.name(), mount.path()));
-            }
-          }
-        });
+    hosts.forEach((server, host) -> {
+      for (Mount mount : host.mounts()) {
+        if (!server.master() && mount.failure().isEmpty()) {
+          byFileSystem
+              .computeIfAbsent(mount.id(), _ -> new ArrayList<>())
+              .add(new Disk(server.name(), mount.path()));
+        }
+      }
+    });
     List<Finding> findings = new ArrayList<>();
     for (List<Disk> disks : byFileSystem.values()) {
       List<String> others =

@@ -44,16 +44,15 @@ final class LinkRules {
   static List<Finding> judge(Map<String, List<Link>> bySource, Set<String> excused) {
     record Failure(Target target, LinkState state) {}
     Map<Failure, SequencedMap<String, Link>> failures = new LinkedHashMap<>();
-    bySource.forEach(
-        (source, links) -> {
-          for (Link link : links) {
-            if (link.state() != LinkState.OPEN) {
-              failures
-                  .computeIfAbsent(new Failure(link.target(), link.state()), _ -> new TreeMap<>())
-                  .put(source, link);
-            }
-          }
-        });
+    bySource.forEach((source, links) -> {
+      for (Link link : links) {
+        if (link.state() != LinkState.OPEN) {
+          failures
+              .computeIfAbsent(new Failure(link.target(), link.state()), _ -> new TreeMap<>())
+              .put(source, link);
+        }
+      }
+    });
     return failures.values().stream()
         .map(links -> finding(links.firstEntry().getValue(), List.copyOf(links.keySet()), excused))
         .toList();

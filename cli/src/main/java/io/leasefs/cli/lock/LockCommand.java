@@ -51,10 +51,9 @@ final class LockCommand extends CommandGroup {
   static LockStatus require(Locks locks, String name) {
     return locks
         .get(name)
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.NOT_FOUND, "nobody holds " + name, "see 'leasefs lock ls'"));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.NOT_FOUND, "nobody holds " + name, "see 'leasefs lock ls'"));
   }
 
   @Command(
@@ -148,17 +147,16 @@ final class LockCommand extends CommandGroup {
       client()
           .locks()
           .list()
-          .forEach(
-              lock ->
-                  listing.add(
-                      lock.name(),
-                      json(lock),
-                      lock.name(),
-                      Long.toString(lock.token()),
-                      lock.owner(),
-                      Quantities.duration(lock.remainingNanos()),
-                      Integer.toString(lock.waiters()),
-                      lock.value()));
+          .forEach(lock ->
+              listing.add(
+                  lock.name(),
+                  json(lock),
+                  lock.name(),
+                  Long.toString(lock.token()),
+                  lock.owner(),
+                  Quantities.duration(lock.remainingNanos()),
+                  Integer.toString(lock.waiters()),
+                  lock.value()));
       listing.finish();
       return ExitCode.DONE;
     }

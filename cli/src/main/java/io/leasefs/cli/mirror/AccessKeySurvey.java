@@ -25,17 +25,16 @@ final class AccessKeySurvey {
   static void compare(Path source, Path standby, SwitchReport report) throws IOException {
     Map<String, Key> present = read(standby);
     read(source)
-        .forEach(
-            (id, key) -> {
-              Key copy = present.get(id);
-              if (copy == null) {
-                report.differs(Kind.S3_KEY, id, "this S3 key is missing in " + standby);
-              } else if (!copy.secret().equals(key.secret())) {
-                report.differs(Kind.S3_KEY, id, "this S3 key has another secret in " + standby);
-              } else if (!copy.rights().equals(key.rights())) {
-                report.differs(Kind.S3_KEY, id, "this S3 key has other rights in " + standby);
-              }
-            });
+        .forEach((id, key) -> {
+          Key copy = present.get(id);
+          if (copy == null) {
+            report.differs(Kind.S3_KEY, id, "this S3 key is missing in " + standby);
+          } else if (!copy.secret().equals(key.secret())) {
+            report.differs(Kind.S3_KEY, id, "this S3 key has another secret in " + standby);
+          } else if (!copy.rights().equals(key.rights())) {
+            report.differs(Kind.S3_KEY, id, "this S3 key has other rights in " + standby);
+          }
+        });
   }
 
   private static Map<String, Key> read(Path file) throws IOException {

@@ -62,10 +62,8 @@ final class RepairCommand extends SitesCommand {
         "partial", result.partial(),
         "files",
             result.files().entrySet().stream()
-                .map(
-                    file ->
-                        Json.object(
-                            "path", file.getKey().text(), "outcome", file.getValue().name()))
+                .map(file ->
+                    Json.object("path", file.getKey().text(), "outcome", file.getValue().name()))
                 .toList());
   }
 

@@ -85,10 +85,9 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
     ObjIntConsumer<FileStatus> visitor =
         (entry, depth) -> {
           if (depth >= minDepth) {
-            doOrSkip(
-                () -> {
-                  boolean _ = evaluation.test(entry);
-                });
+            doOrSkip(() -> {
+              boolean _ = evaluation.test(entry);
+            });
           }
         };
     int exit = each(glob.expand(this, paths), path -> search(client().stat(path.text()), visitor));

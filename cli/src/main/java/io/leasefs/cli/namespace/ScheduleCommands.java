@@ -116,10 +116,8 @@ final class ScheduleCommands {
           .ifPresent(old -> confirmWeakening(old, tiers));
       Optional<Duration> time =
           Optional.ofNullable(lock)
-              .map(
-                  text ->
-                      SnapshotLockCommand.confirmed(
-                          text, "the schedule of " + path, this::confirm));
+              .map(text ->
+                  SnapshotLockCommand.confirmed(text, "the schedule of " + path, this::confirm));
       set(tiers, time);
       List<String> typed = new ArrayList<>();
       for (int i = 0; i < every.size(); i++) {
@@ -257,11 +255,10 @@ final class ScheduleCommands {
       String path = FilePath.parse(directory).text();
       scheduleOf(path)
           .filter(old -> old.lockedMillis() == 0)
-          .ifPresent(
-              old ->
-                  confirmAtTerminal(
-                      "take no more snapshots of %s, and keep its %s for good"
-                          .formatted(path, snapshots(old))));
+          .ifPresent(old ->
+              confirmAtTerminal(
+                  "take no more snapshots of %s, and keep its %s for good"
+                      .formatted(path, snapshots(old))));
       client().snapshots().clearSchedule(directory);
       out()
           .answer(
@@ -331,11 +328,10 @@ final class ScheduleCommands {
       for (ScheduleStatus status : found) {
         status
             .formerPath()
-            .ifPresent(
-                former ->
-                    warn(
-                        "%s is unprotected, because its locked schedule has moved; move it back, or run 'leasefs snapshot acknowledge %s'"
-                            .formatted(former, Printable.shellWord(status.directory().text()))));
+            .ifPresent(former ->
+                warn(
+                    "%s is unprotected, because its locked schedule has moved; move it back, or run 'leasefs snapshot acknowledge %s'"
+                        .formatted(former, Printable.shellWord(status.directory().text()))));
       }
       return ExitCode.DONE;
     }
@@ -361,13 +357,9 @@ final class ScheduleCommands {
       object.put(
           "tiers",
           status.tiers().tiers().stream()
-              .map(
-                  tier ->
-                      Json.object(
-                          "intervalMillis",
-                          tier.intervalMillis(),
-                          "expiryMillis",
-                          tier.expiryMillis()))
+              .map(tier ->
+                  Json.object(
+                      "intervalMillis", tier.intervalMillis(), "expiryMillis", tier.expiryMillis()))
               .toList());
       status.formerPath().ifPresent(former -> object.put("formerPath", former.text()));
       List<String> cells = new ArrayList<>();

@@ -72,15 +72,14 @@ final class SetrepCommand extends WalkingCommand {
       warnOfTooFewServers(replicas);
     }
     if (wait) {
-      changed.forEach(
-          top ->
-              eachFile(
-                  top,
-                  file -> {
-                    if (file.equals(top) || file.replication() == replicas) {
-                      awaitCopies(file);
-                    }
-                  }));
+      changed.forEach(top ->
+          eachFile(
+              top,
+              file -> {
+                if (file.equals(top) || file.replication() == replicas) {
+                  awaitCopies(file);
+                }
+              }));
     }
     return exit;
   }
@@ -119,14 +118,13 @@ final class SetrepCommand extends WalkingCommand {
 
   private void awaitCopies(FileStatus file) {
     Waiting waiting = waiting(file.path() + ": " + replicas + " replicas of every chunk");
-    waiting.until(
-        () -> {
-          long remaining =
-              client().layoutById(file.id()).storedChunks().stream()
-                  .mapToLong(chunk -> Math.abs(chunk.configuration().members().size() - replicas))
-                  .sum();
-          waiting.reportRemaining(remaining);
-          return remaining == 0;
-        });
+    waiting.until(() -> {
+      long remaining =
+          client().layoutById(file.id()).storedChunks().stream()
+              .mapToLong(chunk -> Math.abs(chunk.configuration().members().size() - replicas))
+              .sum();
+      waiting.reportRemaining(remaining);
+      return remaining == 0;
+    });
   }
 }

@@ -230,13 +230,12 @@ final class SnapshotCommand extends CommandGroup {
           later == null
               ? snapshots.diff(directory, name())
               : snapshots.diff(directory, name(), nameOf(later));
-      return byPath.map(
-          one ->
-              new SnapshotChange(
-                  SnapshotChange.Kind.valueOf(one.kind().name()),
-                  one.path(),
-                  one.directory(),
-                  Optional.empty()));
+      return byPath.map(one ->
+          new SnapshotChange(
+              SnapshotChange.Kind.valueOf(one.kind().name()),
+              one.path(),
+              one.directory(),
+              Optional.empty()));
     }
 
     private static void add(Listing listing, SnapshotChange change) {

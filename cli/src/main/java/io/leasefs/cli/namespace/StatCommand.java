@@ -65,11 +65,10 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
           Map<String, Object> object = FileRows.json(status);
           List<String> lines = new ArrayList<>(List.of(HumanValues.lines(object)));
           holdersOf(path, status)
-              .ifPresent(
-                  found -> {
-                    HolderLines.addTo(object, found);
-                    lines.addAll(HolderLines.lines(found));
-                  });
+              .ifPresent(found -> {
+                HolderLines.addTo(object, found);
+                lines.addAll(HolderLines.lines(found));
+              });
           out().answer(object, String.join(System.lineSeparator(), lines));
         });
   }

@@ -139,11 +139,10 @@ final class TrashCommand extends CommandGroup {
       confirm("permanently delete " + total(entries.size(), bytes) + " from the trash");
       int removed = client().history().purge(entries);
       if (paths.stream()
-          .anyMatch(
-              path ->
-                  path.equals("/")
-                      ? hasVersionedBucket(client())
-                      : client().versions().isVersioned(path))) {
+          .anyMatch(path ->
+              path.equals("/")
+                  ? hasVersionedBucket(client())
+                  : client().versions().isVersioned(path))) {
         note(OLD_VERSIONS_STAY);
       }
       out()

@@ -29,11 +29,10 @@ final class TargetDirectories {
               .find(directory.text())
               .map(
                   found -> new Inheritance(!found.acl().defaults().isEmpty(), found.fileDefaults()))
-              .orElseGet(
-                  () ->
-                      directory.isRoot()
-                          ? new Inheritance(false, FileDefaults.NONE)
-                          : of(directory.parent()));
+              .orElseGet(() ->
+                  directory.isRoot()
+                      ? new Inheritance(false, FileDefaults.NONE)
+                      : of(directory.parent()));
       known.put(directory, inheritance);
     }
     return inheritance;

@@ -42,12 +42,9 @@ final class TaskWindow implements AutoCloseable {
     pending++;
     CompletableFuture<T> result = after.thenComposeAsync(_ -> start(task), workers);
     var _ =
-        result.whenComplete(
-            (value, failure) ->
-                results.add(
-                    failure == null
-                        ? () -> onSuccess.accept(value)
-                        : () -> onFailure.accept(failure)));
+        result.whenComplete((value, failure) ->
+            results.add(
+                failure == null ? () -> onSuccess.accept(value) : () -> onFailure.accept(failure)));
     return result;
   }
 

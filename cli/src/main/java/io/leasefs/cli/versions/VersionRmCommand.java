@@ -107,10 +107,9 @@ final class VersionRmCommand extends BaseCommand {
         client()
             .versions()
             .find(path.text(), Optional.of(wanted))
-            .orElseThrow(
-                () ->
-                    LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "has no version " + id)
-                        .hinting("'leasefs versioning ls PATH' lists the ids"));
+            .orElseThrow(() ->
+                LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "has no version " + id)
+                    .hinting("'leasefs versioning ls PATH' lists the ids"));
     choose(version);
     confirmChosen();
     removed = client().versions().delete(path.text(), exactId(version), bypassGovernance) ? 1 : 0;

@@ -20,11 +20,10 @@ class WaitingProgressTest {
 
   /** Each poll takes one nanosecond and finds the next amount of work. */
   private boolean poll(long... remaining) {
-    return waiting.within(
-        () -> {
-          long left = remaining[(int) now++];
-          waiting.reportRemaining(left);
-          return left == 0;
-        });
+    return waiting.within(() -> {
+      long left = remaining[(int) now++];
+      waiting.reportRemaining(left);
+      return left == 0;
+    });
   }
 }

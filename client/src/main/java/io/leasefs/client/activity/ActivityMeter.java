@@ -268,15 +268,14 @@ public final class ActivityMeter {
   private static <K, C, V> Map<K, V> takeAll(
       Map<K, C> counters, Function<C, V> take, Predicate<V> isEmpty) {
     Map<K, V> taken = new LinkedHashMap<>();
-    counters.forEach(
-        (name, counter) -> {
-          V value = take.apply(counter);
-          if (isEmpty.test(value)) {
-            counters.remove(name);
-          } else {
-            taken.put(name, value);
-          }
-        });
+    counters.forEach((name, counter) -> {
+      V value = take.apply(counter);
+      if (isEmpty.test(value)) {
+        counters.remove(name);
+      } else {
+        taken.put(name, value);
+      }
+    });
     return taken;
   }
 }

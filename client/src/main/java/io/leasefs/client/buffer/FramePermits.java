@@ -57,15 +57,14 @@ public final class FramePermits {
 
     void scheduleExpiry() {
       long before = lateAnswers.get();
-      afterHoldTime.execute(
-          () -> {
-            late = true;
-            if (held.get() && lateAnswers.get() != before) {
-              scheduleExpiry();
-            } else {
-              release();
-            }
-          });
+      afterHoldTime.execute(() -> {
+        late = true;
+        if (held.get() && lateAnswers.get() != before) {
+          scheduleExpiry();
+        } else {
+          release();
+        }
+      });
     }
 
     void frameEnded(boolean acknowledged) {

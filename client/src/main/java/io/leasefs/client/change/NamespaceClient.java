@@ -86,11 +86,10 @@ public final class NamespaceClient {
     }
     return Futures.ifUnsupported(
         atomically(changes)
-            .thenApply(
-                all ->
-                    last instanceof PathChange.Delete
-                        ? Optional.<FileStatus>empty()
-                        : Optional.of(all.get(all.size() - 1))),
+            .thenApply(all ->
+                last instanceof PathChange.Delete
+                    ? Optional.<FileStatus>empty()
+                    : Optional.of(all.get(all.size() - 1))),
         () -> released.send(changes));
   }
 
@@ -197,13 +196,12 @@ public final class NamespaceClient {
 
   private static CompletableFuture<FileStatus> existsUnless(
       boolean replace, FilePath target, CompletableFuture<FileStatus> rename) {
-    return rename.exceptionally(
-        thrown -> {
-          LeaseFsException failure = Futures.failureOf(thrown);
-          throw !replace && failure.code() == ErrorCode.IS_A_DIRECTORY
-              ? LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already")
-              : failure;
-        });
+    return rename.exceptionally(thrown -> {
+      LeaseFsException failure = Futures.failureOf(thrown);
+      throw !replace && failure.code() == ErrorCode.IS_A_DIRECTORY
+          ? LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already")
+          : failure;
+    });
   }
 
   /** Gives a file, which was last seen at this path, another name. */
@@ -283,11 +281,10 @@ public final class NamespaceClient {
   private CompletableFuture<FileStatus> createEmpty(FilePath path, NewEntry entry) {
     return router
         .greeting()
-        .thenCompose(
-            master ->
-                entry.assignment().isPresent() && hasGroups(master)
-                    ? createAndClose(path, entry)
-                    : putEmpty(path, entry, master));
+        .thenCompose(master ->
+            entry.assignment().isPresent() && hasGroups(master)
+                ? createAndClose(path, entry)
+                : putEmpty(path, entry, master));
   }
 
   /** No change can follow a put in a group. The file exists whatever becomes of the close. */

@@ -99,11 +99,10 @@ public final class ReleasedRpcs {
       if (needed != null) {
         return router
             .greeting()
-            .thenApply(
-                master -> {
-                  master.featureLevel().require(needed);
-                  throw MasterSupport.unsupported("'" + describe(at) + "'");
-                });
+            .thenApply(master -> {
+              master.featureLevel().require(needed);
+              throw MasterSupport.unsupported("'" + describe(at) + "'");
+            });
       }
       if (!KINDS.contains(at.change().getClass())) {
         throw MasterSupport.unsupported("'" + describe(at) + "'");
@@ -157,13 +156,12 @@ public final class ReleasedRpcs {
         .greeting()
         .thenAccept(MasterSupport::requireFileDetails)
         .thenCompose(supported -> to.changePath(id, path, change))
-        .thenApply(
-            result -> {
-              if (change instanceof PathChange.Hold hold && hold.held()) {
-                result.session().ifPresent(session::seen);
-              }
-              return result.status();
-            });
+        .thenApply(result -> {
+          if (change instanceof PathChange.Hold hold && hold.held()) {
+            result.session().ifPresent(session::seen);
+          }
+          return result.status();
+        });
   }
 
   private static FileStatus require(PathChange.Require wanted, FileStatus found) {

@@ -44,11 +44,10 @@ public final class PreparedEntries {
     }
     // A group cannot create parents, or accept a directory that exists.
     return Tolerated.get(() -> create(path, mkdir), ErrorCode.NOT_FOUND, ErrorCode.ALREADY_EXISTS)
-        .or(
-            () -> {
-              client.mkdirs(path.parent().text());
-              return Tolerated.get(() -> create(path, mkdir), ErrorCode.ALREADY_EXISTS);
-            })
+        .or(() -> {
+          client.mkdirs(path.parent().text());
+          return Tolerated.get(() -> create(path, mkdir), ErrorCode.ALREADY_EXISTS);
+        })
         .orElseGet(() -> change(client.mkdir(path.text(), true, mode)));
   }
 

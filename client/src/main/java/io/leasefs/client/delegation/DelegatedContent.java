@@ -53,13 +53,12 @@ final class DelegatedContent implements DelegatedFiles {
 
   @Override
   public CompletableFuture<Void> awaitRoom() {
-    return monitor.call(
-        () -> {
-          DelegationSession session = sessions.latest();
-          return session != null && session.contents.commitIfExcessive()
-              ? session.flushed()
-              : CompletableFuture.completedFuture(null);
-        });
+    return monitor.call(() -> {
+      DelegationSession session = sessions.latest();
+      return session != null && session.contents.commitIfExcessive()
+          ? session.flushed()
+          : CompletableFuture.completedFuture(null);
+    });
   }
 
   @Override
@@ -122,70 +121,65 @@ final class DelegatedContent implements DelegatedFiles {
 
   @Override
   public CompletableFuture<Void> commit(FileId file) {
-    return monitor.call(
-        () -> {
-          DelegationSession session = sessions.current();
-          Node node = session == null ? null : session.trees.known(file);
-          if (session == null || node == null) {
-            return holder.flushing.copy();
-          }
-          session.contents.commit(node, false);
-          boolean waits = !holder.settings.writeBack() || session.journal.isFull();
-          return session.journal.flush(waits ? node.sequence : 0).exceptionally(reported -> null);
-        });
+    return monitor.call(() -> {
+      DelegationSession session = sessions.current();
+      Node node = session == null ? null : session.trees.known(file);
+      if (session == null || node == null) {
+        return holder.flushing.copy();
+      }
+      session.contents.commit(node, false);
+      boolean waits = !holder.settings.writeBack() || session.journal.isFull();
+      return session.journal.flush(waits ? node.sequence : 0).exceptionally(reported -> null);
+    });
   }
 
   @Override
   public CompletableFuture<Boolean> sync(FileId file) {
     return monitor
-        .call(
-            () -> {
-              DelegationSession session = sessions.current();
-              Node node = session == null ? null : session.trees.known(file);
-              if (session != null && node != null) {
-                session.contents.commit(node, true);
-              }
-              boolean synced = session != null && node != null && session.contents.isSynced(node);
-              return allSent().thenApply(sent -> synced);
-            })
-        .thenApply(
-            synced -> {
-              monitor.run(() -> holder.lateErrors.report(file));
-              return synced;
-            });
+        .call(() -> {
+          DelegationSession session = sessions.current();
+          Node node = session == null ? null : session.trees.known(file);
+          if (session != null && node != null) {
+            session.contents.commit(node, true);
+          }
+          boolean synced = session != null && node != null && session.contents.isSynced(node);
+          return allSent().thenApply(sent -> synced);
+        })
+        .thenApply(synced -> {
+          monitor.run(() -> holder.lateErrors.report(file));
+          return synced;
+        });
   }
 
   @Override
   public CompletableFuture<Boolean> settle(FileId file) {
-    return monitor.call(
-        () -> {
-          DelegationSession session = sessions.current();
-          Node node = session == null ? null : session.trees.known(file);
-          if (session == null || node == null) {
-            CompletableFuture<Void> sent =
-                session == null
-                    ? holder.flushing
-                    : CompletableFuture.allOf(holder.flushing, session.journal.flushRemoval(file));
-            return sent.handle((done, reported) -> false);
-          }
-          session.contents.commit(node, false);
-          return session.journal.flush(node.sequence).handle((sent, failure) -> failure == null);
-        });
+    return monitor.call(() -> {
+      DelegationSession session = sessions.current();
+      Node node = session == null ? null : session.trees.known(file);
+      if (session == null || node == null) {
+        CompletableFuture<Void> sent =
+            session == null
+                ? holder.flushing
+                : CompletableFuture.allOf(holder.flushing, session.journal.flushRemoval(file));
+        return sent.handle((done, reported) -> false);
+      }
+      session.contents.commit(node, false);
+      return session.journal.flush(node.sequence).handle((sent, failure) -> failure == null);
+    });
   }
 
   @Override
   public CompletableFuture<Void> beforeWriters(FileId file) {
-    return monitor.call(
-        () -> {
-          holder.writing.add(file);
-          sessions.keepOpen();
-          DelegationSession session = sessions.current();
-          Node node = session == null ? null : session.trees.known(file);
-          if (session != null && node != null) {
-            session.contents.release(node);
-          }
-          return allSent();
-        });
+    return monitor.call(() -> {
+      holder.writing.add(file);
+      sessions.keepOpen();
+      DelegationSession session = sessions.current();
+      Node node = session == null ? null : session.trees.known(file);
+      if (session != null && node != null) {
+        session.contents.release(node);
+      }
+      return allSent();
+    });
   }
 
   /** Completes when the cluster has the whole journal, or it is lost. Needs the lock. */
@@ -251,15 +245,14 @@ final class DelegatedContent implements DelegatedFiles {
   @Override
   public void writersClosed(FileId file) {
     boolean unused =
-        monitor.callUnderLock(
-            () -> {
-              boolean wasWriting = holder.writing.remove(file);
-              if (wasWriting) {
-                holder.closedDuringLookups.forEach(closed -> closed.add(file));
-                changedByWriters(file);
-              }
-              return wasWriting;
-            });
+        monitor.callUnderLock(() -> {
+          boolean wasWriting = holder.writing.remove(file);
+          if (wasWriting) {
+            holder.closedDuringLookups.forEach(closed -> closed.add(file));
+            changedByWriters(file);
+          }
+          return wasWriting;
+        });
   }
 
   @Override
@@ -292,11 +285,10 @@ final class DelegatedContent implements DelegatedFiles {
   }
 
   private <T> T underLock(FileId file, T otherwise, BiFunction<DelegationSession, Node, T> body) {
-    return monitor.callUnderLock(
-        () -> {
-          DelegationSession session = sessions.current();
-          Node node = session == null ? null : session.trees.known(file);
-          return session == null || node == null ? otherwise : body.apply(session, node);
-        });
+    return monitor.callUnderLock(() -> {
+      DelegationSession session = sessions.current();
+      Node node = session == null ? null : session.trees.known(file);
+      return session == null || node == null ? otherwise : body.apply(session, node);
+    });
   }
 }

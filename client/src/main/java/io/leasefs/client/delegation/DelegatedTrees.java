@@ -200,10 +200,9 @@ final class DelegatedTrees {
 
   /** Whether the node's mode and ACL grant these bits to the user. */
   boolean permits(Node node, int bits) {
-    return user.map(
-            me ->
-                node.acl.permits(
-                    node.mode, node.owner, node.group, me.name(), me.groups()::contains, bits))
+    return user.map(me ->
+            node.acl.permits(
+                node.mode, node.owner, node.group, me.name(), me.groups()::contains, bits))
         .orElse(true);
   }
 

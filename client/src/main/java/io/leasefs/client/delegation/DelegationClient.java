@@ -77,18 +77,17 @@ public final class DelegationClient {
 
   /** How long this status stays right unless it is dropped or this client changes it; 0 if not. */
   public long remainingNanos(FileStatus status) {
-    return monitor.callUnderLock(
-        () -> {
-          DelegationSession session = sessions.latest();
-          Node node = session == null ? null : session.trees.known(status.id());
-          return session != null
-                  && node != null
-                  && node.current
-                  && !holder.writing.contains(node.id)
-                  && node.status().equals(status)
-              ? session.remainingNanos()
-              : 0;
-        });
+    return monitor.callUnderLock(() -> {
+      DelegationSession session = sessions.latest();
+      Node node = session == null ? null : session.trees.known(status.id());
+      return session != null
+              && node != null
+              && node.current
+              && !holder.writing.contains(node.id)
+              && node.status().equals(status)
+          ? session.remainingNanos()
+          : 0;
+    });
   }
 
   /**
@@ -99,35 +98,32 @@ public final class DelegationClient {
    *     needs. Renaming such a directory recalls the delegation.
    */
   public long lendName(FileStatus entry, boolean current) {
-    return monitor.callUnderLock(
-        () -> {
-          DelegationSession session = sessions.latest();
-          return session == null ? 0 : session.lendName(entry, current);
-        });
+    return monitor.callUnderLock(() -> {
+      DelegationSession session = sessions.latest();
+      return session == null ? 0 : session.lendName(entry, current);
+    });
   }
 
   /** Like {@link #lendName}, for the absence of a name. */
   public long lendMissingName(FileId directory, String name) {
-    return monitor.callUnderLock(
-        () -> {
-          DelegationSession session = sessions.latest();
-          return session == null ? 0 : session.lendMissingName(directory, name);
-        });
+    return monitor.callUnderLock(() -> {
+      DelegationSession session = sessions.latest();
+      return session == null ? 0 : session.lendMissingName(directory, name);
+    });
   }
 
   /** An entry of a directory, if its present attributes are known without a request. */
   public Optional<FileStatus> knownEntry(FileId directory, String name) {
-    return monitor.callUnderLock(
-        () -> {
-          DelegationSession session = sessions.current();
-          Node parent = session == null ? null : session.trees.known(directory);
-          if (parent == null || !parent.plain || parent.children == null) {
-            return Optional.empty();
-          }
-          return Optional.ofNullable(parent.children.get(name))
-              .filter(node -> node.current && !node.shared && !holder.writing.contains(node.id))
-              .map(node -> node.as(parent, name).status());
-        });
+    return monitor.callUnderLock(() -> {
+      DelegationSession session = sessions.current();
+      Node parent = session == null ? null : session.trees.known(directory);
+      if (parent == null || !parent.plain || parent.children == null) {
+        return Optional.empty();
+      }
+      return Optional.ofNullable(parent.children.get(name))
+          .filter(node -> node.current && !node.shared && !holder.writing.contains(node.id))
+          .map(node -> node.as(parent, name).status());
+    });
   }
 
   /** Numbers the period for which no other client can have written this file; 0 if one can. */
@@ -137,13 +133,12 @@ public final class DelegationClient {
 
   /** The directories whose delegations may be used now. Asking does not count as a use. */
   public List<FilePath> directories() {
-    return monitor.callUnderLock(
-        () -> {
-          DelegationSession session = sessions.latest();
-          return session == null || session.remainingNanos() == 0
-              ? List.of()
-              : session.trees.rootsWithin(FilePath.ROOT).stream().map(Node::path).toList();
-        });
+    return monitor.callUnderLock(() -> {
+      DelegationSession session = sessions.latest();
+      return session == null || session.remainingNanos() == 0
+          ? List.of()
+          : session.trees.rootsWithin(FilePath.ROOT).stream().map(Node::path).toList();
+    });
   }
 
   /** The status of an inode. The path is where it was last seen. */
@@ -160,29 +155,22 @@ public final class DelegationClient {
   /** The entries that follow a name. Only their names, ids and types are certain. */
   public CompletableFuture<Optional<List<FileStatus>>> list(
       FileId id, FilePath lastPath, String after, int limit) {
-    return lookUp(
-        in -> {
-          Node directory = in.trees.require(id, lastPath);
-          return in
-              .trees
-              .entries(directory, FileMode.READ)
-              .tailMap(after, false)
-              .entrySet()
-              .stream()
-              .limit(limit)
-              .map(entry -> entry.getValue().as(directory, entry.getKey()).status())
-              .toList();
-        });
+    return lookUp(in -> {
+      Node directory = in.trees.require(id, lastPath);
+      return in.trees.entries(directory, FileMode.READ).tailMap(after, false).entrySet().stream()
+          .limit(limit)
+          .map(entry -> entry.getValue().as(directory, entry.getKey()).status())
+          .toList();
+    });
   }
 
   /** Whether the client's identity has these permissions. */
   public CompletableFuture<Optional<Boolean>> permits(FileId id, FilePath lastPath, int bits) {
-    return lookUp(
-        in -> {
-          Node node = in.trees.require(id, lastPath);
-          FileStatus unused = in.trees.status(node);
-          return in.trees.permits(node, bits);
-        });
+    return lookUp(in -> {
+      Node node = in.trees.require(id, lastPath);
+      FileStatus unused = in.trees.status(node);
+      return in.trees.permits(node, bits);
+    });
   }
 
   public CompletableFuture<Optional<FileStatus>> create(
@@ -239,12 +227,10 @@ public final class DelegationClient {
               }
               return in.changes.rename(source, name, target, newName, replace, holder.wallMillis());
             })
-        .thenCompose(
-            renamed ->
-                renamed.isPresent() || monitor.callUnderLock(holder.lateErrors::isEmpty)
-                    ? CompletableFuture.completedFuture(renamed)
-                    : reportLossOf(FilePath.ofId(from.id()).child(name))
-                        .thenApply(none -> renamed));
+        .thenCompose(renamed ->
+            renamed.isPresent() || monitor.callUnderLock(holder.lateErrors::isEmpty)
+                ? CompletableFuture.completedFuture(renamed)
+                : reportLossOf(FilePath.ofId(from.id()).child(name)).thenApply(none -> renamed));
   }
 
   /**
@@ -259,11 +245,10 @@ public final class DelegationClient {
               return in.changes.link(
                   in.trees.require(file, lastPath), node(in, directory), name, holder.wallMillis());
             })
-        .thenCompose(
-            linked ->
-                linked.isPresent()
-                    ? CompletableFuture.completedFuture(linked)
-                    : beforePublishing(file).thenApply(done -> linked));
+        .thenCompose(linked ->
+            linked.isPresent()
+                ? CompletableFuture.completedFuture(linked)
+                : beforePublishing(file).thenApply(done -> linked));
   }
 
   /** Like {@link #giveUp}, before the master gives an inode a name. Fails as a rename would. */
@@ -313,15 +298,14 @@ public final class DelegationClient {
 
   /** Returns the delegation of an inode, before a request that only the master can serve. */
   public CompletableFuture<Void> giveUp(FileId id) {
-    return monitor.call(
-        () -> {
-          DelegationSession session = sessions.current();
-          Node node = session == null ? null : session.trees.known(id);
-          if (session != null && node != null) {
-            session.giveUp(node.root());
-          }
-          return content.allSent();
-        });
+    return monitor.call(() -> {
+      DelegationSession session = sessions.current();
+      Node node = session == null ? null : session.trees.known(id);
+      if (session != null && node != null) {
+        session.giveUp(node.root());
+      }
+      return content.allSent();
+    });
   }
 
   /** Completes with whether the inode is delegated, once the master has what is known of it. */
@@ -332,11 +316,10 @@ public final class DelegationClient {
   /** Completes once locks that this client has granted are still delegated, recorded or lost. */
   public CompletableFuture<Void> confirmLocks() {
     CompletableFuture<Void> returning =
-        monitor.call(
-            () -> {
-              DelegationSession unused = sessions.current();
-              return holder.returning;
-            });
+        monitor.call(() -> {
+          DelegationSession unused = sessions.current();
+          return holder.returning;
+        });
     // The other delegations may end while one is being returned.
     return returning.isDone() ? returning.copy() : returning.thenCompose(done -> confirmLocks());
   }
@@ -351,17 +334,16 @@ public final class DelegationClient {
   /** Sends all changes. Fails, once, if a delayed change in or below this directory was lost. */
   public CompletableFuture<Void> syncDirectory(FileId id, FilePath path) {
     return monitor
-        .call(
-            () -> {
-              DelegationSession session = sessions.current();
-              if (session != null) {
-                session.contents.dirtyFiles().stream()
-                    .filter(session.contents::isUnsent)
-                    .filter(file -> Objects.requireNonNull(file.parent).id.equals(id))
-                    .forEach(file -> session.contents.commit(file, false));
-              }
-              return content.allSent();
-            })
+        .call(() -> {
+          DelegationSession session = sessions.current();
+          if (session != null) {
+            session.contents.dirtyFiles().stream()
+                .filter(session.contents::isUnsent)
+                .filter(file -> Objects.requireNonNull(file.parent).id.equals(id))
+                .forEach(file -> session.contents.commit(file, false));
+          }
+          return content.allSent();
+        })
         .thenRun(() -> monitor.run(() -> holder.lateErrors.report(id, path)));
   }
 
@@ -384,10 +366,8 @@ public final class DelegationClient {
         };
     return new Call<>(Optional.of(lastPath.parent()), false, set)
         .attempt()
-        .thenCompose(
-            local ->
-                local.orElseGet(
-                    () -> confirmLocks().thenCompose(recorded -> locks.set(name, range))));
+        .thenCompose(local ->
+            local.orElseGet(() -> confirmLocks().thenCompose(recorded -> locks.set(name, range))));
   }
 
   /** While the master has locks of the name, which may be this client's, it goes on deciding. */
@@ -397,39 +377,33 @@ public final class DelegationClient {
     SessionId id = session.id.id();
     CompletableFuture<Optional<Optional<LockRange>>> atMaster = new CompletableFuture<>();
     session.returnAfter(atMaster);
-    monitor.later(
-        () ->
-            Futures.pass(
-                locks
-                    .conflictDelegated(id, wanted.name(), WHOLE_FILE)
-                    .thenCompose(
-                        other ->
-                            other.isEmpty()
-                                ? CompletableFuture.completedFuture(
-                                    Optional.<Optional<LockRange>>empty())
-                                : locks
-                                    .setDelegated(id, wanted.name(), wanted.range())
-                                    .thenApply(Optional::of)),
-                atMaster));
+    monitor.later(() ->
+        Futures.pass(
+            locks
+                .conflictDelegated(id, wanted.name(), WHOLE_FILE)
+                .thenCompose(other ->
+                    other.isEmpty()
+                        ? CompletableFuture.completedFuture(Optional.<Optional<LockRange>>empty())
+                        : locks
+                            .setDelegated(id, wanted.name(), wanted.range())
+                            .thenApply(Optional::of)),
+            atMaster));
     return atMaster
-        .thenCompose(
-            answer -> {
-              if (answer.isPresent()) {
-                return CompletableFuture.completedFuture(answer.get());
-              }
-              monitor.run(
-                  () -> {
-                    if (session.trees.contains(node)) {
-                      session.locks.foundFree(node, wanted.name());
-                    }
-                  });
-              return setLock(locks, node.id, lastPath, wanted.name(), wanted.range());
-            })
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.FENCED
-                    ? locks.set(wanted.name(), wanted.range())
-                    : CompletableFuture.failedFuture(failure));
+        .thenCompose(answer -> {
+          if (answer.isPresent()) {
+            return CompletableFuture.completedFuture(answer.get());
+          }
+          monitor.run(() -> {
+            if (session.trees.contains(node)) {
+              session.locks.foundFree(node, wanted.name());
+            }
+          });
+          return setLock(locks, node.id, lastPath, wanted.name(), wanted.range());
+        })
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code() == ErrorCode.FENCED
+                ? locks.set(wanted.name(), wanted.range())
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Like {@link RangeSession#conflict}, but it may return before the wait is over. */
@@ -451,37 +425,32 @@ public final class DelegationClient {
           return changed.thenCompose(woken -> lockConflict(locks, file, name, range, 0));
         };
     return lookUp(test)
-        .thenCompose(
-            local ->
-                local.orElseGet(
-                    () ->
-                        confirmLocks()
-                            .thenCompose(recorded -> locks.conflict(name, range, waitNanos))));
+        .thenCompose(local ->
+            local.orElseGet(() ->
+                confirmLocks().thenCompose(recorded -> locks.conflict(name, range, waitNanos))));
   }
 
   /** Sends all changes, also those of open files. Fails if any were lost since the last call. */
   public CompletableFuture<Void> flush() {
     return monitor
-        .call(
-            () -> {
-              DelegationSession session = sessions.current();
-              if (session != null) {
-                session.contents.dirtyFiles().forEach(file -> session.contents.commit(file, false));
-              }
-              return content.allSent();
-            })
+        .call(() -> {
+          DelegationSession session = sessions.current();
+          if (session != null) {
+            session.contents.dirtyFiles().forEach(file -> session.contents.commit(file, false));
+          }
+          return content.allSent();
+        })
         .thenRun(() -> monitor.run(holder::reportLastLoss));
   }
 
   /** Sends all changes and returns all delegations. Fails if changes are lost meanwhile. */
   public CompletableFuture<Void> close() {
     return monitor
-        .call(
-            () -> {
-              holder.lastLoss = null;
-              CompletableFuture<Void> told = sessions.close();
-              return holder.flushing.thenCompose(sent -> briefly(told));
-            })
+        .call(() -> {
+          holder.lastLoss = null;
+          CompletableFuture<Void> told = sessions.close();
+          return holder.flushing.thenCompose(sent -> briefly(told));
+        })
         .thenRun(() -> monitor.run(holder::reportLastLoss));
   }
 
@@ -580,13 +549,12 @@ public final class DelegationClient {
       }
       CompletableFuture<Boolean> refreshed = loader.refresh(node);
       return () ->
-          refreshed.thenCompose(
-              usable -> {
-                if (usable) {
-                  fetched.add(node);
-                }
-                return attempt();
-              });
+          refreshed.thenCompose(usable -> {
+            if (usable) {
+              fetched.add(node);
+            }
+            return attempt();
+          });
     }
 
     private Supplier<CompletableFuture<Optional<T>>> outside() {

@@ -279,13 +279,12 @@ final class DelegationSession {
     CompletableFuture<Void> finished = new CompletableFuture<>();
     holder.returning = returned;
     usersDone = finished;
-    monitor.later(
-        () -> {
-          Futures.pass(before.thenCompose(sent -> upload(held, 0)), returned);
-          Futures.pass(
-              returned.thenCompose(sent -> finishWriters(written)).thenCompose(done -> others),
-              finished);
-        });
+    monitor.later(() -> {
+      Futures.pass(before.thenCompose(sent -> upload(held, 0)), returned);
+      Futures.pass(
+          returned.thenCompose(sent -> finishWriters(written)).thenCompose(done -> others),
+          finished);
+    });
   }
 
   /** A request that recalls nothing is safe only while its file is delegated. */
@@ -310,13 +309,12 @@ final class DelegationSession {
                 .setDelegated(id.id(), lock.name(), lock.range())
                 .handle((conflict, failure) -> failure == null && conflict.isEmpty())
             : CompletableFuture.completedFuture(false);
-    return recorded.thenCompose(
-        kept -> {
-          if (!kept) {
-            lock.session().abandon();
-          }
-          return upload(held, index + 1);
-        });
+    return recorded.thenCompose(kept -> {
+      if (!kept) {
+        lock.session().abandon();
+      }
+      return upload(held, index + 1);
+    });
   }
 
   private CompletableFuture<Void> finishWriters(List<FileId> files) {
@@ -347,12 +345,11 @@ final class DelegationSession {
 
   private void closeAtMaster() {
     drained = true;
-    monitor.later(
-        () ->
-            Futures.onDone(
-                holder.router.ask("release of delegations", master -> master.closeCacheSession(id)),
-                closed::complete,
-                expires -> closed.complete(null)));
+    monitor.later(() ->
+        Futures.onDone(
+            holder.router.ask("release of delegations", master -> master.closeCacheSession(id)),
+            closed::complete,
+            expires -> closed.complete(null)));
   }
 
   /** The trees show changes that the cluster lacks, so nothing in them can be used or sent. */

@@ -86,11 +86,10 @@ final class Holder {
         changes.isEmpty()
             ? cause
             : cause.saying(cause.getMessage() + "; the first change was to " + changes.get(0));
-    monitor.later(
-        () -> {
-          lossListeners.forEach(listener -> listener.accept(described, changes.size()));
-          written.stream().distinct().forEach(file -> openFiles.lost(file, cause));
-        });
+    monitor.later(() -> {
+      lossListeners.forEach(listener -> listener.accept(described, changes.size()));
+      written.stream().distinct().forEach(file -> openFiles.lost(file, cause));
+    });
   }
 
   /** Throws the latest loss, once. */

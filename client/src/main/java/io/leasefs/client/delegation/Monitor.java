@@ -36,11 +36,10 @@ final class Monitor {
 
   void run(Runnable body) {
     boolean unused =
-        call(
-            () -> {
-              body.run();
-              return true;
-            });
+        call(() -> {
+          body.run();
+          return true;
+        });
   }
 
   /** For a caller that holds a lock of its own. The effects run on the timer's thread. */
@@ -61,12 +60,11 @@ final class Monitor {
   /** Starts a request as an effect, and handles its outcome under the lock. */
   <T> void send(
       Supplier<CompletableFuture<T>> request, Consumer<T> done, Consumer<LeaseFsException> failed) {
-    later(
-        () ->
-            Futures.onDone(
-                CompletableFuture.completedFuture(request).thenCompose(Supplier::get),
-                value -> run(() -> done.accept(value)),
-                failure -> run(() -> failed.accept(failure))));
+    later(() ->
+        Futures.onDone(
+            CompletableFuture.completedFuture(request).thenCompose(Supplier::get),
+            value -> run(() -> done.accept(value)),
+            failure -> run(() -> failed.accept(failure))));
   }
 
   void after(long nanos, Runnable body) {

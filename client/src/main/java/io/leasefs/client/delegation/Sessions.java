@@ -97,20 +97,18 @@ final class Sessions {
         () ->
             returned
                 .thenCompose(sent -> holder.router.greeting())
-                .thenCompose(
-                    greeting ->
-                        holder
-                            .router
-                            .askTimed(
-                                "opening a delegation session",
-                                0,
-                                master ->
-                                    master.openDelegationSession(
-                                        holder.router.client(), holder.settings.name()))
-                            .thenApply(
-                                timed ->
-                                    new DelegationSession(
-                                        holder, timed.reply(), greeting, timed.requested()))),
+                .thenCompose(greeting ->
+                    holder
+                        .router
+                        .askTimed(
+                            "opening a delegation session",
+                            0,
+                            master ->
+                                master.openDelegationSession(
+                                    holder.router.client(), holder.settings.name()))
+                        .thenApply(timed ->
+                            new DelegationSession(
+                                holder, timed.reply(), greeting, timed.requested()))),
         fresh -> {
           session = fresh;
           if (closed) {
@@ -140,9 +138,8 @@ final class Sessions {
     Runnable refused = () -> holder.policy.contended(directory, holder.now());
     holder.monitor.send(
         () ->
-            returned.thenCompose(
-                sent ->
-                    holder.router.ask("delegation", master -> master.delegate(open.id, directory))),
+            returned.thenCompose(sent ->
+                holder.router.ask("delegation", master -> master.delegate(open.id, directory))),
         grant -> {
           boolean temporary =
               grant.leased() || grant.conditions().contains(Delegating.Condition.REQUEST_PENDING);

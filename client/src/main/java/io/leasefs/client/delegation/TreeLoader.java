@@ -65,10 +65,8 @@ final class TreeLoader {
     return fetch(
         node,
         () ->
-            sent.thenCompose(
-                    done ->
-                        holder.router.ask(
-                            "stat", master -> master.cacheLookup(session.id, address, 0)))
+            sent.thenCompose(done ->
+                    holder.router.ask("stat", master -> master.cacheLookup(session.id, address, 0)))
                 .thenApply(TreeLoader::requireFound),
         (reply, closed) -> {
           if (node.sequence != sequence || node.current) {
@@ -96,11 +94,9 @@ final class TreeLoader {
           fetch(
               root,
               () ->
-                  sent.thenCompose(
-                      done ->
-                          holder.router.ask(
-                              "allowance",
-                              master -> master.requestAllowance(session.id, directory))),
+                  sent.thenCompose(done ->
+                      holder.router.ask(
+                          "allowance", master -> master.requestAllowance(session.id, directory))),
               (allowance, closed) -> {
                 budget.grant(allowance, applied);
                 return true;
@@ -148,19 +144,18 @@ final class TreeLoader {
     return holder
         .router
         .ask("list", master -> master.cacheList(session.id, FilePath.ofId(directory), after, limit))
-        .thenCompose(
-            page -> {
-              if (!page.directory().leased()) {
-                throw notDelegated();
-              }
-              earlier.addAll(page.entries());
-              return page.entries().size() < limit
-                  ? CompletableFuture.completedFuture(earlier)
-                  : pagesAfter(
-                      directory,
-                      page.entries().get(limit - 1).found().orElseThrow().status().path().name(),
-                      earlier);
-            });
+        .thenCompose(page -> {
+          if (!page.directory().leased()) {
+            throw notDelegated();
+          }
+          earlier.addAll(page.entries());
+          return page.entries().size() < limit
+              ? CompletableFuture.completedFuture(earlier)
+              : pagesAfter(
+                  directory,
+                  page.entries().get(limit - 1).found().orElseThrow().status().path().name(),
+                  earlier);
+        });
   }
 
   private static LeaseFsException notDelegated() {

@@ -27,14 +27,13 @@ public final class Futures {
   @SuppressWarnings("FutureReturnValueIgnored") // Both outcomes are handled.
   public static <T> void onDone(
       CompletableFuture<T> future, Consumer<T> value, Consumer<LeaseFsException> failed) {
-    future.whenComplete(
-        (answer, failure) -> {
-          if (failure != null) {
-            failed.accept(failureOf(failure));
-          } else {
-            value.accept(answer);
-          }
-        });
+    future.whenComplete((answer, failure) -> {
+      if (failure != null) {
+        failed.accept(failureOf(failure));
+      } else {
+        value.accept(answer);
+      }
+    });
   }
 
   /** Completes {@code to} with the outcome of {@code from}. */
@@ -45,9 +44,8 @@ public final class Futures {
   /** Turns to the fallback if a server is too old for the request, which then had no effect. */
   public static <T> CompletableFuture<T> ifUnsupported(
       CompletableFuture<T> request, Supplier<CompletableFuture<T>> fallback) {
-    return request.exceptionallyCompose(
-        failure ->
-            failureOf(failure).reason() == ErrorReason.UNSUPPORTED ? fallback.get() : request);
+    return request.exceptionallyCompose(failure ->
+        failureOf(failure).reason() == ErrorReason.UNSUPPORTED ? fallback.get() : request);
   }
 
   /** Discards the future's result or failure. */

@@ -92,18 +92,17 @@ final class AppendPipeline {
       Consumer<Throwable> onFailed) {
     sent = true;
     inFlight.add(
-        frame.handle(
-            (written, failure) -> {
-              if (failure != null) {
-                failed = true;
-                onFailed.accept(failure);
-              } else {
-                seal = written.seal();
-                newest = written.result().or(() -> newest);
-                onAcknowledged.accept(written);
-              }
-              return null;
-            }));
+        frame.handle((written, failure) -> {
+          if (failure != null) {
+            failed = true;
+            onFailed.accept(failure);
+          } else {
+            seal = written.seal();
+            newest = written.result().or(() -> newest);
+            onAcknowledged.accept(written);
+          }
+          return null;
+        }));
   }
 
   /** Completes when every extent has been acknowledged or has failed. */
@@ -138,23 +137,21 @@ final class AppendPipeline {
     CompletableFuture<Optional<FileStatus>> closing =
         context.smallFiles().closeWritten(appender, bytes, writtenMillis);
     return closing
-        .thenCompose(
-            closed -> {
-              if (closed.isEmpty()) {
-                return closeLarge(content, writtenMillis);
-              }
-              if (content != null) {
-                content.finish(true);
-              }
-              return Steps.done();
-            })
-        .exceptionallyCompose(
-            failure -> {
-              if (content != null) {
-                content.fail(failure, true);
-              }
-              return closeOpening(Optional.empty(), Optional.empty(), 1);
-            });
+        .thenCompose(closed -> {
+          if (closed.isEmpty()) {
+            return closeLarge(content, writtenMillis);
+          }
+          if (content != null) {
+            content.finish(true);
+          }
+          return Steps.done();
+        })
+        .exceptionallyCompose(failure -> {
+          if (content != null) {
+            content.fail(failure, true);
+          }
+          return closeOpening(Optional.empty(), Optional.empty(), 1);
+        });
   }
 
   private CompletableFuture<Void> closeLarge(@Nullable Extent last, Optional<Long> writtenMillis) {
@@ -177,18 +174,17 @@ final class AppendPipeline {
     return appender
         .closeWritten(sealed, writtenMillis)
         .<Void>thenApply(status -> null)
-        .exceptionallyCompose(
-            failure -> {
-              if (sealed.isPresent() && Steps.failedWith(failure, ErrorCode.STALE_VERSION)) {
-                return closeOpening(Optional.empty(), writtenMillis, attempt);
-              }
-              if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY
-                  && attempt < MAX_CLOSE_ATTEMPTS) {
-                Futures.ignore(
-                    Steps.start(() -> context.pause(CLOSE_PAUSE_NANOS))
-                        .thenCompose(over -> closeOpening(sealed, writtenMillis, attempt + 1)));
-              }
-              return Steps.done();
-            });
+        .exceptionallyCompose(failure -> {
+          if (sealed.isPresent() && Steps.failedWith(failure, ErrorCode.STALE_VERSION)) {
+            return closeOpening(Optional.empty(), writtenMillis, attempt);
+          }
+          if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY
+              && attempt < MAX_CLOSE_ATTEMPTS) {
+            Futures.ignore(
+                Steps.start(() -> context.pause(CLOSE_PAUSE_NANOS))
+                    .thenCompose(over -> closeOpening(sealed, writtenMillis, attempt + 1)));
+          }
+          return Steps.done();
+        });
   }
 }

@@ -133,11 +133,10 @@ final class ExtentSender {
       return Steps.done();
     }
     return Steps.start(() -> extent.isAppend() ? append(extent) : write(extent))
-        .exceptionally(
-            failure -> {
-              extent.drop(failure);
-              return null;
-            });
+        .exceptionally(failure -> {
+          extent.drop(failure);
+          return null;
+        });
   }
 
   private CompletableFuture<Void> append(Extent extent) {
@@ -160,13 +159,12 @@ final class ExtentSender {
     runEnd = extent.end();
     runBytes = streams ? 0 : run + extent.length();
     return (streams ? settle().thenCompose(settled -> tryStream(extent.offset)) : settleAppends())
-        .thenCompose(
-            tried -> {
-              AppendPipeline started = streams ? stream.get() : null;
-              return started != null && started.continuesWith(extent)
-                  ? sendThrough(started, extent)
-                  : editor(true).thenCompose(open -> overwrites.send(open, extent));
-            });
+        .thenCompose(tried -> {
+          AppendPipeline started = streams ? stream.get() : null;
+          return started != null && started.continuesWith(extent)
+              ? sendThrough(started, extent)
+              : editor(true).thenCompose(open -> overwrites.send(open, extent));
+        });
   }
 
   private CompletableFuture<Void> sendThrough(AppendPipeline pipeline, Extent extent) {
@@ -206,18 +204,16 @@ final class ExtentSender {
     return context
         .openings()
         .openExclusive(address)
-        .thenCompose(
-            exclusive ->
-                (exclusive.status().chunkCount() == 0
-                        ? CompletableFuture.completedFuture(0L)
-                        : length())
-                    .handle(
-                        (length, failure) -> {
-                          stream.set(
-                              new AppendPipeline(
-                                  context, exclusive, failure == null ? length : Long.MAX_VALUE));
-                          return null;
-                        }));
+        .thenCompose(exclusive ->
+            (exclusive.status().chunkCount() == 0
+                    ? CompletableFuture.completedFuture(0L)
+                    : length())
+                .handle((length, failure) -> {
+                  stream.set(
+                      new AppendPipeline(
+                          context, exclusive, failure == null ? length : Long.MAX_VALUE));
+                  return null;
+                }));
   }
 
   /** Changes the length as far as the direction allows. */
@@ -227,33 +223,30 @@ final class ExtentSender {
         .thenCompose(
             settled -> direction == Resize.AT_LEAST ? reader().lengthUpTo(wanted) : length())
         .thenCompose(this::afterWriteGate)
-        .thenCompose(
-            length -> {
-              if (!direction.changes(length, wanted)) {
-                return Steps.done();
-              }
-              users.checkMayWrite();
-              writtenMillis = Optional.of(nowMillis);
-              return wanted > length ? growFrom(length, wanted) : shrink(wanted, direction);
-            });
+        .thenCompose(length -> {
+          if (!direction.changes(length, wanted)) {
+            return Steps.done();
+          }
+          users.checkMayWrite();
+          writtenMillis = Optional.of(nowMillis);
+          return wanted > length ? growFrom(length, wanted) : shrink(wanted, direction);
+        });
   }
 
   /** The appender is closed first, because its next record could fail in a chunk that is gone. */
   private CompletableFuture<Void> shrink(long wanted, Resize direction) {
     othersUnsynced = true;
     return editor(true)
-        .thenCompose(
-            open ->
-                (users.keepsOpen() ? Steps.done() : closeAppender())
-                    .thenCompose(closed -> open.shorten(wanted)))
-        .exceptionallyCompose(
-            failure -> {
-              if (!Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              // Another client has just made the file shorter still.
-              return direction == Resize.EXACTLY ? grow(wanted) : Steps.done();
-            });
+        .thenCompose(open ->
+            (users.keepsOpen() ? Steps.done() : closeAppender())
+                .thenCompose(closed -> open.shorten(wanted)))
+        .exceptionallyCompose(failure -> {
+          if (!Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          // Another client has just made the file shorter still.
+          return direction == Resize.EXACTLY ? grow(wanted) : Steps.done();
+        });
   }
 
   /** Makes the file at least this long. */
@@ -272,20 +265,18 @@ final class ExtentSender {
         .thenCompose(ended -> settle())
         .thenCompose(settled -> editor(true))
         .thenCompose(this::afterWriteGate)
-        .thenCompose(
-            open -> {
-              users.checkMayWrite();
-              writtenMillis = Optional.of(nowMillis);
-              if (range.end() - range.start() >= Frame.MAX_PAYLOAD) {
-                return open.makeHole(range);
-              }
-              return open.isSparse() ? Steps.done() : open.makeHole(HoleChange.MARK);
-            })
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).reason() == ErrorReason.UNSUPPORTED
-                    ? Steps.done()
-                    : CompletableFuture.failedFuture(failure));
+        .thenCompose(open -> {
+          users.checkMayWrite();
+          writtenMillis = Optional.of(nowMillis);
+          if (range.end() - range.start() >= Frame.MAX_PAYLOAD) {
+            return open.makeHole(range);
+          }
+          return open.isSparse() ? Steps.done() : open.makeHole(HoleChange.MARK);
+        })
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).reason() == ErrorReason.UNSUPPORTED
+                ? Steps.done()
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** The exact length, or a failure. */
@@ -341,11 +332,10 @@ final class ExtentSender {
     boolean streamed = isStreaming();
     return endStream(last)
         .thenCompose(ended -> settle())
-        .thenCompose(
-            settled ->
-                streamed && !isOpen() && users.keepsOpen()
-                    ? Steps.whenOver(appender(true))
-                    : Steps.done());
+        .thenCompose(settled ->
+            streamed && !isOpen() && users.keepsOpen()
+                ? Steps.whenOver(appender(true))
+                : Steps.done());
   }
 
   /** Sends the extent, if any, and closes all writers. Never fails. */
@@ -354,16 +344,15 @@ final class ExtentSender {
         .thenCompose(resumed -> endStream(last))
         .thenCompose(ended -> overwrites.settle())
         .thenCompose(settled -> closeAppender())
-        .thenCompose(
-            closed -> {
-              AsyncEditor closing = editor;
-              Optional<Long> time = takeWrittenMillis();
-              editor = null;
-              othersUnsynced = true;
-              runBytes = 0;
-              // If this fails, the editor's session expires and closes the file.
-              return closing == null ? Steps.done() : Steps.whenOver(closing.close(time));
-            });
+        .thenCompose(closed -> {
+          AsyncEditor closing = editor;
+          Optional<Long> time = takeWrittenMillis();
+          editor = null;
+          othersUnsynced = true;
+          runBytes = 0;
+          // If this fails, the editor's session expires and closes the file.
+          return closing == null ? Steps.done() : Steps.whenOver(closing.close(time));
+        });
   }
 
   /**
@@ -376,14 +365,13 @@ final class ExtentSender {
     }
     closedEmpty = false;
     return Steps.start(this::openStream)
-        .exceptionally(
-            failure -> {
-              // After a refusal an editor may succeed. After a timeout it would wait as long again.
-              if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY) {
-                content.drop(failure);
-              }
-              return null;
-            });
+        .exceptionally(failure -> {
+          // After a refusal an editor may succeed. After a timeout it would wait as long again.
+          if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY) {
+            content.drop(failure);
+          }
+          return null;
+        });
   }
 
   /** An extent that continues the stream travels with its close. */
@@ -450,12 +438,11 @@ final class ExtentSender {
     }
     return opener
         .editor(checked)
-        .thenApply(
-            opened -> {
-              opened.useTenures(users::tenure);
-              editor = opened;
-              return opened;
-            });
+        .thenApply(opened -> {
+          opened.useTenures(users::tenure);
+          editor = opened;
+          return opened;
+        });
   }
 
   private CompletableFuture<AppendPipeline> appender(boolean checked) {

@@ -355,12 +355,11 @@ public final class OpenFile {
     if (handOver != null) {
       used();
       Futures.ignore(
-          steps.add(
-              () ->
-                  delegated
-                      .beforeWriters(id)
-                      .thenCompose(sent -> handOver.creator())
-                      .thenAccept(writers::adopt)));
+          steps.add(() ->
+              delegated
+                  .beforeWriters(id)
+                  .thenCompose(sent -> handOver.creator())
+                  .thenAccept(writers::adopt)));
       streaming = true;
       Futures.ignore(addToBuffer(writer, 0, handOver.content()));
       unacknowledged.forEach(extent -> extent.writers.addAll(memoryWriters));
@@ -439,27 +438,25 @@ public final class OpenFile {
    */
   private CompletableFuture<Void> change(
       LongFunction<CompletableFuture<Void>> change, boolean willBeClosed) {
-    return after(
-        () -> {
-          boolean staysOpen = willBeClosed || (writers.isOpen() && !writers.isStreaming());
-          long nowMillis;
-          synchronized (this) {
-            nowMillis = Math.max(nextWriteMillis(), writtenMillis + 1);
-            used();
-          }
-          CompletableFuture<Void> applied =
-              inOrder(() -> change.apply(nowMillis))
-                  .whenComplete(
-                      (done, failure) -> {
-                        writers.writtenMillis().ifPresent(this::stampChange);
-                        if (failure != null) {
-                          delegated.changedByWriters(id);
-                        }
-                        changed();
-                      });
-          return Steps.andFinally(
-              applied, () -> staysOpen || keepers > 0 ? writers.share(null) : writers.close(null));
-        });
+    return after(() -> {
+      boolean staysOpen = willBeClosed || (writers.isOpen() && !writers.isStreaming());
+      long nowMillis;
+      synchronized (this) {
+        nowMillis = Math.max(nextWriteMillis(), writtenMillis + 1);
+        used();
+      }
+      CompletableFuture<Void> applied =
+          inOrder(() -> change.apply(nowMillis))
+              .whenComplete((done, failure) -> {
+                writers.writtenMillis().ifPresent(this::stampChange);
+                if (failure != null) {
+                  delegated.changedByWriters(id);
+                }
+                changed();
+              });
+      return Steps.andFinally(
+          applied, () -> staysOpen || keepers > 0 ? writers.share(null) : writers.close(null));
+    });
   }
 
   CompletableFuture<Void> sync() {

@@ -141,18 +141,17 @@ final class OverwritePipeline {
       }
       Futures.ignore(
           Steps.start(this::writeRest)
-              .whenComplete(
-                  (written, failure) -> {
-                    if (failure != null) {
-                      failed = true;
-                      pastEnd = Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT);
-                    }
-                    if (pastEnd) {
-                      requestSettle.run();
-                    } else {
-                      end(failure);
-                    }
-                  })
+              .whenComplete((written, failure) -> {
+                if (failure != null) {
+                  failed = true;
+                  pastEnd = Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT);
+                }
+                if (pastEnd) {
+                  requestSettle.run();
+                } else {
+                  end(failure);
+                }
+              })
               .whenComplete((written, failure) -> ended.complete(null)));
     }
 
@@ -169,11 +168,10 @@ final class OverwritePipeline {
     private CompletableFuture<Void> writeRest() {
       return editor
           .write(offset(), unwritten.slice())
-          .thenCompose(
-              part -> {
-                unwritten.position(unwritten.position() + part.bytes());
-                return unwritten.hasRemaining() ? writeRest() : Steps.done();
-              });
+          .thenCompose(part -> {
+            unwritten.position(unwritten.position() + part.bytes());
+            return unwritten.hasRemaining() ? writeRest() : Steps.done();
+          });
     }
 
     private long offset() {

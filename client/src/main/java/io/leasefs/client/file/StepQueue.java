@@ -55,14 +55,13 @@ final class StepQueue {
     CompletableFuture<Void> outcome = Steps.start(step.action());
     Futures.ignore(
         Steps.whenOver(outcome)
-            .thenRun(
-                () -> {
-                  afterEach.run();
-                  synchronized (this) {
-                    running = false;
-                  }
-                  Futures.pass(outcome, step.result());
-                  run();
-                }));
+            .thenRun(() -> {
+              afterEach.run();
+              synchronized (this) {
+                running = false;
+              }
+              Futures.pass(outcome, step.result());
+              run();
+            }));
   }
 }

@@ -101,17 +101,15 @@ final class WriterOpener {
    */
   private <T> CompletableFuture<T> asOwner(Supplier<CompletableFuture<T>> opening) {
     CompletableFuture<T> first = opening.get();
-    return first.exceptionallyCompose(
-        failure ->
-            !Steps.failedWith(failure, ErrorCode.PERMISSION)
-                    || Futures.failureOf(failure).reason() == ErrorReason.OBJECT_LOCKED
-                ? first
-                : status()
-                    .thenCompose(
-                        file ->
-                            (file.mode() & OWNER_WRITE) != 0
-                                ? first
-                                : withOwnerWrite(file.mode(), opening)));
+    return first.exceptionallyCompose(failure ->
+        !Steps.failedWith(failure, ErrorCode.PERMISSION)
+                || Futures.failureOf(failure).reason() == ErrorReason.OBJECT_LOCKED
+            ? first
+            : status()
+                .thenCompose(file ->
+                    (file.mode() & OWNER_WRITE) != 0
+                        ? first
+                        : withOwnerWrite(file.mode(), opening)));
   }
 
   private <T> CompletableFuture<T> withOwnerWrite(

@@ -155,13 +155,12 @@ public final class HistoryPlanner {
     Choice choice =
         new TimePolicy(source, wallMillis, target)
             .choose(path)
-            .orElseThrow(
-                () ->
-                    LeaseFsException.at(
-                            path.text(),
-                            ErrorCode.NOT_FOUND,
-                            "no version from " + Instant.ofEpochMilli(wallMillis) + " is kept")
-                        .hinting("'leasefs history' lists the versions"));
+            .orElseThrow(() ->
+                LeaseFsException.at(
+                        path.text(),
+                        ErrorCode.NOT_FOUND,
+                        "no version from " + Instant.ofEpochMilli(wallMillis) + " is kept")
+                    .hinting("'leasefs history' lists the versions"));
     boolean evicted =
         source.all(path).stream()
             .anyMatch(
@@ -234,12 +233,11 @@ public final class HistoryPlanner {
       String kept = source.isVersioned(path) ? "there are old versions" : "the trash has entries";
       hints.add(kept + " below it: restore them with --at TIME");
     }
-    inSnapshot.ifPresent(
-        version ->
-            hints.add(
-                "the snapshot "
-                    + version.store().root()
-                    + " has it: restore it with --id and that path"));
+    inSnapshot.ifPresent(version ->
+        hints.add(
+            "the snapshot "
+                + version.store().root()
+                + " has it: restore it with --id and that path"));
     return hints.isEmpty() ? failure : failure.hinting(String.join("; ", hints));
   }
 

@@ -90,16 +90,15 @@ public final class LockClient {
 
   private CompletableFuture<RangeSession> open(Settings settings, long maxDoubtNanos) {
     CompletableFuture<RangeSession> result = new CompletableFuture<>();
-    executor.execute(
-        () -> {
-          LockSession session = new LockSession(this, settings, maxDoubtNanos);
-          sessions.add(session);
-          Futures.onDone(
-              session.pin(),
-              id -> result.complete(new RangeSession(this, session, id)),
-              result::completeExceptionally);
-          session.open();
-        });
+    executor.execute(() -> {
+      LockSession session = new LockSession(this, settings, maxDoubtNanos);
+      sessions.add(session);
+      Futures.onDone(
+          session.pin(),
+          id -> result.complete(new RangeSession(this, session, id)),
+          result::completeExceptionally);
+      session.open();
+    });
     return result;
   }
 
@@ -156,20 +155,19 @@ public final class LockClient {
   public CompletableFuture<Boolean> close() {
     closed = true;
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    executor.execute(
-        () -> {
-          CompletableFuture<?>[] closing =
-              List.copyOf(sessions).stream()
-                  .map(LockSession::close)
-                  .toArray(CompletableFuture<?>[]::new);
-          Futures.onDone(
-              CompletableFuture.allOf(closing),
-              all -> done.complete(true),
-              failure -> done.complete(false));
-          if (!done.isDone()) {
-            after(CLOSE_NANOS, () -> done.complete(false));
-          }
-        });
+    executor.execute(() -> {
+      CompletableFuture<?>[] closing =
+          List.copyOf(sessions).stream()
+              .map(LockSession::close)
+              .toArray(CompletableFuture<?>[]::new);
+      Futures.onDone(
+          CompletableFuture.allOf(closing),
+          all -> done.complete(true),
+          failure -> done.complete(false));
+      if (!done.isDone()) {
+        after(CLOSE_NANOS, () -> done.complete(false));
+      }
+    });
     return done;
   }
 

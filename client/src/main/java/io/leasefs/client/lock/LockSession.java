@@ -88,15 +88,14 @@ final class LockSession {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Void> certain = new CompletableFuture<>();
-    client.executor.execute(
-        () -> {
-          if (doubt == null) {
-            log.warn("locks are in doubt; their users wait for a master session={}", id);
-            doubt = new CompletableFuture<>();
-          }
-          Futures.pass(doubt, certain);
-          endDoubt();
-        });
+    client.executor.execute(() -> {
+      if (doubt == null) {
+        log.warn("locks are in doubt; their users wait for a master session={}", id);
+        doubt = new CompletableFuture<>();
+      }
+      Futures.pass(doubt, certain);
+      endDoubt();
+    });
     return certain;
   }
 

@@ -64,18 +64,17 @@ public final class RangeSession {
         new RangeRequest(new ClaimId(id, numbers.incrementAndGet()), name, range);
     return send(name, master -> call.apply(master, request), client.now())
         .thenCompose(answer -> whenCertain().thenApply(certain -> unlessLost(answer)))
-        .exceptionallyCompose(
-            thrown -> {
-              LeaseFsException failure = Futures.failureOf(thrown);
-              if (failure.code() == ErrorCode.STALE_VERSION) {
-                return set(name, range, call);
-              }
-              if (LockClient.isTransient(failure) || failure.code() == ErrorCode.UNKNOWN_SESSION) {
-                // Only ending the session makes it certain what is held.
-                client.executor.execute(() -> session.lose(String.valueOf(failure.getMessage())));
-              }
-              throw failure;
-            });
+        .exceptionallyCompose(thrown -> {
+          LeaseFsException failure = Futures.failureOf(thrown);
+          if (failure.code() == ErrorCode.STALE_VERSION) {
+            return set(name, range, call);
+          }
+          if (LockClient.isTransient(failure) || failure.code() == ErrorCode.UNKNOWN_SESSION) {
+            // Only ending the session makes it certain what is held.
+            client.executor.execute(() -> session.lose(String.valueOf(failure.getMessage())));
+          }
+          throw failure;
+        });
   }
 
   /** A resumable session repeats the request through an outage, to learn its outcome. */
@@ -84,18 +83,17 @@ public final class RangeSession {
     return client
         .router
         .ask("lock " + name, request)
-        .exceptionallyCompose(
-            thrown -> {
-              if (!LockClient.isTransient(Futures.failureOf(thrown))
-                  || !session.mayRepeat(startNanos)) {
-                return CompletableFuture.failedFuture(thrown);
-              }
-              CompletableFuture<T> repeated = new CompletableFuture<>();
-              client.after(
-                  LockClient.RETRY_NANOS,
-                  () -> Futures.pass(send(name, request, startNanos), repeated));
-              return repeated;
-            });
+        .exceptionallyCompose(thrown -> {
+          if (!LockClient.isTransient(Futures.failureOf(thrown))
+              || !session.mayRepeat(startNanos)) {
+            return CompletableFuture.failedFuture(thrown);
+          }
+          CompletableFuture<T> repeated = new CompletableFuture<>();
+          client.after(
+              LockClient.RETRY_NANOS,
+              () -> Futures.pass(send(name, request, startNanos), repeated));
+          return repeated;
+        });
   }
 
   /** Completes with a conflicting range if there still is one after the wait. */

@@ -69,12 +69,11 @@ public final class ActivityReporter {
     Futures.ignore(
         router
             .askLeaderOnce(limit, call(report))
-            .thenAccept(
-                answer -> {
-                  if (answer.isEmpty() && !closed) {
-                    Futures.ignore(router.askOthers(limit, call(report)));
-                  }
-                }));
+            .thenAccept(answer -> {
+              if (answer.isEmpty() && !closed) {
+                Futures.ignore(router.askOthers(limit, call(report)));
+              }
+            }));
   }
 
   private Function<MasterApi, CompletableFuture<Boolean>> call(ActivityReport report) {

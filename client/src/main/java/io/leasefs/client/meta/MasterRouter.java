@@ -351,13 +351,12 @@ public final class MasterRouter {
     ServerAddress presumed = current;
     return quiet
         .poll(what, 0, question)
-        .thenApply(
-            answer -> {
-              if (current.equals(presumed)) {
-                current = quiet.current;
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (current.equals(presumed)) {
+            current = quiet.current;
+          }
+          return answer;
+        });
   }
 
   private <T> CompletableFuture<Optional<T>> askOnce(

@@ -163,13 +163,12 @@ public final class MetadataCache {
             : cached(path.text()) != null
                 ? fetchListing(path, after, limit)
                 : stat(path).thenCompose(status -> fetchListing(path, after, limit));
-    return leased.thenCompose(
-        reply ->
-            reply
-                .filter(listing -> !attributes || hasCurrentAttributes(listing))
-                .map(listing -> CompletableFuture.completedFuture(listing.statuses()))
-                .orElseGet(
-                    () -> router.ask("list " + path, master -> master.list(path, after, limit))));
+    return leased.thenCompose(reply ->
+        reply
+            .filter(listing -> !attributes || hasCurrentAttributes(listing))
+            .map(listing -> CompletableFuture.completedFuture(listing.statuses()))
+            .orElseGet(
+                () -> router.ask("list " + path, master -> master.list(path, after, limit))));
   }
 
   /** A subdirectory without a lease may be delegated. Only an ordinary listing recalls it. */
@@ -196,21 +195,20 @@ public final class MetadataCache {
     Caching.Session asked = session.asking();
     return router
         .ask("list " + path, master -> master.cacheList(asked, path, after, limit))
-        .handle(
-            (reply, thrown) -> {
-              if (thrown == null) {
-                session.put(asked, reply, after, limit);
-                return Optional.of(reply);
-              }
-              LeaseFsException failure = Futures.failureOf(thrown);
-              if (failure.code().reaction() != ErrorCode.Reaction.TELL) {
-                throw failure;
-              }
-              if (failure.reason() == ErrorReason.UNSUPPORTED) {
-                session.lists = false;
-              }
-              return Optional.empty();
-            });
+        .handle((reply, thrown) -> {
+          if (thrown == null) {
+            session.put(asked, reply, after, limit);
+            return Optional.of(reply);
+          }
+          LeaseFsException failure = Futures.failureOf(thrown);
+          if (failure.code().reaction() != ErrorCode.Reaction.TELL) {
+            throw failure;
+          }
+          if (failure.reason() == ErrorReason.UNSUPPORTED) {
+            session.lists = false;
+          }
+          return Optional.empty();
+        });
   }
 
   private Optional<FileStatus> listable(CacheSession session, FilePath path) {
@@ -275,12 +273,11 @@ public final class MetadataCache {
     Function<Optional<FileLayout>, T> answer =
         found ->
             part.apply(
-                found.orElseThrow(
-                    () ->
-                        new LeaseFsException(
-                            ErrorCode.NOT_FOUND,
-                            ErrorReason.NO_SUCH_PATH,
-                            path + ErrorReason.NO_SUCH_PATH.text())));
+                found.orElseThrow(() ->
+                    new LeaseFsException(
+                        ErrorCode.NOT_FOUND,
+                        ErrorReason.NO_SUCH_PATH,
+                        path + ErrorReason.NO_SUCH_PATH.text())));
     Entry entry = usable(path, maxChunks);
     if (entry != null) {
       hits.increment();
@@ -288,11 +285,10 @@ public final class MetadataCache {
     }
     misses.increment();
     return session(what)
-        .thenCompose(
-            session ->
-                session.isPresent()
-                    ? fetchWithSiblings(what, session.get(), path, maxChunks).thenApply(answer)
-                    : router.ask(what, uncached));
+        .thenCompose(session ->
+            session.isPresent()
+                ? fetchWithSiblings(what, session.get(), path, maxChunks).thenApply(answer)
+                : router.ask(what, uncached));
   }
 
   private @Nullable Entry usable(FilePath path, int maxChunks) {
@@ -316,14 +312,13 @@ public final class MetadataCache {
       return fetch(what, session, path, maxChunks);
     }
     return fetchPage(session, path.parent(), page.get().after(), page.get().limit())
-        .thenCompose(
-            listed -> {
-              listed.ifPresent(reply -> session.listedFor(path, reply.statuses()));
-              Entry entry = usable(path, maxChunks);
-              return entry != null
-                  ? CompletableFuture.completedFuture(entry.found())
-                  : fetch(what, session, path, maxChunks);
-            });
+        .thenCompose(listed -> {
+          listed.ifPresent(reply -> session.listedFor(path, reply.statuses()));
+          Entry entry = usable(path, maxChunks);
+          return entry != null
+              ? CompletableFuture.completedFuture(entry.found())
+              : fetch(what, session, path, maxChunks);
+        });
   }
 
   private CompletableFuture<Optional<FileLayout>> fetch(
@@ -331,17 +326,16 @@ public final class MetadataCache {
     Caching.Session asked = session.asking();
     return router
         .ask(what, master -> master.cacheLookup(asked, path, maxChunks))
-        .thenApply(
-            reply -> {
-              // A listing would not bring the chunks that a known entry has always lacked.
-              Entry known = session.get(path.text());
-              if (session.put(asked, path, reply, maxChunks > 0)
-                  && reply.found().isPresent()
-                  && (known == null || known.located())) {
-                session.countLookup(path);
-              }
-              return reply.found();
-            });
+        .thenApply(reply -> {
+          // A listing would not bring the chunks that a known entry has always lacked.
+          Entry known = session.get(path.text());
+          if (session.put(asked, path, reply, maxChunks > 0)
+              && reply.found().isPresent()
+              && (known == null || known.located())) {
+            session.countLookup(path);
+          }
+          return reply.found();
+        });
   }
 
   /** The current session or a new one; empty if the master refuses. */
@@ -431,10 +425,8 @@ public final class MetadataCache {
     session.end();
     reset();
     return afterLoans(session)
-        .thenCompose(
-            over ->
-                router.ask(
-                    "release of cache leases", master -> master.closeCacheSession(session.id)));
+        .thenCompose(over ->
+            router.ask("release of cache leases", master -> master.closeCacheSession(session.id)));
   }
 
   /** Completes when the master may learn which entries the session has dropped. */

@@ -41,11 +41,10 @@ final class OwnChanges {
     return Futures.ifUnsupported(
         master
             .cacheWriteFiles(id, batch, release)
-            .thenApply(
-                reply -> {
-                  session.put(release, reply.lookups());
-                  return reply.result();
-                }),
+            .thenApply(reply -> {
+              session.put(release, reply.lookups());
+              return reply.result();
+            }),
         () -> master.writeFiles(id, batch));
   }
 }

@@ -146,14 +146,13 @@ public final class RoutedAdmin implements AdminApi {
     ChunkHandle after = before == 0 ? new ChunkHandle(0) : found.get(before - 1).chunk();
     return router
         .askAdmin("list of leases", 0, admin -> admin.leases(server, after, LEASE_PAGE))
-        .thenCompose(
-            page -> {
-              // An older master ignores the cursor.
-              page.stream().filter(lease -> lease.chunk().compareTo(after) > 0).forEach(found::add);
-              return found.size() - before == LEASE_PAGE
-                  ? remainingLeases(server, found)
-                  : CompletableFuture.completedFuture(found);
-            });
+        .thenCompose(page -> {
+          // An older master ignores the cursor.
+          page.stream().filter(lease -> lease.chunk().compareTo(after) > 0).forEach(found::add);
+          return found.size() - before == LEASE_PAGE
+              ? remainingLeases(server, found)
+              : CompletableFuture.completedFuture(found);
+        });
   }
 
   @Override

@@ -69,15 +69,13 @@ public final class RoutedMirrors {
     // Only the leader answers the listing, and it need not be among the listed masters.
     return router
         .ask("the mirrors", master -> master.listMirrors().thenCompose(all -> master.takeTicket()))
-        .thenCompose(
-            leader ->
-                router
-                    .askOthers(TICKET_NANOS, MirrorApi::takeTicket)
-                    .thenApply(
-                        others ->
-                            Stream.concat(Stream.of(leader), others.stream())
-                                .limit(MirrorApi.MAX_TICKETS)
-                                .toList()));
+        .thenCompose(leader ->
+            router
+                .askOthers(TICKET_NANOS, MirrorApi::takeTicket)
+                .thenApply(others ->
+                    Stream.concat(Stream.of(leader), others.stream())
+                        .limit(MirrorApi.MAX_TICKETS)
+                        .toList()));
   }
 
   private static Transition transition(State from, MirrorStep step) {
@@ -95,15 +93,13 @@ public final class RoutedMirrors {
 
   private CompletableFuture<Status> findAdmitted(FilePath directory, long token) {
     return find(directory)
-        .thenApply(
-            found ->
-                found
-                    .filter(status -> status.state().token() == token)
-                    .orElseThrow(
-                        () ->
-                            LeaseFsException.at(
-                                directory.text(),
-                                ErrorCode.FENCED,
-                                "another mirror command has taken over")));
+        .thenApply(found ->
+            found
+                .filter(status -> status.state().token() == token)
+                .orElseThrow(() ->
+                    LeaseFsException.at(
+                        directory.text(),
+                        ErrorCode.FENCED,
+                        "another mirror command has taken over")));
   }
 }

@@ -99,15 +99,14 @@ final class ClusterFileChannel extends FileChannel {
     checkNotNegative(offset);
     checkWritable();
     int bytes = source.remaining();
-    return io(
-        () -> {
-          // Like O_APPEND on Linux, APPEND ignores the offset.
-          handle.writeThrough(flags.append() ? FileHandle.APPEND : offset, source);
-          if (flags.sync()) {
-            handle.sync();
-          }
-          return bytes;
-        });
+    return io(() -> {
+      // Like O_APPEND on Linux, APPEND ignores the offset.
+      handle.writeThrough(flags.append() ? FileHandle.APPEND : offset, source);
+      if (flags.sync()) {
+        handle.sync();
+      }
+      return bytes;
+    });
   }
 
   /**
@@ -162,25 +161,23 @@ final class ClusterFileChannel extends FileChannel {
     checkNotNegative(size);
     checkWritable();
     synchronized (positionLock) {
-      return io(
-          () -> {
-            handle.truncate(size);
-            position = Math.min(position, size);
-            return this;
-          });
+      return io(() -> {
+        handle.truncate(size);
+        position = Math.min(position, size);
+        return this;
+      });
     }
   }
 
   /** Metadata is always durable, so the argument makes no difference. */
   @Override
   public void force(boolean metadata) throws IOException {
-    io(
-        () -> {
-          if (!isDirectory()) {
-            handle.sync();
-          }
-          return true;
-        });
+    io(() -> {
+      if (!isDirectory()) {
+        handle.sync();
+      }
+      return true;
+    });
   }
 
   @Override

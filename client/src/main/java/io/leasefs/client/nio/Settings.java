@@ -136,31 +136,26 @@ final class Settings {
     return listed
         .or(() -> property(MASTERS))
         .or(() -> variable("LEASEFS_MASTER"))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "the URI names no master; use leasefs://HOST:PORT/path, or set LEASEFS_MASTER"))
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "the URI names no master; use leasefs://HOST:PORT/path, or set LEASEFS_MASTER"))
         .parse(LeaseFsConfig::of);
   }
 
   private Value mastersInAuthority() {
     String addresses =
         Stream.of(authority.split(",", -1))
-            .map(
-                host ->
-                    host.lastIndexOf(':') > host.lastIndexOf(']')
-                        ? host
-                        : host + ":" + DEFAULT_PORT)
+            .map(host ->
+                host.lastIndexOf(':') > host.lastIndexOf(']') ? host : host + ":" + DEFAULT_PORT)
             .collect(Collectors.joining(","));
     return new Value("leasefs://" + authority + "/", addresses);
   }
 
   private Path pemFile(String key) {
     return find(key)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    key + " is not set; secure mode needs tls.cert, tls.key and tls.ca"))
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                key + " is not set; secure mode needs tls.cert, tls.key and tls.ca"))
         .parse(text -> Path.of(text));
   }
 

@@ -56,10 +56,8 @@ final class Transfer {
     List<CopyOption> given = checked(options, COPY_ATTRIBUTES);
     Transfer transfer = new Transfer(source, target, !given.contains(NOFOLLOW_LINKS));
     if (transfer.isNeeded(given.contains(REPLACE_EXISTING))) {
-      transfer.run(
-          () ->
-              transfer.copyEntry(
-                  given.contains(REPLACE_EXISTING), given.contains(COPY_ATTRIBUTES)));
+      transfer.run(() ->
+          transfer.copyEntry(given.contains(REPLACE_EXISTING), given.contains(COPY_ATTRIBUTES)));
     }
   }
 

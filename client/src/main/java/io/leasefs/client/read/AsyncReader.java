@@ -80,16 +80,15 @@ public final class AsyncReader {
             : source
                 .router()
                 .ask("open " + path, master -> master.layout(path, 0, LocationCache.PAGE));
-    return firstPage.thenApply(
-        layout -> {
-          if (layout.status().isDirectory()) {
-            throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
-          }
-          source.cache().put(layout, 0, askedAt);
-          source.reads().openChunks().remember(layout, 0, askedAt);
-          return new AsyncReader(
-              layout.file(), path, source, mode, askedAt, Optional.of(layout.status()));
-        });
+    return firstPage.thenApply(layout -> {
+      if (layout.status().isDirectory()) {
+        throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+      }
+      source.cache().put(layout, 0, askedAt);
+      source.reads().openChunks().remember(layout, 0, askedAt);
+      return new AsyncReader(
+          layout.file(), path, source, mode, askedAt, Optional.of(layout.status()));
+    });
   }
 
   public FileId file() {

@@ -40,12 +40,11 @@ public final class DataBytes {
     CompletableFuture<Void> all = CompletableFuture.allOf();
     for (List<ChunkLayout> batch : Lists.partition(layout.storedChunks(), PARALLEL)) {
       all =
-          all.thenCompose(
-              earlier ->
-                  CompletableFuture.allOf(
-                      batch.stream()
-                          .map(chunk -> correct(chunk, length))
-                          .toArray(CompletableFuture<?>[]::new)));
+          all.thenCompose(earlier ->
+              CompletableFuture.allOf(
+                  batch.stream()
+                      .map(chunk -> correct(chunk, length))
+                      .toArray(CompletableFuture<?>[]::new)));
     }
     return all.handle((done, failure) -> total.get());
   }
@@ -55,9 +54,7 @@ public final class DataBytes {
     return source
         .reads()
         .findData(chunk, chunk.spec().capacityBytes(), ChunkApi.ReadMode.DEFAULT)
-        .thenAccept(
-            end ->
-                end.data()
-                    .ifPresent(run -> total.addAndGet(Math.min(0, run.dataBytes() - counted))));
+        .thenAccept(end ->
+            end.data().ifPresent(run -> total.addAndGet(Math.min(0, run.dataBytes() - counted))));
   }
 }

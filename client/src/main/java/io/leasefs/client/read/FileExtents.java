@@ -61,11 +61,8 @@ public final class FileExtents {
               .seal()
               .filter(seal -> seal.lengthBytes() == bytes)
               .map(ChunkSeal::checksum)
-              .orElseGet(
-                  () ->
-                      chunk.isHole()
-                          ? Crc32c.ofZeros(bytes)
-                          : readChecksum(chunk.fileOffset(), bytes));
+              .orElseGet(() ->
+                  chunk.isHole() ? Crc32c.ofZeros(bytes) : readChecksum(chunk.fileOffset(), bytes));
       crc = Crc32c.combine(crc, part, bytes);
       total += bytes;
     }

@@ -59,12 +59,11 @@ final class OpenChunkReads {
     return layouts
         .find(file, offset, now - MAX_AGE_NANOS)
         .chunk()
-        .filter(
-            chunk ->
-                now >= pausedUntil
-                    && chunk.withoutPlaceholder().seal().isEmpty()
-                    && chunk.primary().isPresent()
-                    && chunk.locations().size() >= chunk.configuration().members().size());
+        .filter(chunk ->
+            now >= pausedUntil
+                && chunk.withoutPlaceholder().seal().isEmpty()
+                && chunk.primary().isPresent()
+                && chunk.locations().size() >= chunk.configuration().members().size());
   }
 
   /**
@@ -92,14 +91,13 @@ final class OpenChunkReads {
         read.apply(attempt),
         end -> reply.complete(end.sealed() ? Optional.empty() : Optional.of(end)),
         failure -> reply.complete(Optional.empty()));
-    return reply.thenApply(
-        confirmed -> {
-          timer.cancel();
-          if (confirmed.isEmpty()) {
-            attempt.cancel();
-            layouts.forget(file);
-          }
-          return confirmed;
-        });
+    return reply.thenApply(confirmed -> {
+      timer.cancel();
+      if (confirmed.isEmpty()) {
+        attempt.cancel();
+        layouts.forget(file);
+      }
+      return confirmed;
+    });
   }
 }

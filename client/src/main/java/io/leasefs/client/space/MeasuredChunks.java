@@ -123,11 +123,10 @@ final class MeasuredChunks {
       countedFor
           .subRangeMap(range)
           .asMapOfRanges()
-          .forEach(
-              (part, newer) -> {
-                uncounted.remove(part);
-                addDuplicate(part, chunk, sumOf(newer));
-              });
+          .forEach((part, newer) -> {
+            uncounted.remove(part);
+            addDuplicate(part, chunk, sumOf(newer));
+          });
       uncounted.asRanges().forEach(part -> countedFor.put(part, chunk));
     }
 

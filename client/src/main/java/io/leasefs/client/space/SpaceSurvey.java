@@ -201,12 +201,9 @@ public final class SpaceSurvey {
     // A part can be below zero if a pack was compacted while its disk was measured.
     List<SpaceReport.Part> parts =
         Stream.of(Overhead.values())
-            .map(
-                part ->
-                    new SpaceReport.Part(
-                        part.text(),
-                        part.description(),
-                        Math.max(0, overhead.getOrDefault(part, 0L))))
+            .map(part ->
+                new SpaceReport.Part(
+                    part.text(), part.description(), Math.max(0, overhead.getOrDefault(part, 0L))))
             .toList();
     long overheadBytes = parts.stream().mapToLong(SpaceReport.Part::bytes).sum();
     long usedBytes = usedByFileSystem.values().stream().mapToLong(Long::longValue).sum();

@@ -336,14 +336,13 @@ public final class StreamWriter implements AutoCloseable {
 
   /** A loan ends when its frames complete, so that an idle writer holds no acknowledged bytes. */
   private static CompletableFuture<Void> endLoan(Loan loan, CompletableFuture<Boolean> reusable) {
-    return reusable.thenAccept(
-        reuse -> {
-          if (reuse) {
-            loan.release();
-          } else {
-            loan.discard();
-          }
-        });
+    return reusable.thenAccept(reuse -> {
+      if (reuse) {
+        loan.release();
+      } else {
+        loan.discard();
+      }
+    });
   }
 
   private CompletableFuture<Written> append(

@@ -189,10 +189,9 @@ public final class MemoryCluster {
   private final class Master extends FakeMaster {
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
-      return answer(
-          () ->
-              new Greeting(
-                  "cluster", "0", new ServerId("m1"), 1, 0, 0, 10_000_000_000L, chunkBytes, 1));
+      return answer(() ->
+          new Greeting(
+              "cluster", "0", new ServerId("m1"), 1, 0, 0, 10_000_000_000L, chunkBytes, 1));
     }
 
     private OpenFile open(MemoryFile file) {
@@ -206,23 +205,21 @@ public final class MemoryCluster {
 
     @Override
     public CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
-      return answer(
-          () -> {
-            if (files.containsKey(request.path())) {
-              throw new LeaseFsException(
-                  ErrorCode.ALREADY_EXISTS, request.path() + ": exists already");
-            }
-            if (!files.containsKey(request.path().parent())) {
-              throw new LeaseFsException(
-                  ErrorCode.NOT_FOUND, request.path() + ": parent directory does not exist");
-            }
-            MemoryFile file = new MemoryFile(new FileId(nextId++), false);
-            files.put(request.path(), file);
-            if (request.firstChunk()) {
-              MemoryCluster.this.addChunk(file);
-            }
-            return open(file);
-          });
+      return answer(() -> {
+        if (files.containsKey(request.path())) {
+          throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, request.path() + ": exists already");
+        }
+        if (!files.containsKey(request.path().parent())) {
+          throw new LeaseFsException(
+              ErrorCode.NOT_FOUND, request.path() + ": parent directory does not exist");
+        }
+        MemoryFile file = new MemoryFile(new FileId(nextId++), false);
+        files.put(request.path(), file);
+        if (request.firstChunk()) {
+          MemoryCluster.this.addChunk(file);
+        }
+        return open(file);
+      });
     }
 
     @Override
@@ -233,15 +230,14 @@ public final class MemoryCluster {
     @Override
     public CompletableFuture<AddedChunk> addChunk(
         RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
-      return answer(
-          () -> {
-            MemoryFile found = by(file);
-            if (found.chunks.size() == afterIndex + 1) {
-              MemoryCluster.this.addChunk(found);
-            }
-            return new AddedChunk(
-                MemoryCluster.this.layout(found.chunks.get(afterIndex + 1)), Optional.empty());
-          });
+      return answer(() -> {
+        MemoryFile found = by(file);
+        if (found.chunks.size() == afterIndex + 1) {
+          MemoryCluster.this.addChunk(found);
+        }
+        return new AddedChunk(
+            MemoryCluster.this.layout(found.chunks.get(afterIndex + 1)), Optional.empty());
+      });
     }
 
     @Override
@@ -252,26 +248,25 @@ public final class MemoryCluster {
         Optional<SealedChunk> sealed,
         Optional<Publication> publication,
         boolean endSession) {
-      return answer(
-          () -> {
-            MemoryFile found = by(file);
-            if (publication.isPresent()) {
-              FilePath target = publication.get().target();
-              if (files.containsKey(target) && !publication.get().replace()) {
-                throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, target + ": exists already");
-              }
-              files.values().remove(found);
-              files.put(target, found);
-            }
-            found.writers--;
-            if (found.writers == 0 && !found.chunks.isEmpty()) {
-              MemoryChunk last = found.chunks.get(found.chunks.size() - 1);
-              if (last.seal.isEmpty()) {
-                last.seal = Optional.of(new ChunkSeal(++last.serial, last.length, 0));
-              }
-            }
-            return status(found);
-          });
+      return answer(() -> {
+        MemoryFile found = by(file);
+        if (publication.isPresent()) {
+          FilePath target = publication.get().target();
+          if (files.containsKey(target) && !publication.get().replace()) {
+            throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, target + ": exists already");
+          }
+          files.values().remove(found);
+          files.put(target, found);
+        }
+        found.writers--;
+        if (found.writers == 0 && !found.chunks.isEmpty()) {
+          MemoryChunk last = found.chunks.get(found.chunks.size() - 1);
+          if (last.seal.isEmpty()) {
+            last.seal = Optional.of(new ChunkSeal(++last.serial, last.length, 0));
+          }
+        }
+        return status(found);
+      });
     }
 
     private FileLayout layout(MemoryFile file, int fromIndex, int limit) {
@@ -299,16 +294,15 @@ public final class MemoryCluster {
     /** Supports only writes within a sealed chunk, which stays sealed. */
     @Override
     public CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
-      return answer(
-          () -> {
-            MemoryFile found = by(file);
-            List<ChunkLayout> located =
-                found.chunks.stream()
-                    .filter(c -> c.fileOffset <= offset && offset < c.fileOffset + c.length)
-                    .map(c -> MemoryCluster.this.layout(c, true))
-                    .toList();
-            return new FileLayout(file, status(found), located, true);
-          });
+      return answer(() -> {
+        MemoryFile found = by(file);
+        List<ChunkLayout> located =
+            found.chunks.stream()
+                .filter(c -> c.fileOffset <= offset && offset < c.fileOffset + c.length)
+                .map(c -> MemoryCluster.this.layout(c, true))
+                .toList();
+        return new FileLayout(file, status(found), located, true);
+      });
     }
 
     @Override
@@ -335,56 +329,52 @@ public final class MemoryCluster {
 
     @Override
     public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
-      return answer(
-          () -> {
-            MemoryFile folder = at(path);
-            if (!folder.folder) {
-              return List.of(status(folder));
-            }
-            return files.entrySet().stream()
-                .filter(e -> !e.getKey().isRoot() && e.getKey().parent().equals(path))
-                .filter(e -> e.getKey().name().compareTo(after) > 0)
-                .limit(limit)
-                .map(e -> status(e.getValue()))
-                .toList();
-          });
+      return answer(() -> {
+        MemoryFile folder = at(path);
+        if (!folder.folder) {
+          return List.of(status(folder));
+        }
+        return files.entrySet().stream()
+            .filter(e -> !e.getKey().isRoot() && e.getKey().parent().equals(path))
+            .filter(e -> e.getKey().name().compareTo(after) > 0)
+            .limit(limit)
+            .map(e -> status(e.getValue()))
+            .toList();
+      });
     }
 
     @Override
     public CompletableFuture<FileStatus> mkdir(
         RequestId id, FilePath path, boolean parents, int mode) {
-      return answer(
-          () -> {
-            files.putIfAbsent(path, new MemoryFile(new FileId(nextId++), true));
-            return status(at(path));
-          });
+      return answer(() -> {
+        files.putIfAbsent(path, new MemoryFile(new FileId(nextId++), true));
+        return status(at(path));
+      });
     }
 
     @Override
     public CompletableFuture<FileStatus> rename(
         RequestId id, FilePath from, FilePath to, boolean replace) {
-      return answer(
-          () -> {
-            if (files.containsKey(to) && !replace) {
-              throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
-            }
-            MemoryFile file = at(from);
-            files.remove(from);
-            files.put(to, file);
-            return status(file);
-          });
+      return answer(() -> {
+        if (files.containsKey(to) && !replace) {
+          throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
+        }
+        MemoryFile file = at(from);
+        files.remove(from);
+        files.put(to, file);
+        return status(file);
+      });
     }
 
     @Override
     public CompletableFuture<Void> delete(
         RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
       CompletableFuture<MemoryFile> removed =
-          answer(
-              () -> {
-                MemoryFile file = at(path);
-                files.remove(path);
-                return file;
-              });
+          answer(() -> {
+            MemoryFile file = at(path);
+            files.remove(path);
+            return file;
+          });
       return removed.thenAccept(file -> {});
     }
   }

@@ -598,40 +598,38 @@ public final class ModelCluster {
 
     @Override
     public CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
-      return later(
-          () -> {
-            SessionId session =
-                sessions.computeIfAbsent(id.client(), c -> new SessionId(nextSession++));
-            return new OpenFile(
-                Layouts.status(0, sessions.size(), chunks.size()),
-                session,
-                id.sequence(),
-                chunks.isEmpty()
-                    ? Optional.empty()
-                    : Optional.of(chunks.get(chunks.size() - 1).layout()),
-                Optional.empty());
-          });
+      return later(() -> {
+        SessionId session =
+            sessions.computeIfAbsent(id.client(), c -> new SessionId(nextSession++));
+        return new OpenFile(
+            Layouts.status(0, sessions.size(), chunks.size()),
+            session,
+            id.sequence(),
+            chunks.isEmpty()
+                ? Optional.empty()
+                : Optional.of(chunks.get(chunks.size() - 1).layout()),
+            Optional.empty());
+      });
     }
 
     @Override
     public CompletableFuture<AddedChunk> addChunk(
         RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
-      return later(
-          () -> {
-            if (chunks.size() <= afterIndex + 1) {
-              long offset = 0;
-              if (afterIndex >= 0) {
-                Chunk last = chunks.get(afterIndex);
-                if (!last.seal.equals(seal)) {
-                  throw new IllegalStateException("not its seal: " + seal);
-                }
-                last.sealKnownToMaster = true;
-                offset = last.fileOffset + last.tail;
-              }
-              chunks.add(new Chunk(afterIndex + 1, offset, 1 + random.nextInt(SERVERS)));
+      return later(() -> {
+        if (chunks.size() <= afterIndex + 1) {
+          long offset = 0;
+          if (afterIndex >= 0) {
+            Chunk last = chunks.get(afterIndex);
+            if (!last.seal.equals(seal)) {
+              throw new IllegalStateException("not its seal: " + seal);
             }
-            return new AddedChunk(chunks.get(afterIndex + 1).layout(), Optional.empty());
-          });
+            last.sealKnownToMaster = true;
+            offset = last.fileOffset + last.tail;
+          }
+          chunks.add(new Chunk(afterIndex + 1, offset, 1 + random.nextInt(SERVERS)));
+        }
+        return new AddedChunk(chunks.get(afterIndex + 1).layout(), Optional.empty());
+      });
     }
 
     @Override
@@ -661,10 +659,8 @@ public final class ModelCluster {
 
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
-      return later(
-          () ->
-              new Greeting(
-                  "cluster", "0", new ServerId("m1"), 1, 0, 0, 10_000_000_000L, 1 << 20, 1));
+      return later(() ->
+          new Greeting("cluster", "0", new ServerId("m1"), 1, 0, 0, 10_000_000_000L, 1 << 20, 1));
     }
 
     @Override

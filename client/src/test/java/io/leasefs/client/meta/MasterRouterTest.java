@@ -416,13 +416,12 @@ class MasterRouterTest {
 
     for (int i = 0; i < RequestIds.WINDOW; i++) {
       stat().cancel(false);
-      assertThatThrownBy(
-              () ->
-                  router.ask(
-                      "bug",
-                      master -> {
-                        throw new IllegalStateException();
-                      }))
+      assertThatThrownBy(() ->
+              router.ask(
+                  "bug",
+                  master -> {
+                    throw new IllegalStateException();
+                  }))
           .isInstanceOf(IllegalStateException.class);
     }
     time.pass(11 * SECOND);

@@ -62,11 +62,10 @@ class PathSyntaxTest {
     for (int i = 0; i < 2000; i++) {
       String a = draw(random, 5, "/", "/", "a", "b/", "../", "./", "..");
       String b = draw(random, 4, "/", "/", "a", "b/", "../", "./", "..");
-      operations.forEach(
-          (name, operation) ->
-              assertThat(outcome(() -> operation.apply(leaseFs.getPath(a), leaseFs.getPath(b))))
-                  .as("%s of '%s' and '%s'", name, a, b)
-                  .isEqualTo(outcome(() -> operation.apply(UNIX.getPath(a), UNIX.getPath(b)))));
+      operations.forEach((name, operation) ->
+          assertThat(outcome(() -> operation.apply(leaseFs.getPath(a), leaseFs.getPath(b))))
+              .as("%s of '%s' and '%s'", name, a, b)
+              .isEqualTo(outcome(() -> operation.apply(UNIX.getPath(a), UNIX.getPath(b)))));
     }
   }
 

@@ -197,17 +197,16 @@ public final class MiniCommand extends BaseCommand {
                 consoles.getFirst(),
                 "masters",
                 cluster.masters().stream()
-                    .map(
-                        master ->
-                            Json.object(
-                                "name",
-                                master.name(),
-                                "address",
-                                master.address().toString(),
-                                "admin",
-                                master.fact("admin"),
-                                "pid",
-                                master.pid()))
+                    .map(master ->
+                        Json.object(
+                            "name",
+                            master.name(),
+                            "address",
+                            master.address().toString(),
+                            "admin",
+                            master.fact("admin"),
+                            "pid",
+                            master.pid()))
                     .toList(),
                 "masterPid",
                 cluster.master().pid(),

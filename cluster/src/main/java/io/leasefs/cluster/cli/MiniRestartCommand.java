@@ -46,11 +46,10 @@ final class MiniRestartCommand extends BaseCommand {
             .miniFolder()
             .map(Path::of)
             .filter(Files::isDirectory)
-            .orElseThrow(
-                () ->
-                    invalid(
-                        "the current context is not a mini-cluster",
-                        "start one with 'leasefs mini', or choose it with --context"));
+            .orElseThrow(() ->
+                invalid(
+                    "the current context is not a mini-cluster",
+                    "start one with 'leasefs mini', or choose it with --context"));
     if (!Files.isDirectory(directory.resolve(server))) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND,

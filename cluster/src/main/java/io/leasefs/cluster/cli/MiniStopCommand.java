@@ -32,19 +32,17 @@ final class MiniStopCommand extends BaseCommand {
         settings()
             .miniFolder()
             .map(Path::of)
-            .orElseThrow(
-                () ->
-                    invalid(
-                        "the current context is not a mini-cluster",
-                        "if 'leasefs context ls' shows none, none is running; otherwise use --context"));
+            .orElseThrow(() ->
+                invalid(
+                    "the current context is not a mini-cluster",
+                    "if 'leasefs context ls' shows none, none is running; otherwise use --context"));
     ProcessHandle mini =
         MiniProcess.find(directory)
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.NOT_FOUND,
-                        "no mini-cluster is running in " + directory,
-                        "remove its context with 'leasefs context rm NAME'"));
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.NOT_FOUND,
+                    "no mini-cluster is running in " + directory,
+                    "remove its context with 'leasefs context rm NAME'"));
     if (!mini.destroy()) {
       throw new LeaseFsException(
           ErrorCode.PERMISSION,

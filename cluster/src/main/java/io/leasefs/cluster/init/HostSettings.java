@@ -72,10 +72,10 @@ record HostSettings(Inventory inventory, Host host, DiskOptions disks) {
             .map(other -> other.address(CHUNKSERVER_ADMIN_PORT))
             .toList();
     return """
-        # 'leasefs init' rewrites this file. To override a variable, set it in master.env.
-        LEASEFS_DIRECT_PORT=%s
-        LEASEFS_NEW_CLUSTER_ASK=%s
-        """
+    # 'leasefs init' rewrites this file. To override a variable, set it in master.env.
+    LEASEFS_DIRECT_PORT=%s
+    LEASEFS_NEW_CLUSTER_ASK=%s
+    """
         .formatted(MASTER_DIRECT_PORT, String.join(",", asked));
   }
 

@@ -165,12 +165,11 @@ record Inventory(List<Host> hosts, int lastNumber) {
     return hosts.stream()
         .filter(host -> host.name().equalsIgnoreCase(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.NOT_FOUND,
-                    "no host named '" + name + "'",
-                    "'leasefs init' lists the hosts"));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.NOT_FOUND,
+                "no host named '" + name + "'",
+                "'leasefs init' lists the hosts"));
   }
 
   List<Host> masters() {

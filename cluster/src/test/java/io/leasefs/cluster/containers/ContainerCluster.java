@@ -236,26 +236,25 @@ final class ContainerCluster implements AutoCloseable {
 
   /** Wakes up, starts and reconnects whatever is not as it should be. */
   void heal() {
-    containers.forEach(
-        (name, id) -> {
-          InspectContainerResponse found = docker.inspectContainerCmd(id).exec();
-          Set<String> joined = new HashSet<>();
-          found.getNetworkSettings().getNetworks().values().stream()
-              .map(ContainerNetwork::getNetworkID)
-              .forEach(joined::add);
-          if (!name.startsWith(MASTER) && !joined.contains(dataNetwork)) {
-            join(dataNetwork, name, List.of(name));
-          }
-          if (!joined.contains(masterNetwork)) {
-            join(masterNetwork, name, name.startsWith(MASTER) ? List.of(name) : List.of());
-          }
-          if (Boolean.TRUE.equals(found.getState().getPaused())) {
-            unpause(name);
-          }
-          if (!Boolean.TRUE.equals(found.getState().getRunning())) {
-            restart(name);
-          }
-        });
+    containers.forEach((name, id) -> {
+      InspectContainerResponse found = docker.inspectContainerCmd(id).exec();
+      Set<String> joined = new HashSet<>();
+      found.getNetworkSettings().getNetworks().values().stream()
+          .map(ContainerNetwork::getNetworkID)
+          .forEach(joined::add);
+      if (!name.startsWith(MASTER) && !joined.contains(dataNetwork)) {
+        join(dataNetwork, name, List.of(name));
+      }
+      if (!joined.contains(masterNetwork)) {
+        join(masterNetwork, name, name.startsWith(MASTER) ? List.of(name) : List.of());
+      }
+      if (Boolean.TRUE.equals(found.getState().getPaused())) {
+        unpause(name);
+      }
+      if (!Boolean.TRUE.equals(found.getState().getRunning())) {
+        restart(name);
+      }
+    });
   }
 
   private void leave(String network, String server) {
@@ -287,29 +286,28 @@ final class ContainerCluster implements AutoCloseable {
   /** The last lines of all servers. */
   String logs() {
     StringBuilder logs = new StringBuilder();
-    containers.forEach(
-        (name, id) -> {
-          logs.append("\n--- ").append(name).append('\n');
-          try (ResultCallback.Adapter<Frame> callback =
-              new ResultCallback.Adapter<>() {
-                @Override
-                public void onNext(Frame frame) {
-                  logs.append(new String(frame.getPayload(), StandardCharsets.UTF_8));
-                }
-              }) {
-            docker
-                .logContainerCmd(id)
-                .withStdOut(true)
-                .withStdErr(true)
-                .withTail(60)
-                .exec(callback)
-                .awaitCompletion(10, TimeUnit.SECONDS);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    containers.forEach((name, id) -> {
+      logs.append("\n--- ").append(name).append('\n');
+      try (ResultCallback.Adapter<Frame> callback =
+          new ResultCallback.Adapter<>() {
+            @Override
+            public void onNext(Frame frame) {
+              logs.append(new String(frame.getPayload(), StandardCharsets.UTF_8));
+            }
+          }) {
+        docker
+            .logContainerCmd(id)
+            .withStdOut(true)
+            .withStdErr(true)
+            .withTail(60)
+            .exec(callback)
+            .awaitCompletion(10, TimeUnit.SECONDS);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
     return logs.toString();
   }
 

@@ -59,11 +59,10 @@ class ImageContainersIT {
     GenericContainer<?> container = new GenericContainer<>(IMAGE);
     container.withImagePullPolicy(name -> false);
     container.withTmpFs(Map.of("/tmp", "size=64m,mode=1777"));
-    container.withCreateContainerCmdModifier(
-        command -> {
-          HostConfig host = command.getHostConfig();
-          command.withHostConfig((host == null ? new HostConfig() : host).withReadonlyRootfs(true));
-        });
+    container.withCreateContainerCmdModifier(command -> {
+      HostConfig host = command.getHostConfig();
+      command.withHostConfig((host == null ? new HostConfig() : host).withReadonlyRootfs(true));
+    });
     return container;
   }
 

@@ -101,11 +101,8 @@ final class RecordWriters implements AutoCloseable {
         String record = new String(content.array(), at, RECORD_BYTES, US_ASCII);
         assertThat(found.put(record, (long) at)).as("twice: %s", record).isNull();
       }
-      acknowledged.forEach(
-          (record, result) ->
-              assertThat(found.get(record))
-                  .as("place of %s", record)
-                  .isEqualTo(result.fileOffset()));
+      acknowledged.forEach((record, result) ->
+          assertThat(found.get(record)).as("place of %s", record).isEqualTo(result.fileOffset()));
     }
   }
 

@@ -196,18 +196,17 @@ class BadInputTest {
   void variableThatCannotBeReadIsNamed() {
     Map<String, String> wrong =
         Map.of("LEASEFS_OUTPUT", "zip", "LEASEFS_TIMEOUT", "soon", "LEASEFS_DEADLINE", "never");
-    wrong.forEach(
-        (name, value) ->
-            new Shell(
-                    Map.of(
-                        "HOME",
-                        local.toString(),
-                        "LEASEFS_MASTER",
-                        cluster.masterAddress().toString(),
-                        name,
-                        value))
-                .run("ls", "/")
-                .mustFail(2, name, "'" + value + "'"));
+    wrong.forEach((name, value) ->
+        new Shell(
+                Map.of(
+                    "HOME",
+                    local.toString(),
+                    "LEASEFS_MASTER",
+                    cluster.masterAddress().toString(),
+                    name,
+                    value))
+            .run("ls", "/")
+            .mustFail(2, name, "'" + value + "'"));
     new Shell(Map.of("HOME", local.toString(), "LEASEFS_MASTER", "nonsense"))
         .run("ls", "/")
         .mustFail(2, "LEASEFS_MASTER: not an address: 'nonsense'");

@@ -643,13 +643,12 @@ class ClusterFileSystemTest {
         there.handle(), 0, ByteBuffer.allocate(1), PAGED); // The mount reads the rest ahead.
     fs.setLock(here.handle(), flock(FileLock.Type.EXCLUSIVE), PATIENT);
     CompletableFuture<String> next =
-        CompletableFuture.supplyAsync(
-            () -> {
-              other.fs.awaitLock(there.handle(), flock(FileLock.Type.EXCLUSIVE), PATIENT);
-              ByteBuffer rest = ByteBuffer.allocate(2);
-              other.fs.read(there.handle(), 1, rest, PAGED);
-              return UTF_8.decode(rest.flip()).toString();
-            });
+        CompletableFuture.supplyAsync(() -> {
+          other.fs.awaitLock(there.handle(), flock(FileLock.Type.EXCLUSIVE), PATIENT);
+          ByteBuffer rest = ByteBuffer.allocate(2);
+          other.fs.read(there.handle(), 1, rest, PAGED);
+          return UTF_8.decode(rest.flip()).toString();
+        });
     mount.write(here, 0, "new");
     fs.setLock(here.handle(), flock(FileLock.Type.UNLOCKED), PATIENT);
 

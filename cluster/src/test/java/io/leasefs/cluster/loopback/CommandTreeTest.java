@@ -53,11 +53,10 @@ class CommandTreeTest {
 
   private static void collect(CommandLine at, String prefix, List<String> names) {
     at.getSubcommands()
-        .forEach(
-            (name, sub) -> {
-              names.add(prefix + name);
-              collect(sub, prefix + name + " ", names);
-            });
+        .forEach((name, sub) -> {
+          names.add(prefix + name);
+          collect(sub, prefix + name + " ", names);
+        });
   }
 
   @ParameterizedTest
@@ -259,10 +258,9 @@ class CommandTreeTest {
     assertThat(
             commands()
                 .filter(command -> !command.matches("test|find"))
-                .flatMap(
-                    command ->
-                        spec(command).options().stream()
-                            .map(option -> command + " " + option.longestName())))
+                .flatMap(command ->
+                    spec(command).options().stream()
+                        .map(option -> command + " " + option.longestName())))
         .filteredOn(option -> !option.contains(" --"))
         .containsExactlyInAnyOrder("ls -l", "ls -1", "ls -t", "ls -S");
   }

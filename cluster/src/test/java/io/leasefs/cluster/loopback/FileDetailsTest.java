@@ -103,15 +103,14 @@ class FileDetailsTest {
     try (BulkWriter writer = fs.bulkWriter()) {
       puts =
           IntStream.range(0, 16)
-              .mapToObj(
-                  i ->
-                      writer.put(
-                          "/race",
-                          ByteBuffer.allocate(i),
-                          CreateOptions.DEFAULT,
-                          true,
-                          Optional.empty(),
-                          options))
+              .mapToObj(i ->
+                  writer.put(
+                      "/race",
+                      ByteBuffer.allocate(i),
+                      CreateOptions.DEFAULT,
+                      true,
+                      Optional.empty(),
+                      options))
               .toList();
     }
     assertThat(puts).filteredOn(put -> !put.isCompletedExceptionally()).hasSize(1);

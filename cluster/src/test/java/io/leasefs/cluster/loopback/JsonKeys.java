@@ -42,13 +42,12 @@ final class JsonKeys {
       element
           .getAsJsonObject()
           .asMap()
-          .forEach(
-              (key, value) -> {
-                keys.add(prefix + key);
-                if (!OPEN.contains(key) && !key.equals("children")) {
-                  collect(value, prefix + key + ".", keys);
-                }
-              });
+          .forEach((key, value) -> {
+            keys.add(prefix + key);
+            if (!OPEN.contains(key) && !key.equals("children")) {
+              collect(value, prefix + key + ".", keys);
+            }
+          });
     }
   }
 
@@ -75,14 +74,13 @@ final class JsonKeys {
       }
     }
     List<String> differences = new ArrayList<>();
-    byVerb.forEach(
-        (verb, keys) -> {
-          Set<String> must = needed.getOrDefault(verb, Set.of());
-          Set<String> may = allowed.getOrDefault(verb, Set.of());
-          if (!keys.containsAll(must) || !may.containsAll(keys)) {
-            differences.add(verb + ": " + String.join(" ", keys));
-          }
-        });
+    byVerb.forEach((verb, keys) -> {
+      Set<String> must = needed.getOrDefault(verb, Set.of());
+      Set<String> may = allowed.getOrDefault(verb, Set.of());
+      if (!keys.containsAll(must) || !may.containsAll(keys)) {
+        differences.add(verb + ": " + String.join(" ", keys));
+      }
+    });
     assertThat(differences).as("answers that differ from %s", resource).isEmpty();
     assertThat(needed.keySet()).isEqualTo(byVerb.keySet());
   }

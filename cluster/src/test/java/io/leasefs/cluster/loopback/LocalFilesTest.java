@@ -271,12 +271,11 @@ class LocalFilesTest {
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     Thread tail =
         Thread.ofPlatform()
-            .start(
-                () ->
-                    cluster
-                        .shell()
-                        .cli(InputStream.nullInputStream(), seen, errors)
-                        .run("tail", "-f", "/log"));
+            .start(() ->
+                cluster
+                    .shell()
+                    .cli(InputStream.nullInputStream(), seen, errors)
+                    .run("tail", "-f", "/log"));
     try {
       await(seen, "old");
       ok("put -f new /log");

@@ -80,16 +80,15 @@ class LocksTest {
     List<Future<?>> contenders = new ArrayList<>();
     for (LeaseFs client : List.of(alice, alice, bob, bob)) {
       contenders.add(
-          threads.submit(
-              () -> {
-                for (int i = 0; i < 10; i++) {
-                  try (FencedLock lock = client.locks().acquire("turns")) {
-                    assertThat(client.locks().get("turns").map(LockStatus::token))
-                        .contains(lock.token());
-                    tokens.add(lock.token());
-                  }
-                }
-              }));
+          threads.submit(() -> {
+            for (int i = 0; i < 10; i++) {
+              try (FencedLock lock = client.locks().acquire("turns")) {
+                assertThat(client.locks().get("turns").map(LockStatus::token))
+                    .contains(lock.token());
+                tokens.add(lock.token());
+              }
+            }
+          }));
     }
     for (Future<?> contender : contenders) {
       contender.get();
@@ -184,19 +183,18 @@ class LocksTest {
   void commandThatIgnoresSigtermIsKilledWhenItsLockIsLost(@TempDir Path directory)
       throws Exception {
     Future<CommandLineRun> run =
-        threads.submit(
-            () ->
-                cluster
-                    .shell()
-                    .in(directory)
-                    .run(
-                        "lock",
-                        "run",
-                        "lost",
-                        "--",
-                        "sh",
-                        "-c",
-                        "trap '' TERM; echo $$ > new; mv new pid; sleep 60"));
+        threads.submit(() ->
+            cluster
+                .shell()
+                .in(directory)
+                .run(
+                    "lock",
+                    "run",
+                    "lost",
+                    "--",
+                    "sh",
+                    "-c",
+                    "trap '' TERM; echo $$ > new; mv new pid; sleep 60"));
     await(() -> Files.exists(directory.resolve("pid")));
     ProcessHandle command =
         ProcessHandle.of(Long.parseLong(Files.readString(directory.resolve("pid"), UTF_8).strip()))
@@ -269,18 +267,13 @@ class LocksTest {
     shell.pipe(late, "record", "-", "/small").mustBe(8);
     shell.pipe(late, "write", "--offset", "0", "--token", old, "-", "/small").mustBe(8);
     shell.run("truncate", "-s", "0", "/small").mustBe(8);
-    assertFenced(
-        () -> {
-          try (BulkWriter bulk = alice.bulkWriter()) {
-            LeaseFs.join(
-                bulk.put(
-                    "/small",
-                    ByteBuffer.wrap(late),
-                    CreateOptions.DEFAULT,
-                    true,
-                    Optional.empty()));
-          }
-        });
+    assertFenced(() -> {
+      try (BulkWriter bulk = alice.bulkWriter()) {
+        LeaseFs.join(
+            bulk.put(
+                "/small", ByteBuffer.wrap(late), CreateOptions.DEFAULT, true, Optional.empty()));
+      }
+    });
     shell.pipe(late, "append", "--create", "--token", old, "-", "/other").mustBe(0);
     assertFenced(() -> alice.rename("/other", "/small", true));
     shell.pipe("er".getBytes(UTF_8), "record", "--token=" + token, "-", "/small").mustBe(0);

@@ -105,17 +105,16 @@ class MetadataCacheTest {
   /** Checks the content at once, then reads until the file is answered from the cache. */
   private static void assertCaches(LeaseFs reader, String path, String content) {
     new Waiting("a cached read", 20_000_000_000L)
-        .until(
-            () -> {
-              long misses = reader.cacheStatistics().misses();
-              try (var in = reader.newInputStream(path)) {
-                assertThat(in).hasContent(content);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-              assertThat(reader.stat(path).lengthBytes()).isEqualTo(content.length());
-              return reader.cacheStatistics().misses() == misses;
-            });
+        .until(() -> {
+          long misses = reader.cacheStatistics().misses();
+          try (var in = reader.newInputStream(path)) {
+            assertThat(in).hasContent(content);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          assertThat(reader.stat(path).lengthBytes()).isEqualTo(content.length());
+          return reader.cacheStatistics().misses() == misses;
+        });
   }
 
   private static LeaseFs caching(int entries) {

@@ -156,12 +156,11 @@ class MountRequestsTest {
 
   private static Map<String, Long> above(Map<String, Integer> bounds, Map<String, Long> counts) {
     Map<String, Long> excessive = new TreeMap<>();
-    counts.forEach(
-        (kind, count) -> {
-          if (Math.round((double) count / OPERATIONS) > bounds.getOrDefault(kind, 0)) {
-            excessive.put(kind, count);
-          }
-        });
+    counts.forEach((kind, count) -> {
+      if (Math.round((double) count / OPERATIONS) > bounds.getOrDefault(kind, 0)) {
+        excessive.put(kind, count);
+      }
+    });
     return excessive;
   }
 

@@ -275,13 +275,12 @@ class OneStepCreationTest {
     client.mkdirs(at("from/directory"));
     client.createSymlink(at("from/link"), "small");
     Map.of("empty", 0, "small", 10, "large", 300_000)
-        .forEach(
-            (name, bytes) -> {
-              CreateOptions options = CreateOptions.DEFAULT.withMode(0440);
-              try (FileWriter file = client.create(at("from/" + name), options)) {
-                file.write(new byte[bytes]);
-              }
-            });
+        .forEach((name, bytes) -> {
+          CreateOptions options = CreateOptions.DEFAULT.withMode(0440);
+          try (FileWriter file = client.create(at("from/" + name), options)) {
+            file.write(new byte[bytes]);
+          }
+        });
     client.entries(at("from")).forEach(one -> client.setOwner(one.path().text(), "ann", "staff"));
   }
 
@@ -308,12 +307,11 @@ class OneStepCreationTest {
   private Map<String, Set<String>> history(String name) throws IOException {
     FilePath directory = FilePath.parse(at(name));
     Map<String, Set<String>> states = new TreeMap<>();
-    replay(
-        view -> {
-          if (view.exists(directory)) {
-            addStates(view, directory, "", states);
-          }
-        });
+    replay(view -> {
+      if (view.exists(directory)) {
+        addStates(view, directory, "", states);
+      }
+    });
     return states;
   }
 

@@ -420,13 +420,11 @@ class SecureClusterTest {
             "expired at",
             cluster.issueForeign(cs9),
             "was not issued by a CA in")
-        .forEach(
-            (files, reason) -> {
-              List<String> flags = new ArrayList<>(files.flags());
-              flags.addAll(
-                  List.of("--name", "cs9", "--data", home.toString(), "--master", masters));
-              assertThatThrownBy(() -> ChunkServerMain.within(flags)).hasMessageContaining(reason);
-            });
+        .forEach((files, reason) -> {
+          List<String> flags = new ArrayList<>(files.flags());
+          flags.addAll(List.of("--name", "cs9", "--data", home.toString(), "--master", masters));
+          assertThatThrownBy(() -> ChunkServerMain.within(flags)).hasMessageContaining(reason);
+        });
   }
 
   private static boolean speaksHttp2(ServerAddress server, Credentials files) {

@@ -168,10 +168,9 @@ class SmallFilesTest {
               bulk.put("/bad/good", one, OPTIONS));
       bulk.flush();
       assertThat(puts)
-          .map(
-              put ->
-                  put.handle((status, e) -> e == null ? "OK" : ((LeaseFsException) e).code().name())
-                      .getNow("pending"))
+          .map(put ->
+              put.handle((status, e) -> e == null ? "OK" : ((LeaseFsException) e).code().name())
+                  .getNow("pending"))
           .containsExactly(
               "INVALID_PATH",
               "INVALID_ARGUMENT",

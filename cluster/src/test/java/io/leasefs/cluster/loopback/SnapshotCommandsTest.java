@@ -94,13 +94,8 @@ class SnapshotCommandsTest {
     client.concat("/repeated/b", List.of("/repeated/c"));
     assertThat(ok("chunk ls /repeated/b -o jsonl").json())
         .map(line -> line.getAsJsonObject())
-        .map(
-            row ->
-                row.get("path").getAsString()
-                    + " "
-                    + row.get("index")
-                    + " "
-                    + row.get("fileOffset"))
+        .map(row ->
+            row.get("path").getAsString() + " " + row.get("index") + " " + row.get("fileOffset"))
         .containsExactly("/repeated/b 0 0", "/repeated/b 1 2");
   }
 

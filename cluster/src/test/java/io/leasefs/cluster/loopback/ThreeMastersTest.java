@@ -260,50 +260,48 @@ class ThreeMastersTest {
           master.heartbeat(
               answer::complete, why -> answer.completeExceptionally(new IOException(why)));
       // An unconfirmed heartbeat gets no answer, so it is repeated like a chunkserver's.
-      Thread.startVirtualThread(
-          () -> {
-            while (!answer.isDone()) {
-              stream.send(
-                  new Heartbeat.Request(
-                      registered.clusterId(),
-                      server,
-                      1,
-                      sequence.incrementAndGet(),
-                      registered.term(),
-                      registered.session(),
-                      0,
-                      Optional.empty(),
-                      List.of(),
-                      List.of(),
-                      List.of(),
-                      List.of(),
-                      List.of(),
-                      true,
-                      List.of(),
-                      List.of(),
-                      List.of(),
-                      0,
-                      0,
-                      0,
-                      0,
-                      Optional.empty(),
-                      0,
-                      Copies.Report.NONE,
-                      Release.CURRENT,
-                      /* stopping= */ false,
-                      List.of(),
-                      Heartbeat.Observations.NONE,
-                      /* acceptsSessionChanges= */ false));
-              LockSupport.parkNanos(200_000_000);
-            }
-            stream.close();
-          });
-      return answer.thenAccept(
-          response -> {
-            if (response.status() == Heartbeat.Status.NOT_LEADER) {
-              throw new LeaseFsException(ErrorCode.NOT_LEADER, "not renewed");
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        while (!answer.isDone()) {
+          stream.send(
+              new Heartbeat.Request(
+                  registered.clusterId(),
+                  server,
+                  1,
+                  sequence.incrementAndGet(),
+                  registered.term(),
+                  registered.session(),
+                  0,
+                  Optional.empty(),
+                  List.of(),
+                  List.of(),
+                  List.of(),
+                  List.of(),
+                  List.of(),
+                  true,
+                  List.of(),
+                  List.of(),
+                  List.of(),
+                  0,
+                  0,
+                  0,
+                  0,
+                  Optional.empty(),
+                  0,
+                  Copies.Report.NONE,
+                  Release.CURRENT,
+                  /* stopping= */ false,
+                  List.of(),
+                  Heartbeat.Observations.NONE,
+                  /* acceptsSessionChanges= */ false));
+          LockSupport.parkNanos(200_000_000);
+        }
+        stream.close();
+      });
+      return answer.thenAccept(response -> {
+        if (response.status() == Heartbeat.Status.NOT_LEADER) {
+          throw new LeaseFsException(ErrorCode.NOT_LEADER, "not renewed");
+        }
+      });
     }
   }
 

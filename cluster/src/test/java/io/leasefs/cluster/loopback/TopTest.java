@@ -88,16 +88,14 @@ class TopTest {
       List<String> busiest = new ArrayList<>();
       int[] uploads = {0};
 
-      eventually(
-          () -> {
-            s3.send("PUT", "/photos/2027/a", Map.of(), "x".repeat(1000));
-            uploads[0]++;
-            List<String> top = run("top").outLines();
-            assertThat(top.get(3)).endsWith(" /data/train");
-            assertThat(String.join("\n", top))
-                .contains("/build", "/logs", "/photos/2027", key.id());
-            busiest.addFirst(Splitter.on(' ').splitToList(top.get(3)).getFirst());
-          });
+      eventually(() -> {
+        s3.send("PUT", "/photos/2027/a", Map.of(), "x".repeat(1000));
+        uploads[0]++;
+        List<String> top = run("top").outLines();
+        assertThat(top.get(3)).endsWith(" /data/train");
+        assertThat(String.join("\n", top)).contains("/build", "/logs", "/photos/2027", key.id());
+        busiest.addFirst(Splitter.on(' ').splitToList(top.get(3)).getFirst());
+      });
       assertThat(run("client", "get", busiest.getFirst()).out())
           .contains("/data/train", "WAITS IN THE LAST", "chunkserver 127.0.0.1:");
 
@@ -106,13 +104,12 @@ class TopTest {
       light.destroyForcibly().waitFor();
       done.set(true);
       writer.join().mustBe(0);
-      eventually(
-          () -> {
-            assertThat(total(busiest.getFirst(), "writtenBytes"))
-                .isEqualTo(client.stat("/data/train/f").lengthBytes());
-            assertThat(total(gatewayId, "writtenBytes")).isEqualTo(uploads[0] * 1000L);
-            assertThat(total(gatewayId, "operations")).isEqualTo(uploads[0]);
-          });
+      eventually(() -> {
+        assertThat(total(busiest.getFirst(), "writtenBytes"))
+            .isEqualTo(client.stat("/data/train/f").lengthBytes());
+        assertThat(total(gatewayId, "writtenBytes")).isEqualTo(uploads[0] * 1000L);
+        assertThat(total(gatewayId, "operations")).isEqualTo(uploads[0]);
+      });
     } finally {
       done.set(true);
     }
@@ -133,11 +130,10 @@ class TopTest {
       assertThat(large.stream().readAllBytes()).hasSize(3 * MIB);
       assertThat(small.readAllBytes()).hasSize(100);
 
-      eventually(
-          () -> {
-            assertThat(total(id(client), "writtenBytes")).isEqualTo(3 * MIB + 100);
-            assertThat(total(id(reading), "readBytes")).isEqualTo(3 * MIB + 5_100);
-          });
+      eventually(() -> {
+        assertThat(total(id(client), "writtenBytes")).isEqualTo(3 * MIB + 100);
+        assertThat(total(id(reading), "readBytes")).isEqualTo(3 * MIB + 5_100);
+      });
     }
   }
 
@@ -151,18 +147,17 @@ class TopTest {
       assertThat(holder.getInputStream().read()).isEqualTo('\n');
       Process waiter = start(second, "mkdir -p own; touch lock; exec 9<lock; flock 9");
 
-      eventually(
-          () -> {
-            List<JsonObject> longest = new ArrayList<>();
-            for (JsonElement row : json("top").getAsJsonArray("clients")) {
-              JsonObject activity = activity(row.getAsJsonObject().get("id").getAsString());
-              List<JsonElement> waits = activity.getAsJsonArray("waits").asList();
-              if (waits.stream().anyMatch(wait -> hasWaited(wait, "recall"))) {
-                longest.add(waits.getFirst().getAsJsonObject());
-              }
-            }
-            assertThat(longest).anyMatch(wait -> hasWaited(wait, "lock"));
-          });
+      eventually(() -> {
+        List<JsonObject> longest = new ArrayList<>();
+        for (JsonElement row : json("top").getAsJsonArray("clients")) {
+          JsonObject activity = activity(row.getAsJsonObject().get("id").getAsString());
+          List<JsonElement> waits = activity.getAsJsonArray("waits").asList();
+          if (waits.stream().anyMatch(wait -> hasWaited(wait, "recall"))) {
+            longest.add(waits.getFirst().getAsJsonObject());
+          }
+        }
+        assertThat(longest).anyMatch(wait -> hasWaited(wait, "lock"));
+      });
       holder.destroyForcibly().waitFor();
       assertThat(waiter.waitFor()).isZero();
     }

@@ -323,7 +323,8 @@ class VersioningCommandsTest {
       String policy =
           """
           {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:*ObjectVersion",
-           "Resource": "*", "Condition": {"StringEquals": {"s3:VersionId": "null"}}}}""";
+           "Resource": "*", "Condition": {"StringEquals": {"s3:VersionId": "null"}}}}\
+          """;
       s3.send("PUT", "/policy", Map.of("policy", ""), policy, 204);
 
       s3.send("DELETE", "/policy/f", Map.of("versionId", "null"), "", 403);
@@ -369,7 +370,8 @@ class VersioningCommandsTest {
         """
         <LifecycleConfiguration><Rule><Status>Enabled</Status><NoncurrentVersionExpiration>
         <NewerNoncurrentVersions>2</NewerNoncurrentVersions>
-        </NoncurrentVersionExpiration></Rule></LifecycleConfiguration>""";
+        </NoncurrentVersionExpiration></Rule></LifecycleConfiguration>\
+        """;
     return new ExpiryPass(
         new ObjectStore(fs, "", false).expirations(fs.stat(bucket)),
         LifecycleRules.parse(rules.getBytes(UTF_8)));

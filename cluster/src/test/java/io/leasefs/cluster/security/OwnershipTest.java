@@ -559,23 +559,21 @@ class OwnershipTest {
                 Checksums.NONE,
                 ByteBuffer.allocate(0),
                 Optional.empty()));
-    return outcome.thenAccept(
-        text -> {
-          if (text.contains(PERMISSION.name())) {
-            throw new LeaseFsException(PERMISSION, text);
-          }
-        });
+    return outcome.thenAccept(text -> {
+      if (text.contains(PERMISSION.name())) {
+        throw new LeaseFsException(PERMISSION, text);
+      }
+    });
   }
 
   private static CompletableFuture<?> change(SmallFiles.Change change) {
     return master
         .writeFiles(next(OTHER_ID), new SmallFiles.Batch(List.of(change), List.of(), false))
-        .thenAccept(
-            result -> {
-              if (result.outcomes().getFirst() instanceof SmallFiles.Failed failed) {
-                throw new LeaseFsException(failed.code(), failed.message());
-              }
-            });
+        .thenAccept(result -> {
+          if (result.outcomes().getFirst() instanceof SmallFiles.Failed failed) {
+            throw new LeaseFsException(failed.code(), failed.message());
+          }
+        });
   }
 
   private static CompletableFuture<?> close(RequestId id, FileId file, long openNumber) {

@@ -207,30 +207,27 @@ class RestoreModelTest {
     Map<String, String> found = new TreeMap<>();
     read(target, "", found);
     then.files()
-        .forEach(
-            (name, stay) -> {
-              if (step < stay.keptBeforeStep) {
-                assertThat(found).as("step %d", step).containsEntry(name, stay.content);
-                assertThat(reported).doesNotContain(target + name);
-                exactFiles++;
-              }
-            });
-    found.forEach(
-        (name, content) -> {
-          Stay stay = then.files().get(name);
-          if (stay == null || !stay.content.equals(content)) {
-            assertThat(reported).as("step %d", step).contains(target + name);
+        .forEach((name, stay) -> {
+          if (step < stay.keptBeforeStep) {
+            assertThat(found).as("step %d", step).containsEntry(name, stay.content);
+            assertThat(reported).doesNotContain(target + name);
+            exactFiles++;
           }
         });
+    found.forEach((name, content) -> {
+      Stay stay = then.files().get(name);
+      if (stay == null || !stay.content.equals(content)) {
+        assertThat(reported).as("step %d", step).contains(target + name);
+      }
+    });
     if (target.equals(tree)) {
       List<String> changed = plan.changes().stream().map(RestorePlan.Change::path).toList();
       files.keySet().retainAll(found.keySet());
-      found.forEach(
-          (name, content) -> {
-            if (changed.contains(tree + name)) {
-              files.put(name, new Stay(content));
-            }
-          });
+      found.forEach((name, content) -> {
+        if (changed.contains(tree + name)) {
+          files.put(name, new Stay(content));
+        }
+      });
     }
   }
 

@@ -40,10 +40,9 @@ public record Credentials(Path cert, Path key, Path ca) {
   }
 
   private static Path required(Optional<Path> file, String name) {
-    return file.orElseThrow(
-        () ->
-            invalid(
-                "--tls-" + name + " is missing",
-                "TLS needs all of --tls-cert, --tls-key and --tls-ca"));
+    return file.orElseThrow(() ->
+        invalid(
+            "--tls-" + name + " is missing",
+            "TLS needs all of --tls-cert, --tls-key and --tls-ca"));
   }
 }

@@ -58,10 +58,9 @@ public record SnapshotTiers(List<SnapshotSchedule> tiers) {
   /** Whether some tier takes snapshots at least as often as this one, and keeps them as long. */
   public boolean covers(SnapshotSchedule other) {
     return tiers.stream()
-        .anyMatch(
-            tier ->
-                tier.intervalMillis() <= other.intervalMillis()
-                    && tier.expiryMillis() >= other.expiryMillis());
+        .anyMatch(tier ->
+            tier.intervalMillis() <= other.intervalMillis()
+                && tier.expiryMillis() >= other.expiryMillis());
   }
 
   /** Whether every tier of the other schedule is covered. */

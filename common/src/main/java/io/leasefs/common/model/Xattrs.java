@@ -58,11 +58,10 @@ public final class Xattrs {
    */
   public static Xattrs copyOf(Map<String, byte[]> attributes) {
     Map<String, ByteBuffer> copies = new TreeMap<>();
-    attributes.forEach(
-        (name, value) -> {
-          checkName(name);
-          copies.put(name, ByteBuffer.wrap(value.clone()));
-        });
+    attributes.forEach((name, value) -> {
+      checkName(name);
+      copies.put(name, ByteBuffer.wrap(value.clone()));
+    });
     return of(copies, Set.of());
   }
 

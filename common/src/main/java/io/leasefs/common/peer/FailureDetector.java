@@ -168,16 +168,14 @@ public final class FailureDetector {
       var unused =
           server
               .probe(self)
-              .whenComplete(
-                  (answer, failure) -> {
-                    if (failure == null || isRefusal(failure)) {
-                      synchronized (FailureDetector.this) {
-                        liveness.probeAnswered(
-                            sentAt, failure == null ? answer : ProbeAnswer.UNKNOWN);
-                        activate(this); // Lets the measured round trip decay.
-                      }
-                    }
-                  });
+              .whenComplete((answer, failure) -> {
+                if (failure == null || isRefusal(failure)) {
+                  synchronized (FailureDetector.this) {
+                    liveness.probeAnswered(sentAt, failure == null ? answer : ProbeAnswer.UNKNOWN);
+                    activate(this); // Lets the measured round trip decay.
+                  }
+                }
+              });
     }
   }
 

@@ -108,15 +108,13 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
     try (Loan loan = open(server, first, NO_TOKENS, BACKGROUND_SILENCE_NANOS)) {
       if (loan != null) {
         LongAdder received = servers.apply(server).calls().receivedBytes();
-        loan.use(
-            connection -> {
-              connection.onProgress(
-                  bytes -> {
-                    received.add(bytes);
-                    loan.slot.markUsed();
-                  });
-              transfer.run(connection);
-            });
+        loan.use(connection -> {
+          connection.onProgress(bytes -> {
+            received.add(bytes);
+            loan.slot.markUsed();
+          });
+          transfer.run(connection);
+        });
       }
     }
   }

@@ -28,10 +28,8 @@ class MasterToleranceTest {
     ServerAddress raft = new ServerAddress("localhost", 1);
     return Tolerance.ofMasters(
         Stream.of(states)
-            .map(
-                state ->
-                    new MasterStatus(
-                        id, state, Optional.empty(), Optional.empty(), raft, 1, 0, 0, 0))
+            .map(state ->
+                new MasterStatus(id, state, Optional.empty(), Optional.empty(), raft, 1, 0, 0, 0))
             .toList());
   }
 }

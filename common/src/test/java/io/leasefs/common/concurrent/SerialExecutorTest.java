@@ -13,12 +13,11 @@ class SerialExecutorTest {
   @Test
   void directExecutorIsNotReenteredAndSurvivesAFailingTask() {
     SerialExecutor serial = SerialExecutor.direct();
-    serial.execute(
-        () -> {
-          serial.execute(() -> ran.add(2));
-          ran.add(1);
-          throw new IllegalStateException("expected by the test");
-        });
+    serial.execute(() -> {
+      serial.execute(() -> ran.add(2));
+      ran.add(1);
+      throw new IllegalStateException("expected by the test");
+    });
     serial.execute(() -> ran.add(3));
     assertThat(ran).containsExactly(1, 2, 3);
   }

@@ -351,13 +351,12 @@ public final class VolumeStore {
   private Optional<StoredSnapshot> snapshot(FileStatus entry) {
     long capacity = Objects.requireNonNullElse(Longs.tryParse(attribute(entry, CAPACITY)), 0L);
     return usage(entry)
-        .map(
-            usage ->
-                new StoredSnapshot(
-                    entry.path().name(),
-                    origin(entry),
-                    Math.max(capacity, usage.usedBytes()),
-                    entry.createdMillis()));
+        .map(usage ->
+            new StoredSnapshot(
+                entry.path().name(),
+                origin(entry),
+                Math.max(capacity, usage.usedBytes()),
+                entry.createdMillis()));
   }
 
   private long capacityBytes(FileStatus entry) {

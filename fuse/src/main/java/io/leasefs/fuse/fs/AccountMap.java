@@ -36,20 +36,18 @@ final class AccountMap {
    */
   AccountMap(LocalAccounts accounts, Map<String, Integer> fixed) {
     this.ids =
-        cache(
-            name ->
-                Optional.ofNullable(fixed.get(name))
-                    .or(() -> accounts.idOf(name))
-                    .or(() -> parse(name)));
+        cache(name ->
+            Optional.ofNullable(fixed.get(name))
+                .or(() -> accounts.idOf(name))
+                .or(() -> parse(name)));
     this.names =
-        cache(
-            id ->
-                fixed.entrySet().stream()
-                    .filter(entry -> entry.getValue().equals(id) && !entry.getKey().isEmpty())
-                    .map(Map.Entry::getKey)
-                    .findFirst()
-                    .or(() -> accounts.nameOf(id).filter(AccountNames::isValid))
-                    .orElseGet(() -> Integer.toUnsignedString(id)));
+        cache(id ->
+            fixed.entrySet().stream()
+                .filter(entry -> entry.getValue().equals(id) && !entry.getKey().isEmpty())
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .or(() -> accounts.nameOf(id).filter(AccountNames::isValid))
+                .orElseGet(() -> Integer.toUnsignedString(id)));
   }
 
   int idOf(String name) {

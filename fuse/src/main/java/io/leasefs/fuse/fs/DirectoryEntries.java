@@ -93,10 +93,9 @@ final class DirectoryEntries {
 
   List<DirectoryHandle.Entry> list(Inode directory, String after, int limit) {
     return orNoEntry(() -> lookups.names(directory, after, limit)).stream()
-        .map(
-            file ->
-                new DirectoryHandle.Entry(
-                    file.path().name(), inodes.numberOf(file.id()), FileTypes.of(file)))
+        .map(file ->
+            new DirectoryHandle.Entry(
+                file.path().name(), inodes.numberOf(file.id()), FileTypes.of(file)))
         .toList();
   }
 
@@ -266,11 +265,10 @@ final class DirectoryEntries {
     CompletableFuture<?> removal =
         orNoEntry(
             () -> startUnlink(removed, () -> namespace.remove(lookups.status(directory), name)));
-    return removal.exceptionally(
-        thrown -> {
-          LeaseFsException failure = Futures.failureOf(thrown);
-          throw failure.code() == ErrorCode.NOT_FOUND ? Errno.ENOENT.exception() : failure;
-        });
+    return removal.exceptionally(thrown -> {
+      LeaseFsException failure = Futures.failureOf(thrown);
+      throw failure.code() == ErrorCode.NOT_FOUND ? Errno.ENOENT.exception() : failure;
+    });
   }
 
   void rename(Inode from, String name, Inode to, String newName, boolean replace) {

@@ -49,15 +49,14 @@ final class FileLocks implements AutoCloseable {
   Optional<FileLock> test(OpenHandle handle, FileLock lock) {
     awaitReleases(handle, lock);
     return conflict(handle, lock, Duration.ZERO)
-        .map(
-            held ->
-                new FileLock(
-                    lock.family(),
-                    held.owner(),
-                    FileLock.Type.valueOf(held.mode().name()),
-                    held.first(),
-                    held.last(),
-                    held.process()));
+        .map(held ->
+            new FileLock(
+                lock.family(),
+                held.owner(),
+                FileLock.Type.valueOf(held.mode().name()),
+                held.first(),
+                held.last(),
+                held.process()));
   }
 
   void set(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
@@ -136,12 +135,11 @@ final class FileLocks implements AutoCloseable {
   /** Removes the locks that belong to an open file. */
   void release(OpenHandle handle) {
     try {
-      handle.file.locks.byOwner.forEach(
-          (owner, holding) -> {
-            if (holding.handle() == handle.number) {
-              unlock(handle, owner);
-            }
-          });
+      handle.file.locks.byOwner.forEach((owner, holding) -> {
+        if (holding.handle() == handle.number) {
+          unlock(handle, owner);
+        }
+      });
     } finally {
       handle.file.locks.released(handle.number);
     }

@@ -65,16 +65,15 @@ final class HeldLocks {
    * have given the same owner id to another open file.
    */
   void awaitReleases(long asking, Owner owner, LockRange wanted) {
-    byOwner.forEach(
-        (other, holding) -> {
-          Long closed = closedNanos.get(holding.handle());
-          if (closed != null
-              && holding.handle() != asking
-              && other.family() == owner.family()
-              && (other.equals(owner) || holding.ranges().stream().anyMatch(wanted::excludes))) {
-            awaitRelease(holding.handle(), closed + RELEASE_NANOS);
-          }
-        });
+    byOwner.forEach((other, holding) -> {
+      Long closed = closedNanos.get(holding.handle());
+      if (closed != null
+          && holding.handle() != asking
+          && other.family() == owner.family()
+          && (other.equals(owner) || holding.ranges().stream().anyMatch(wanted::excludes))) {
+        awaitRelease(holding.handle(), closed + RELEASE_NANOS);
+      }
+    });
   }
 
   private synchronized void awaitRelease(long handle, long deadlineNanos) {

@@ -85,11 +85,10 @@ final class OpenFileHolds implements AutoCloseable {
     long now = System.nanoTime();
     List<OpenInode> due =
         open.values().stream()
-            .filter(
-                file ->
-                    now - file.openedNanos >= HOLD_AFTER_NANOS
-                        && !file.held
-                        && !file.equals(held.get(file.inode.id)))
+            .filter(file ->
+                now - file.openedNanos >= HOLD_AFTER_NANOS
+                    && !file.held
+                    && !file.equals(held.get(file.inode.id)))
             .toList();
     try {
       due.forEach(file -> Waits.join(delegations.settle(file.inode.id)));

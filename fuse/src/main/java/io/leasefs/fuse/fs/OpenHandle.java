@@ -162,14 +162,13 @@ final class OpenHandle {
   private void endSplitAppend() {
     appends
         .take()
-        .ifPresent(
-            record -> {
-              try {
-                data.write(FileHandle.APPEND, record);
-              } finally {
-                file.pages.discard();
-              }
-            });
+        .ifPresent(record -> {
+          try {
+            data.write(FileHandle.APPEND, record);
+          } finally {
+            file.pages.discard();
+          }
+        });
   }
 
   void extend(long length) {
@@ -228,12 +227,11 @@ final class OpenHandle {
   CompletableFuture<Void> flush() {
     endSplitAppend();
     return InternalAccess.closeDuplicate(data)
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                file.pages.discard();
-              }
-            });
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            file.pages.discard();
+          }
+        });
   }
 
   void sync() {

@@ -190,19 +190,18 @@ final class Request implements Operations.Waiter {
     try (Arena arena = Arena.ofConfined()) {
       long stat = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
       long[] used = {0};
-      source.accept(
-          (name, inode, type, nextOffset) -> {
-            Structs.putType(stat, inode, type);
-            long room = buffer.byteSize() - used[0];
-            long text = arena.allocateFrom(name).address();
-            // libfuse does not use the request here, so it may have been answered.
-            long needed =
-                fuse.addEntry.call(id, buffer.address() + used[0], room, text, stat, nextOffset);
-            if (needed <= room) {
-              used[0] += needed;
-            }
-            return needed <= room;
-          });
+      source.accept((name, inode, type, nextOffset) -> {
+        Structs.putType(stat, inode, type);
+        long room = buffer.byteSize() - used[0];
+        long text = arena.allocateFrom(name).address();
+        // libfuse does not use the request here, so it may have been answered.
+        long needed =
+            fuse.addEntry.call(id, buffer.address() + used[0], room, text, stat, nextOffset);
+        if (needed <= room) {
+          used[0] += needed;
+        }
+        return needed <= room;
+      });
       replyBytes(buffer, used[0]);
     }
   }

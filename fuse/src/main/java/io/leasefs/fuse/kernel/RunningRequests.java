@@ -75,10 +75,9 @@ final class RunningRequests {
         .filter(request -> request.slot != Slot.SETLK && request.slot != Slot.FLOCK)
         .filter(request -> !request.isGone())
         .min(Comparator.comparingLong(request -> request.receivedNanos))
-        .map(
-            request ->
-                new WaitingCall(
-                    request.slot.name(), request.inode(), request.thread(), request.receivedNanos));
+        .map(request ->
+            new WaitingCall(
+                request.slot.name(), request.inode(), request.thread(), request.receivedNanos));
   }
 
   void failKilled() {

@@ -251,13 +251,11 @@ final class Structs {
   /** Writes the {@code struct flock} that answers F_GETLK. */
   static void putConflict(long at, Optional<FileLock> conflict) {
     putInt(at, LOCK_TYPES.indexOf(conflict.map(FileLock::type).orElse(FileLock.Type.UNLOCKED)));
-    conflict.ifPresent(
-        lock -> {
-          putLong(at + LOCK_START, lock.first());
-          putLong(
-              at + LOCK_LENGTH, lock.last() == Long.MAX_VALUE ? 0 : lock.last() - lock.first() + 1);
-          putInt(at + LOCK_PID, lock.pid());
-        });
+    conflict.ifPresent(lock -> {
+      putLong(at + LOCK_START, lock.first());
+      putLong(at + LOCK_LENGTH, lock.last() == Long.MAX_VALUE ? 0 : lock.last() - lock.first() + 1);
+      putInt(at + LOCK_PID, lock.pid());
+    });
   }
 
   /** Writes a {@code struct statvfs}. */

@@ -72,10 +72,9 @@ final class WaitingRequests {
     if (!LOCK_WAITERS.tryAcquire()) {
       throw Errno.ENOLCK.exception();
     }
-    threads.execute(
-        () -> {
-          running.serve(request, wait, fs);
-          LOCK_WAITERS.release();
-        });
+    threads.execute(() -> {
+      running.serve(request, wait, fs);
+      LOCK_WAITERS.release();
+    });
   }
 }

@@ -271,12 +271,10 @@ class PageCacheTest {
     void failedChangeDropsAllPagesEvenUnderADelegation() {
       tenure = 1;
       open(READ_WRITE);
-      assertThatThrownBy(
-              () ->
-                  pages.change(
-                      () -> {
-                        throw Errno.EIO.exception();
-                      }))
+      assertThatThrownBy(() ->
+              pages.change(() -> {
+                throw Errno.EIO.exception();
+              }))
           .isInstanceOf(ErrnoException.class);
       assertThat(invalidated()).containsExactly(ALL);
     }

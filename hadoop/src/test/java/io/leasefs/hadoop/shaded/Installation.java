@@ -72,10 +72,9 @@ final class Installation implements AutoCloseable {
     settings.put(name, XmlEscapers.xmlContentEscaper().escape(value.toString()));
     String xml =
         settings.entrySet().stream()
-            .map(
-                setting ->
-                    "<property><name>%s</name><value>%s</value></property>"
-                        .formatted(setting.getKey(), setting.getValue()))
+            .map(setting ->
+                "<property><name>%s</name><value>%s</value></property>"
+                    .formatted(setting.getKey(), setting.getValue()))
             .collect(joining("\n", "<configuration>\n", "\n</configuration>\n"));
     Files.writeString(directory.resolve("core-site.xml"), xml);
     // hdfs-default.xml overrides core-site.xml.

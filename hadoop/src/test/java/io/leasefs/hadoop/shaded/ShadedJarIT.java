@@ -47,10 +47,9 @@ class ShadedJarIT {
     assertThat(files)
         .filteredOn(name -> name.endsWith(".class"))
         .isNotEmpty()
-        .allSatisfy(
-            name ->
-                assertThat((int) ByteBuffer.wrap(read(name)).getShort(6))
-                    .isLessThanOrEqualTo(JAVA_17_CLASS_VERSION));
+        .allSatisfy(name ->
+            assertThat((int) ByteBuffer.wrap(read(name)).getShort(6))
+                .isLessThanOrEqualTo(JAVA_17_CLASS_VERSION));
   }
 
   @Test

@@ -151,9 +151,8 @@ public final class ActivitySurvey {
         .forEach((path, load) -> directories.merge(path, load.perSecond(spanNanos), Load::plus));
     report
         .accessKeys()
-        .forEach(
-            (key, load) ->
-                accessKeys.merge(new UserKey(key, user), load.perSecond(spanNanos), Load::plus));
+        .forEach((key, load) ->
+            accessKeys.merge(new UserKey(key, user), load.perSecond(spanNanos), Load::plus));
     return report.directories().size() + report.accessKeys().size();
   }
 
@@ -168,14 +167,13 @@ public final class ActivitySurvey {
           .filter(report -> report.isEmpty() || report.closing())
           .map(report -> new Reported(Load.NONE, report.total(), Optional.empty()));
     }
-    return latest.map(
-        report ->
-            new Reported(
-                shown.report().load().perSecond(shown.spanNanos()),
-                report.total(),
-                shown.report().directories().entrySet().stream()
-                    .max(Comparator.comparingDouble(row -> size(row.getValue())))
-                    .map(Map.Entry::getKey)));
+    return latest.map(report ->
+        new Reported(
+            shown.report().load().perSecond(shown.spanNanos()),
+            report.total(),
+            shown.report().directories().entrySet().stream()
+                .max(Comparator.comparingDouble(row -> size(row.getValue())))
+                .map(Map.Entry::getKey)));
   }
 
   /** Like the order, but additive. */

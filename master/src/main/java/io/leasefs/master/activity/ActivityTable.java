@@ -161,12 +161,9 @@ public final class ActivityTable {
   private static ActivityReport withoutDetails(ActivityReport report) {
     Map<FilePath, Load> directories = new HashMap<>();
     DirectoryLoads.fold(report.directories(), 2, Load::weight)
-        .forEach(
-            (path, load) ->
-                directories.merge(
-                    path.text().length() <= SHORT_PATH_CHARS ? path : FilePath.ROOT,
-                    load,
-                    Load::plus));
+        .forEach((path, load) ->
+            directories.merge(
+                path.text().length() <= SHORT_PATH_CHARS ? path : FilePath.ROOT, load, Load::plus));
     return new ActivityReport(
         report.number(),
         report.spanNanos(),

@@ -30,11 +30,8 @@ final class Authors {
     return delegationOf(operation).equals(Optional.of(holder.session()))
         || writerCall(operation)
             .filter(call -> holder.isOf(call.id().client()))
-            .filter(
-                call ->
-                    call.caller()
-                        .map(Identity::name)
-                        .equals(view.identities().owner(holder.session())))
+            .filter(call ->
+                call.caller().map(Identity::name).equals(view.identities().owner(holder.session())))
             .isPresent();
   }
 

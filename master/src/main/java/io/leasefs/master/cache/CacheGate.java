@@ -95,17 +95,15 @@ public final class CacheGate implements ProposalGate {
                 more -> blocker(operation, writes, more),
                 () -> appendPending(writes, append.apply(operation), result),
                 Authors.isFromClient(operation)
-                    ? Optional.of(
-                        failure ->
-                            appendPending(writes, CompletableFuture.failedFuture(failure), result))
+                    ? Optional.of(failure ->
+                        appendPending(writes, CompletableFuture.failedFuture(failure), result))
                     : Optional.empty(),
                 result));
     if (waits) {
       Authors.callOf(operation)
-          .ifPresent(
-              call ->
-                  activity.recalling(
-                      call.caller().map(Identity::name).orElse(""), call.id().client(), result));
+          .ifPresent(call ->
+              activity.recalling(
+                  call.caller().map(Identity::name).orElse(""), call.id().client(), result));
     }
     return result;
   }
@@ -148,22 +146,21 @@ public final class CacheGate implements ProposalGate {
   private void appendPending(
       WriteSet writes, CompletableFuture<Committed> appended, CompletableFuture<Committed> result) {
     var _ =
-        appended.whenComplete(
-            (committed, failure) -> {
-              if (failure == null) {
-                // A queued task would make the reply wait for the control thread.
-                tasks.backgroundDirectly(() -> pending.remove(writes));
-                result.complete(committed);
-                return;
-              }
-              // An operation with an unknown outcome may still be applied, and the term is about
-              // to end.
-              if (failure instanceof LeaseFsException known
-                  && known.code() != ErrorCode.OUTCOME_UNKNOWN) {
-                tasks.background(() -> pending.remove(writes));
-              }
-              result.completeExceptionally(failure);
-            });
+        appended.whenComplete((committed, failure) -> {
+          if (failure == null) {
+            // A queued task would make the reply wait for the control thread.
+            tasks.backgroundDirectly(() -> pending.remove(writes));
+            result.complete(committed);
+            return;
+          }
+          // An operation with an unknown outcome may still be applied, and the term is about
+          // to end.
+          if (failure instanceof LeaseFsException known
+              && known.code() != ErrorCode.OUTCOME_UNKNOWN) {
+            tasks.background(() -> pending.remove(writes));
+          }
+          result.completeExceptionally(failure);
+        });
   }
 
   /**
@@ -195,15 +192,14 @@ public final class CacheGate implements ProposalGate {
     recalling.add(reads);
     CompletableFuture<T> ended = new CompletableFuture<>();
     var _ =
-        ended.whenComplete(
-            (value, failure) -> {
-              tasks.background(() -> recalling.remove(reads));
-              if (failure == null) {
-                reply.complete(value);
-              } else {
-                reply.completeExceptionally(failure);
-              }
-            });
+        ended.whenComplete((value, failure) -> {
+          tasks.background(() -> recalling.remove(reads));
+          if (failure == null) {
+            reply.complete(value);
+          } else {
+            reply.completeExceptionally(failure);
+          }
+        });
     admit(
         ended,
         more ->

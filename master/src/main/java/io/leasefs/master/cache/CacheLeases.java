@@ -304,12 +304,11 @@ public final class CacheLeases {
       throw new LeaseFsException(
           ErrorCode.BUSY, "too many cache sessions are being opened", "try again");
     }
-    metadata.read(
-        view -> {
-          view.identities()
-              .checkRoom(IdentityTable.SessionKind.CACHE, creator, limits.sessionsPerIdentity());
-          return true;
-        });
+    metadata.read(view -> {
+      view.identities()
+          .checkRoom(IdentityTable.SessionKind.CACHE, creator, limits.sessionsPerIdentity());
+      return true;
+    });
   }
 
   /** Takes acknowledgements at once, and replies only after leadership has been confirmed. */
@@ -336,17 +335,16 @@ public final class CacheLeases {
     }
     waiters.resume(List.of(holder));
     publish();
-    log.afterBarrier(
-        (leading, failure) -> {
-          if (!leading) {
-            reply.completeExceptionally(failure != null ? failure : term.notServing());
-          } else if (findActive(session) == null) {
-            reply.complete(Caching.Renewal.ENDED);
-          } else {
-            renewals.park(holder, poll, session.pollNanos());
-            gate.reportSlowReturn(holder);
-          }
-        });
+    log.afterBarrier((leading, failure) -> {
+      if (!leading) {
+        reply.completeExceptionally(failure != null ? failure : term.notServing());
+      } else if (findActive(session) == null) {
+        reply.complete(Caching.Renewal.ENDED);
+      } else {
+        renewals.park(holder, poll, session.pollNanos());
+        gate.reportSlowReturn(holder);
+      }
+    });
   }
 
   private boolean isEvicted(ClientId client) {

@@ -136,12 +136,11 @@ final class Waiters {
   /** Each due waiter gets a task, so that it has the same share of the loop as a new request. */
   private void queueChecks() {
     for (; queuedChecks < due.size(); queuedChecks++) {
-      tasks.background(
-          () -> {
-            queuedChecks--;
-            checkNext();
-            publish.run();
-          });
+      tasks.background(() -> {
+        queuedChecks--;
+        checkNext();
+        publish.run();
+      });
     }
   }
 

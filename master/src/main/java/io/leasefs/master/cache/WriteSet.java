@@ -248,13 +248,12 @@ final class WriteSet {
   /** An open chunk's file has no leases, so a failover never waits. */
   private void mayReopen(StateView view, ChunkHandle handle) {
     view.chunk(handle)
-        .ifPresent(
-            chunk -> {
-              if (chunk.isSealed()) {
-                view.references().of(chunk).forEach(one -> modifies(view, one.file()));
-              } else {
-                files.add(chunk.spec().file());
-              }
-            });
+        .ifPresent(chunk -> {
+          if (chunk.isSealed()) {
+            view.references().of(chunk).forEach(one -> modifies(view, one.file()));
+          } else {
+            files.add(chunk.spec().file());
+          }
+        });
   }
 }

@@ -116,10 +116,9 @@ public final class ClientListing {
   public Clients.Details details(ClientKey key) {
     Client client =
         find(key)
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.NOT_FOUND, "no client " + key, "see 'leasefs client ls'"));
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.NOT_FOUND, "no client " + key, "see 'leasefs client ls'"));
     List<Holding> holdings = new ArrayList<>();
     for (SessionId session : client.writers()) {
       logged.openFiles(session).stream()
@@ -231,13 +230,12 @@ public final class ClientListing {
   /** The names of the locks that it holds, without those that it waits for. */
   private Stream<String> heldLocks(Client client) {
     return client.lockers().stream()
-        .flatMap(
-            session ->
-                Stream.concat(
-                    view.locks().claimsOf(session).stream()
-                        .filter(claim -> claim.token() != 0)
-                        .map(LockTable.Claim::name),
-                    view.locks().ranges().namesOf(session).stream()));
+        .flatMap(session ->
+            Stream.concat(
+                view.locks().claimsOf(session).stream()
+                    .filter(claim -> claim.token() != 0)
+                    .map(LockTable.Claim::name),
+                view.locks().ranges().namesOf(session).stream()));
   }
 
   private Holding lock(String name) {

@@ -47,13 +47,12 @@ public final class FileHolders {
     access.check(path, 0);
     leases
         .delegationOf(view.canonical(path))
-        .ifPresent(
-            held ->
-                add(
-                    Kind.DELEGATION,
-                    access.knownNames(List.of(path), false).shown(held.directory()).text(),
-                    held.session().session(),
-                    Optional.of(ClientKey.of(held.session().client()))));
+        .ifPresent(held ->
+            add(
+                Kind.DELEGATION,
+                access.knownNames(List.of(path), false).shown(held.directory()).text(),
+                held.session().session(),
+                Optional.of(ClientKey.of(held.session().client()))));
     if (view.exists(path)) {
       FileId file = view.lookUp(path);
       view.file(file).ifPresent(entry -> addWriters(entry, path));

@@ -68,10 +68,9 @@ public record ClockVote(List<Reading> readings, int awaited) {
     readings.stream()
         .filter(reading -> !reading.agreesWith(reference))
         .limit(MAX_NAMED)
-        .forEach(
-            reading ->
-                problems.add(
-                    wrong(reading, reference, majority.isPresent() ? "most servers" : leader)));
+        .forEach(reading ->
+            problems.add(
+                wrong(reading, reference, majority.isPresent() ? "most servers" : leader)));
     return problems;
   }
 

@@ -167,13 +167,12 @@ public final class FullReports {
 
   private void requestLater(ServerId server, Progress report) {
     report.requested = false;
-    background.execute(
-        () -> {
-          if (active.get(server) == report) {
-            report.requested = true;
-            report.requestedNanos = clock.nanos();
-            whenRequested.accept(server);
-          }
-        });
+    background.execute(() -> {
+      if (active.get(server) == report) {
+        report.requested = true;
+        report.requestedNanos = clock.nanos();
+        whenRequested.accept(server);
+      }
+    });
   }
 }

@@ -32,9 +32,8 @@ public final class MaintenanceTimers {
     deadlines
         .entrySet()
         .removeIf(known -> !known.getValue().window().equals(logged.get(known.getKey())));
-    logged.forEach(
-        (server, window) ->
-            deadlines.putIfAbsent(server, deadline(window, window.startMillis(), now)));
+    logged.forEach((server, window) ->
+        deadlines.putIfAbsent(server, deadline(window, window.startMillis(), now)));
   }
 
   /** Measures the windows of earlier terms again, once, by the time of most servers. */

@@ -145,9 +145,8 @@ public final class SlowServers {
     medianRate = rates.length == 0 ? 0 : rates[rates.length / 2];
     slow.keySet().retainAll(live);
     slow.values()
-        .removeIf(
-            was ->
-                now - was.nanos >= SLOW_NANOS || was.bytesPerSecond * NORMAL_FACTOR >= medianRate);
+        .removeIf(was ->
+            now - was.nanos >= SLOW_NANOS || was.bytesPerSecond * NORMAL_FACTOR >= medianRate);
     for (History one : histories.values()) {
       one.evidence.removeIf(
           old -> now - old.rate.nanos > EVIDENCE_NANOS || slow.containsKey(old.partner));
@@ -163,11 +162,10 @@ public final class SlowServers {
         histories.entrySet().stream()
             .filter(one -> isSlow(one.getValue()))
             .max(Comparator.comparingInt(one -> one.getValue().partners()));
-    worst.ifPresent(
-        one -> {
-          slow.put(one.getKey(), new Rate(one.getValue().slowRate(), now));
-          histories.put(one.getKey(), new History());
-        });
+    worst.ifPresent(one -> {
+      slow.put(one.getKey(), new Rate(one.getValue().slowRate(), now));
+      histories.put(one.getKey(), new History());
+    });
     return worst.map(Map.Entry::getKey);
   }
 

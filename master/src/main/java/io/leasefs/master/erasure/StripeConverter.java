@@ -267,11 +267,9 @@ public final class StripeConverter {
   private Optional<ChunkEntry> ready(Cold cold) {
     long wallMillis = clock.wallMillis();
     return metadata
-        .read(
-            view ->
-                view.chunk(cold.chunk())
-                    .filter(
-                        chunk -> isDue(view.erasurePolicies(), chunk, cold.scheme(), wallMillis)))
+        .read(view ->
+            view.chunk(cold.chunk())
+                .filter(chunk -> isDue(view.erasurePolicies(), chunk, cold.scheme(), wallMillis)))
         .filter(chunk -> chunk.isShareable() && chunk.lease().isEmpty())
         .filter(chunk -> chunk.loggedLength().orElseThrow() == cold.lengthBytes())
         .filter(chunk -> health.isHealthy(chunk, replicas.of(cold.chunk())))
@@ -301,15 +299,14 @@ public final class StripeConverter {
         .forEach(chunk -> window.put(chunk.handle(), chunk));
     List<AddStripe.Replica> data = new ArrayList<>();
     StripePlanner.plan(scheme, window.values().stream().map(this::describe).toList(), placer::rack)
-        .forEach(
-            (server, chunk) -> {
-              ChunkEntry entry = Objects.requireNonNull(window.get(chunk.handle()));
-              data.add(
-                  new AddStripe.Replica(
-                      chunk.handle(),
-                      entry.seal().orElseThrow(),
-                      entry.active().memberAt(server).orElseThrow()));
-            });
+        .forEach((server, chunk) -> {
+          ChunkEntry entry = Objects.requireNonNull(window.get(chunk.handle()));
+          data.add(
+              new AddStripe.Replica(
+                  chunk.handle(),
+                  entry.seal().orElseThrow(),
+                  entry.active().memberAt(server).orElseThrow()));
+        });
     if (!data.isEmpty()) {
       // The encoders verify all of the parity by decoding the first chunk from it.
       data.sort(Comparator.comparingLong(replica -> -replica.seal().lengthBytes()));

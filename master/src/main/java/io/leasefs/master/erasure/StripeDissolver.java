@@ -288,14 +288,13 @@ final class StripeDissolver {
   private boolean isGone(ChunkEntry chunk) {
     long now = clock.nanos();
     return chunk.active().members().stream()
-        .allMatch(
-            member ->
-                switch (health.of(chunk, member, now)) {
-                  case GOOD, DRAINING, AWAY, REPAIRING -> false;
-                  case LOST -> servers.status(member.server()).isDraining();
-                  case DAMAGED -> !awaitsDisk(member.server());
-                  case CORRUPT, BEHIND -> true;
-                });
+        .allMatch(member ->
+            switch (health.of(chunk, member, now)) {
+              case GOOD, DRAINING, AWAY, REPAIRING -> false;
+              case LOST -> servers.status(member.server()).isDraining();
+              case DAMAGED -> !awaitsDisk(member.server());
+              case CORRUPT, BEHIND -> true;
+            });
   }
 
   /** Any disk counts, because a replica may have moved since the log recorded its disk. */
@@ -311,10 +310,9 @@ final class StripeDissolver {
   }
 
   private boolean isWanted(Stripe stripe) {
-    return metadata.read(
-        view ->
-            view.stripes().members(stripe.id()).stream()
-                .allMatch(chunk -> view.erasurePolicies().allow(chunk, stripe.scheme())));
+    return metadata.read(view ->
+        view.stripes().members(stripe.id()).stream()
+            .allMatch(chunk -> view.erasurePolicies().allow(chunk, stripe.scheme())));
   }
 
   /** A restore adopts replicas wherever they are. */

@@ -205,19 +205,18 @@ final class StripeEncoder {
       return;
     }
     List<AddStripe.Replica> replicas = new ArrayList<>(encoding.data);
-    encoding.parity.forEach(
-        (handle, member) -> {
-          Optional<ChunkSeal> stored = reportedSeal(handle, member);
-          stored.ifPresent(seal -> replicas.add(new AddStripe.Replica(handle, seal, member)));
-          outbox.replace(
-              handle,
-              Outbox.Slot.COPY,
-              stored.isPresent()
-                  ? Map.of()
-                  : Map.of(
-                      member.server(),
-                      copyPolicy.inBackground(command(encoding, sources, handle, member))));
-        });
+    encoding.parity.forEach((handle, member) -> {
+      Optional<ChunkSeal> stored = reportedSeal(handle, member);
+      stored.ifPresent(seal -> replicas.add(new AddStripe.Replica(handle, seal, member)));
+      outbox.replace(
+          handle,
+          Outbox.Slot.COPY,
+          stored.isPresent()
+              ? Map.of()
+              : Map.of(
+                  member.server(),
+                  copyPolicy.inBackground(command(encoding, sources, handle, member))));
+    });
     if (replicas.size() == encoding.scheme.width()) {
       commit(encoding, replicas);
     }
@@ -257,9 +256,8 @@ final class StripeEncoder {
   private Optional<ChunkSeal> reportedSeal(ChunkHandle chunk, Member member) {
     return replicas
         .find(chunk, member.server())
-        .filter(
-            report ->
-                report.replica().equals(member.replica()) && report.state() == ReplicaState.SEALED)
+        .filter(report ->
+            report.replica().equals(member.replica()) && report.state() == ReplicaState.SEALED)
         .flatMap(ReplicaReport::seal);
   }
 

@@ -82,24 +82,22 @@ public final class OrphanCollector {
   public void updateQuarantine(
       ChunkHandle chunk, @Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
     Set<ServerId> servers = new TreeSet<>();
-    reports.forEach(
-        (server, report) -> {
-          if (quarantineReason(entry, server, report).isPresent()) {
-            servers.add(server);
-          }
-        });
+    reports.forEach((server, report) -> {
+      if (quarantineReason(entry, server, report).isPresent()) {
+        servers.add(server);
+      }
+    });
     quarantine.set(chunk, servers, clock.nanos());
   }
 
   /** Asks for the deletion of each replica of the chunk that the log does not list. */
   public void collect(@Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
-    reports.forEach(
-        (server, report) -> {
-          if (servers.status(server).isResponsive()) {
-            reasonToDelete(entry, server, report)
-                .ifPresent(reason -> gate.delete(reason, entry, server, report));
-          }
-        });
+    reports.forEach((server, report) -> {
+      if (servers.status(server).isResponsive()) {
+        reasonToDelete(entry, server, report)
+            .ifPresent(reason -> gate.delete(reason, entry, server, report));
+      }
+    });
   }
 
   /** Notes that this leader purged the chunk, so its replicas need no quarantine. */
@@ -196,15 +194,14 @@ public final class OrphanCollector {
       return Disposal.PURGED;
     }
     // One read: a small chunk is stored before it is logged, and may be logged at any moment.
-    return metadata.read(
-        view ->
-            view.chunk(chunk).isPresent()
-                ? Disposal.WAIT
-                : switch (view.reservation(chunk, server)) {
-                  case ACTIVE -> Disposal.WAIT;
-                  case ENDED -> Disposal.ABANDONED;
-                  case NONE -> Disposal.QUARANTINE;
-                });
+    return metadata.read(view ->
+        view.chunk(chunk).isPresent()
+            ? Disposal.WAIT
+            : switch (view.reservation(chunk, server)) {
+              case ACTIVE -> Disposal.WAIT;
+              case ENDED -> Disposal.ABANDONED;
+              case NONE -> Disposal.QUARANTINE;
+            });
   }
 
   private Optional<QuarantineReason> quarantineReason(
@@ -234,18 +231,17 @@ public final class OrphanCollector {
 
   private Optional<QuarantinedCopy> describe(CopyName name, ReplicaReport report) {
     return quarantineReason(metadata.chunk(name.chunk()), name.server(), report)
-        .map(
-            reason ->
-                new QuarantinedCopy(
-                    name,
-                    report.replica(),
-                    report.spec().file(),
-                    report.state(),
-                    facts.highest(name.server(), report),
-                    report.lengthBytes(),
-                    reason,
-                    reason == QuarantineReason.UNKNOWN
-                        ? quarantineLeftNanos(name.server(), name.chunk())
-                        : -1));
+        .map(reason ->
+            new QuarantinedCopy(
+                name,
+                report.replica(),
+                report.spec().file(),
+                report.state(),
+                facts.highest(name.server(), report),
+                report.lengthBytes(),
+                reason,
+                reason == QuarantineReason.UNKNOWN
+                    ? quarantineLeftNanos(name.server(), name.chunk())
+                    : -1));
   }
 }

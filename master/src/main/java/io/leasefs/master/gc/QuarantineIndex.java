@@ -21,12 +21,11 @@ final class QuarantineIndex {
   /** Sets the servers whose replica of the chunk is in quarantine. */
   void set(ChunkHandle chunk, Set<ServerId> servers, long now) {
     if (chunks.contains(chunk)) {
-      byServer.forEach(
-          (server, since) -> {
-            if (!servers.contains(server)) {
-              since.remove(chunk.value());
-            }
-          });
+      byServer.forEach((server, since) -> {
+        if (!servers.contains(server)) {
+          since.remove(chunk.value());
+        }
+      });
       byServer.values().removeIf(Map::isEmpty);
     }
     chunks.set(chunk, !servers.isEmpty());
@@ -59,9 +58,8 @@ final class QuarantineIndex {
       next = byServer.higherEntry(server);
     }
     return Optional.ofNullable(next)
-        .map(
-            first ->
-                new CopyName(first.getKey(), new ChunkHandle(first.getValue().firstLongKey())));
+        .map(first ->
+            new CopyName(first.getKey(), new ChunkHandle(first.getValue().firstLongKey())));
   }
 
   long size() {

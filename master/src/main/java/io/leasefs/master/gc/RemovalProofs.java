@@ -280,17 +280,16 @@ public final class RemovalProofs {
   // ---------------------------------------------------------------- chunks that the log lacks
 
   private Verdict ofUnknownChunk(Removal.OfUnknownChunk one) {
-    return metadata.read(
-        view -> {
-          boolean absent = view.chunk(one.chunk()).isEmpty();
-          return switch (one.reason()) {
-            case PURGED, OPERATOR -> refuseUnless(absent);
-            case ABANDONED -> refuseUnless(absent && !isReserved(view, one));
-            case QUARANTINE_EXPIRED, UNKNOWN_BLOCKS_DRAIN ->
-                waitUnless(absent && !isReserved(view, one) && knowsHistory(view, one.chunk()));
-            default -> REFUSED;
-          };
-        });
+    return metadata.read(view -> {
+      boolean absent = view.chunk(one.chunk()).isEmpty();
+      return switch (one.reason()) {
+        case PURGED, OPERATOR -> refuseUnless(absent);
+        case ABANDONED -> refuseUnless(absent && !isReserved(view, one));
+        case QUARANTINE_EXPIRED, UNKNOWN_BLOCKS_DRAIN ->
+            waitUnless(absent && !isReserved(view, one) && knowsHistory(view, one.chunk()));
+        default -> REFUSED;
+      };
+    });
   }
 
   /** A small chunk is stored before it is logged. */
@@ -322,11 +321,10 @@ public final class RemovalProofs {
   /** Every data chunk that a file has must be fully replicated. */
   private Verdict ofStripe(Removal.OfStripe removal) {
     List<ChunkEntry> live =
-        metadata.read(
-            view ->
-                view.stripes().members(removal.chunk()).stream()
-                    .filter(member -> view.stripes().liveFile(member).isPresent())
-                    .toList());
+        metadata.read(view ->
+            view.stripes().members(removal.chunk()).stream()
+                .filter(member -> view.stripes().liveFile(member).isPresent())
+                .toList());
     if (!live.isEmpty() && !removal.stripe().dissolving()) {
       return REFUSED;
     }

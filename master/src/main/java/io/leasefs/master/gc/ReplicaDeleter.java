@@ -162,16 +162,15 @@ public final class ReplicaDeleter {
 
   /** Withdraws commands that were not confirmed in time. */
   public void expire(long now) {
-    windows.forEach(
-        (server, window) -> {
-          while (!window.inFlight.isEmpty()
-              && now - window.inFlight.firstEntry().getValue() >= TIMEOUT_NANOS) {
-            ChunkHandle chunk = window.inFlight.firstEntry().getKey();
-            freeSlot(window, chunk);
-            outbox.drop(server, chunk, Outbox.Slot.DELETE);
-            chunkUpdates.announce(chunk);
-          }
-        });
+    windows.forEach((server, window) -> {
+      while (!window.inFlight.isEmpty()
+          && now - window.inFlight.firstEntry().getValue() >= TIMEOUT_NANOS) {
+        ChunkHandle chunk = window.inFlight.firstEntry().getKey();
+        freeSlot(window, chunk);
+        outbox.drop(server, chunk, Outbox.Slot.DELETE);
+        chunkUpdates.announce(chunk);
+      }
+    });
     windows.values().removeIf(window -> window.inFlight.isEmpty() && window.waiting.isEmpty());
   }
 

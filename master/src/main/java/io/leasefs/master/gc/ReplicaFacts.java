@@ -126,10 +126,8 @@ public final class ReplicaFacts {
   public boolean isReportedBad(ChunkEntry entry, Member member) {
     return replicas
         .find(entry.handle(), member.server())
-        .filter(
-            report ->
-                !report.replica().equals(member.replica())
-                    || report.state() == ReplicaState.DAMAGED)
+        .filter(report ->
+            !report.replica().equals(member.replica()) || report.state() == ReplicaState.DAMAGED)
         .isPresent();
   }
 

@@ -117,22 +117,20 @@ public final class ReplicaVerifier {
 
   /** Called once a second. */
   public void expire(long now) {
-    windows.forEach(
-        (server, window) -> {
-          window.finished.values().removeIf(attempt -> now >= attempt.endNanos());
-          for (var one : new LinkedHashMap<>(window.running).entrySet()) {
-            if (now >= one.getValue().endNanos()) {
-              finish(server, one.getKey(), one.getValue().replica(), Result.FAILED);
-            }
-          }
-        });
+    windows.forEach((server, window) -> {
+      window.finished.values().removeIf(attempt -> now >= attempt.endNanos());
+      for (var one : new LinkedHashMap<>(window.running).entrySet()) {
+        if (now >= one.getValue().endNanos()) {
+          finish(server, one.getKey(), one.getValue().replica(), Result.FAILED);
+        }
+      }
+    });
     windows
         .values()
-        .removeIf(
-            window ->
-                window.running.isEmpty()
-                    && window.finished.isEmpty()
-                    && window.urgent.isEmpty()
-                    && window.waiting.isEmpty());
+        .removeIf(window ->
+            window.running.isEmpty()
+                && window.finished.isEmpty()
+                && window.urgent.isEmpty()
+                && window.waiting.isEmpty());
   }
 }

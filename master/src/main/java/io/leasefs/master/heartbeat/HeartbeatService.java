@@ -130,12 +130,11 @@ public final class HeartbeatService {
 
   /** Adopts the open streams. Requests received in earlier terms renew nothing. */
   public void start() {
-    streams.forEach(
-        (server, stream) -> {
-          stream.newest = null;
-          stream.backed = null;
-          registry.connected(server);
-        });
+    streams.forEach((server, stream) -> {
+      stream.newest = null;
+      stream.backed = null;
+      registry.connected(server);
+    });
   }
 
   void closed(Stream stream) {
@@ -171,12 +170,11 @@ public final class HeartbeatService {
         return;
       }
       // Another master may have become leader and sent those entries.
-      log.afterBarrier(
-          (good, failure) -> {
-            if (good) {
-              received(stream, request, true);
-            }
-          });
+      log.afterBarrier((good, failure) -> {
+        if (good) {
+          received(stream, request, true);
+        }
+      });
       if (request.highestTerm() <= term.withGeneration()) {
         return;
       }
@@ -188,12 +186,11 @@ public final class HeartbeatService {
     }
     if (refused != Status.OK) {
       // A newer leader may know the session, and a wrong refusal would end its leases.
-      log.afterBarrier(
-          (good, failure) -> {
-            if (good) {
-              received(stream, request, true);
-            }
-          });
+      log.afterBarrier((good, failure) -> {
+        if (good) {
+          received(stream, request, true);
+        }
+      });
       return;
     }
     ServerId id = request.server();
@@ -332,14 +329,13 @@ public final class HeartbeatService {
     barrierInFlight = true;
     Map<Stream, Request> backs = unbacked;
     unbacked = new LinkedHashMap<>();
-    log.afterBarrier(
-        (good, failure) -> {
-          barrierInFlight = false;
-          if (good) {
-            backs.forEach(this::backed);
-          }
-          pumpBarrier();
-        });
+    log.afterBarrier((good, failure) -> {
+      barrierInFlight = false;
+      if (good) {
+        backs.forEach(this::backed);
+      }
+      pumpBarrier();
+    });
   }
 
   private void answerServer(ServerId server) {

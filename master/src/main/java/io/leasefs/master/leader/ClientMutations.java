@@ -140,11 +140,10 @@ final class ClientMutations {
 
   private boolean repeatKnownResult(Attempt attempt) {
     Optional<OperationResult> known =
-        metadata.read(
-            view -> {
-              checkCaller(view, attempt.id, attempt.caller);
-              return view.result(attempt.id).or(() -> refusalOfEvicted(view, attempt.id));
-            });
+        metadata.read(view -> {
+          checkCaller(view, attempt.id, attempt.caller);
+          return view.result(attempt.id).or(() -> refusalOfEvicted(view, attempt.id));
+        });
     if (known.isEmpty()) {
       return false;
     }
@@ -211,15 +210,14 @@ final class ClientMutations {
       return false;
     }
     pending.add(attempt.request());
-    writePauses.await(
-        resumed -> {
-          pending.remove(attempt.request());
-          if (resumed) {
-            run(attempt, /* maySealFirst= */ true);
-          } else {
-            attempt.result.completeExceptionally(SnapshotGuard.paused());
-          }
-        });
+    writePauses.await(resumed -> {
+      pending.remove(attempt.request());
+      if (resumed) {
+        run(attempt, /* maySealFirst= */ true);
+      } else {
+        attempt.result.completeExceptionally(SnapshotGuard.paused());
+      }
+    });
     return true;
   }
 

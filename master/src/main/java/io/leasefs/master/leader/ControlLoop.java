@@ -113,16 +113,14 @@ public final class ControlLoop {
         (state, reply) -> {
           CompletableFuture<OperationResult> logged = new CompletableFuture<>();
           var _ =
-              logged.whenComplete(
-                  (result, failure) -> {
-                    if (failure != null) {
-                      reply.completeExceptionally(failure);
-                    } else {
-                      serve(
-                          (_, _) -> reply.complete(toReply.apply(state, result.valueOrThrow())),
-                          reply);
-                    }
-                  });
+              logged.whenComplete((result, failure) -> {
+                if (failure != null) {
+                  reply.completeExceptionally(failure);
+                } else {
+                  serve(
+                      (_, _) -> reply.complete(toReply.apply(state, result.valueOrThrow())), reply);
+                }
+              });
           state.mutations.mutate(id, caller, call -> operation.apply(state, call), logged);
         });
   }

@@ -49,8 +49,7 @@ final class ExpiredOpenings {
     return operation instanceof Operation.CopyTree copy
         ? Stream.of(copy.target())
         : ChangeRules.touches(operation).stream()
-            .flatMap(
-                touch ->
-                    touch instanceof Touch.OfPath named ? Stream.of(named.path()) : Stream.empty());
+            .flatMap(touch ->
+                touch instanceof Touch.OfPath named ? Stream.of(named.path()) : Stream.empty());
   }
 }

@@ -247,13 +247,10 @@ public final class FileEdits {
    */
   public Optional<LeaseFsException> copyFailureAt(FileId file, long offset) {
     return metadata
-        .read(
-            view ->
-                view.chunkAt(file, offset)
-                    .filter(
-                        chunk ->
-                            offset - view.fileOffset(file, chunk.index())
-                                < chunk.loggedLength().orElse(0)))
+        .read(view ->
+            view.chunkAt(file, offset)
+                .filter(chunk ->
+                    offset - view.fileOffset(file, chunk.index()) < chunk.loggedLength().orElse(0)))
         .flatMap(this::copyFailure);
   }
 
@@ -268,14 +265,12 @@ public final class FileEdits {
 
   /** The chunk of which a truncation keeps only a part. */
   private Optional<ChunkEntry> shortenedChunk(FileId file, long length) {
-    return metadata.read(
-        view ->
-            view.chunkAt(file, length)
-                .filter(
-                    chunk -> {
-                      long kept = length - view.fileOffset(file, chunk.index());
-                      return !chunk.isHole() && kept > 0 && kept < chunk.loggedLength().orElse(0);
-                    }));
+    return metadata.read(view ->
+        view.chunkAt(file, length)
+            .filter(chunk -> {
+              long kept = length - view.fileOffset(file, chunk.index());
+              return !chunk.isHole() && kept > 0 && kept < chunk.loggedLength().orElse(0);
+            }));
   }
 
   /**

@@ -28,14 +28,13 @@ final class LookupGate {
     long askedAt = clock.nanos();
     long askedAtWall = clock.wallMillis();
     return log.barrier()
-        .thenAccept(
-            confirmed -> {
-              OperationLog.Role role = leadership.role();
-              if (role.term() != confirmed.term() || !role.ready()) {
-                throw leadership.notServing();
-              }
-              lease = new LeaderLease(confirmed.term(), askedAt, askedAtWall);
-            });
+        .thenAccept(confirmed -> {
+          OperationLog.Role role = leadership.role();
+          if (role.term() != confirmed.term() || !role.ready()) {
+            throw leadership.notServing();
+          }
+          lease = new LeaderLease(confirmed.term(), askedAt, askedAtWall);
+        });
   }
 
   /** Whether the lease is valid. A lease that is in use is renewed before it ends. */

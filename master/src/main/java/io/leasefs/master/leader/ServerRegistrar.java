@@ -126,17 +126,16 @@ final class ServerRegistrar {
     }
     recordLogPosition(request);
     if (term.witnessOfLostEntries().isPresent()) {
-      log.afterBarrier(
-          (leading, failure) -> {
-            if (leading) {
-              detectRollback.run();
-            }
-            if (!leading || !term.serving()) {
-              answer.completeExceptionally(failure != null ? failure : term.notServing());
-            } else {
-              logRegistration(request, answer, cluster);
-            }
-          });
+      log.afterBarrier((leading, failure) -> {
+        if (leading) {
+          detectRollback.run();
+        }
+        if (!leading || !term.serving()) {
+          answer.completeExceptionally(failure != null ? failure : term.notServing());
+        } else {
+          logRegistration(request, answer, cluster);
+        }
+      });
       return;
     }
     logRegistration(request, answer, cluster);
@@ -221,11 +220,10 @@ final class ServerRegistrar {
     Optional<SessionId> older = servers.session(operation.server());
     List<ChunkHandle> held =
         older.stream()
-            .flatMap(
-                id ->
-                    Stream.concat(
-                        leaseTable.leasesOf(id).stream().map(LeaseTable.Lease::chunk),
-                        reconfigurator.inheritedLeasesOf(id).stream()))
+            .flatMap(id ->
+                Stream.concat(
+                    leaseTable.leasesOf(id).stream().map(LeaseTable.Lease::chunk),
+                    reconfigurator.inheritedLeasesOf(id).stream()))
             .distinct()
             .toList();
     registered(operation, session, older, held);

@@ -107,13 +107,12 @@ final class SessionMonitor {
     if (before != null && !session.equals(Optional.of(before))) {
       leaseTable.ended(before);
     }
-    session.ifPresent(
-        id -> {
-          leaseTable.open(id, settings.clientTtlNanos(), clock.nanos());
-          if (!metadata.read(view -> view.evicted().contains(ClientKey.of(client)))) {
-            leaseTable.heard(id, clock.nanos());
-          }
-        });
+    session.ifPresent(id -> {
+      leaseTable.open(id, settings.clientTtlNanos(), clock.nanos());
+      if (!metadata.read(view -> view.evicted().contains(ClientKey.of(client)))) {
+        leaseTable.heard(id, clock.nanos());
+      }
+    });
   }
 
   /** The time until a client's logged session expires. Starts timing it, if that is needed. */

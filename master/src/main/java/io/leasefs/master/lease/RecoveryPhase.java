@@ -200,11 +200,10 @@ final class RecoveryPhase {
   /** Whether a reachable member has promised as certain and has not failed since. */
   private boolean hasIntactMember(ChunkEntry chunk, Servers servers) {
     return chunk.active().members().stream()
-        .anyMatch(
-            member ->
-                replies.is(Certainty.CERTAIN, member, servers)
-                    && !replies.isDamaged(member.server())
-                    && servers.status(member.server()).mayServeAsSource());
+        .anyMatch(member ->
+            replies.is(Certainty.CERTAIN, member, servers)
+                && !replies.isDamaged(member.server())
+                && servers.status(member.server()).mayServeAsSource());
   }
 
   /** Whether a reachable member could replace the seed, and neither was reported as failed. */
@@ -212,11 +211,10 @@ final class RecoveryPhase {
     return !replies.blamed().contains(seed.server())
         && chunk.active().members().stream()
             .map(Member::server)
-            .anyMatch(
-                member ->
-                    !member.equals(seed.server())
-                        && awaited.contains(member)
-                        && !replies.blamed().contains(member));
+            .anyMatch(member ->
+                !member.equals(seed.server())
+                    && awaited.contains(member)
+                    && !replies.blamed().contains(member));
   }
 
   private boolean isSeed(Participant participant) {

@@ -145,15 +145,14 @@ final class SealPhase {
       ServerId server = member.server();
       if (!chunk.isReplaced(member)) {
         Set<Trait> traits = EnumSet.allOf(Trait.class);
-        traits.removeIf(
-            trait ->
-                !switch (trait) {
-                  case DEAD -> servers.incarnation(server).isEmpty();
-                  case UNREACHABLE -> isUnreachable(server, servers);
-                  case DRAINING -> isDraining(server, servers);
-                  case GIVEN_UP -> givenUp.test(server);
-                  case BLAMED -> replies.blamed().contains(server);
-                });
+        traits.removeIf(trait ->
+            !switch (trait) {
+              case DEAD -> servers.incarnation(server).isEmpty();
+              case UNREACHABLE -> isUnreachable(server, servers);
+              case DRAINING -> isDraining(server, servers);
+              case GIVEN_UP -> givenUp.test(server);
+              case BLAMED -> replies.blamed().contains(server);
+            });
         Optional<SealAnswer> promise =
             Optional.ofNullable(replies.current(member, servers)).map(Promise::answer);
         candidates.add(

@@ -56,11 +56,10 @@ final class LockEvents {
   private void granted(LockTable.Claim claim) {
     SessionId session = claim.id().session();
     ClientLeaseEvents.Holder holder =
-        metadata.read(
-            view ->
-                new ClientLeaseEvents.Holder(
-                    view.locks().session(session).map(LockTable.Session::owner).orElse(""),
-                    view.locks().clientOf(session)));
+        metadata.read(view ->
+            new ClientLeaseEvents.Holder(
+                view.locks().session(session).map(LockTable.Session::owner).orElse(""),
+                view.locks().clientOf(session)));
     if (leaseEvents.granted(EventKind.LOCK_GRANTED, subject(claim), holder)) {
       followed.put(claim.name(), claim);
     }

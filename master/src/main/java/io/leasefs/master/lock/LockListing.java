@@ -16,15 +16,14 @@ import java.util.function.ToLongFunction;
 public record LockListing(StateView view, ToLongFunction<SessionId> remainingNanos) {
   public List<ClientLease> locks(String after) {
     return view.locks().holders(after, ClientLease.PAGE).stream()
-        .map(
-            claim ->
-                row(
-                    Kind.LOCK,
-                    claim.name(),
-                    Optional.empty(),
-                    claim.id().session(),
-                    1,
-                    view.locks().waiters(claim.name()) > 0 ? State.WANTED : State.HELD))
+        .map(claim ->
+            row(
+                Kind.LOCK,
+                claim.name(),
+                Optional.empty(),
+                claim.id().session(),
+                1,
+                view.locks().waiters(claim.name()) > 0 ? State.WANTED : State.HELD))
         .toList();
   }
 
@@ -39,9 +38,8 @@ public record LockListing(StateView view, ToLongFunction<SessionId> remainingNan
       view.locks()
           .ranges()
           .countsBySession(name)
-          .forEach(
-              (session, count) ->
-                  rows.add(row(Kind.RANGE_LOCK, name, file, session, count, State.HELD)));
+          .forEach((session, count) ->
+              rows.add(row(Kind.RANGE_LOCK, name, file, session, count, State.HELD)));
     }
     return rows;
   }

@@ -144,11 +144,10 @@ public final class LockManager {
       CompletableFuture<SessionId> reply) {
     LockLimits.checkOwner(owner);
     LockLimits.checkTtl(Duration.ofNanos(ttlNanos));
-    metadata.read(
-        view -> {
-          view.identities().checkRoom(IdentityTable.SessionKind.LOCK, caller);
-          return true;
-        });
+    metadata.read(view -> {
+      view.identities().checkRoom(IdentityTable.SessionKind.LOCK, caller);
+      return true;
+    });
     checkNotEvicted(client, ErrorCode.FENCED);
     requireRoom(read(LockTable::sessionCount), MAX_SESSIONS, "lock sessions");
     log.propose(
@@ -261,10 +260,9 @@ public final class LockManager {
     LockLimits.checkName(name);
     read(locks -> locks.holder(name))
         .map(holder -> holder.id().session())
-        .ifPresent(
-            session -> {
-              var _ = reply.thenRun(() -> forgetIfEnded(session));
-            });
+        .ifPresent(session -> {
+          var _ = reply.thenRun(() -> forgetIfEnded(session));
+        });
     log(new LockUpdate.Revoke(name, token), reply);
   }
 

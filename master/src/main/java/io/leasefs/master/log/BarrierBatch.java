@@ -48,22 +48,21 @@ public final class BarrierBatch {
   private void send(CompletableFuture<Committed> waiting) {
     var _ =
         begin()
-            .whenComplete(
-                (committed, failure) -> {
-                  CompletableFuture<Committed> following;
-                  synchronized (this) {
-                    following = next;
-                    next = null;
-                    inFlight = following != null;
-                  }
-                  if (following != null) {
-                    send(following);
-                  }
-                  if (failure != null) {
-                    waiting.completeExceptionally(failure);
-                  } else {
-                    waiting.complete(committed);
-                  }
-                });
+            .whenComplete((committed, failure) -> {
+              CompletableFuture<Committed> following;
+              synchronized (this) {
+                following = next;
+                next = null;
+                inFlight = following != null;
+              }
+              if (following != null) {
+                send(following);
+              }
+              if (failure != null) {
+                waiting.completeExceptionally(failure);
+              } else {
+                waiting.complete(committed);
+              }
+            });
   }
 }

@@ -47,12 +47,11 @@ final class StripeOperationCodec {
         from.getTerm(),
         ErasureCodec.toModel(from.getScheme()),
         from.getReplicasList().stream()
-            .map(
-                one ->
-                    new Operation.AddStripe.Replica(
-                        new ChunkHandle(one.getChunk()),
-                        ProtoCodec.toModel(one.getSeal()),
-                        ProtoCodec.toModel(one.getMember())))
+            .map(one ->
+                new Operation.AddStripe.Replica(
+                    new ChunkHandle(one.getChunk()),
+                    ProtoCodec.toModel(one.getSeal()),
+                    ProtoCodec.toModel(one.getMember())))
             .toList());
   }
 }

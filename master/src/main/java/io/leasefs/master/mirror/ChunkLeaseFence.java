@@ -63,12 +63,11 @@ public final class ChunkLeaseFence {
             ? leaseTable.unconfirmedLeasesOf(session)
             : leaseTable.leasesOf(session);
     List<ChunkHandle> forbidden =
-        metadata.read(
-            view ->
-                leases.stream()
-                    .filter(lease -> isForbidden(view, lease, stopped))
-                    .map(LeaseTable.Lease::chunk)
-                    .toList());
+        metadata.read(view ->
+            leases.stream()
+                .filter(lease -> isForbidden(view, lease, stopped))
+                .map(LeaseTable.Lease::chunk)
+                .toList());
     if (forbidden.isEmpty()) {
       checked.put(server, session);
     }
@@ -86,10 +85,9 @@ public final class ChunkLeaseFence {
     ChunkEntry chunk = view.chunkOrSpare(lease.chunk()).orElse(null);
     return chunk != null
         && stopped.stream()
-            .anyMatch(
-                mirror ->
-                    view.mirrors().contains(mirror, chunk.spec().file())
-                        && !onlyTrims(chunk, lease, mirror));
+            .anyMatch(mirror ->
+                view.mirrors().contains(mirror, chunk.spec().file())
+                    && !onlyTrims(chunk, lease, mirror));
   }
 
   /**

@@ -41,16 +41,12 @@ public final class SpreadPlacement implements PlacementPolicy {
     while (chosen.size() < count && !rest.isEmpty()) {
       RackSizes weights = replicasOnRack.size() < 2 ? RackSizes.EQUAL : sizes;
       Comparator<Candidate> bestFirst =
-          Comparator.comparingInt(
-                  (Candidate one) ->
-                      weights.crowding(
-                          one.rack(), replicasOnRack.getOrDefault(one.rack(), 0) + 1, replication))
+          Comparator.comparingInt((Candidate one) ->
+                  weights.crowding(
+                      one.rack(), replicasOnRack.getOrDefault(one.rack(), 0) + 1, replication))
               .thenComparing(Candidate::slow)
-              .thenComparingInt(
-                  one ->
-                      chosen.isEmpty() && costs.mayPrefer(one)
-                          ? one.distance()
-                          : Locality.ELSEWHERE)
+              .thenComparingInt(one ->
+                  chosen.isEmpty() && costs.mayPrefer(one) ? one.distance() : Locality.ELSEWHERE)
               .thenComparingDouble(costs::of)
               .thenComparingLong(one -> mix(one.server().hashCode(), salt));
       Candidate next = Collections.min(rest, bestFirst);

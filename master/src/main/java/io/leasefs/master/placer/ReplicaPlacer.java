@@ -177,10 +177,9 @@ public final class ReplicaPlacer {
    */
   private boolean hasUnfinishedDrain(ServerId server) {
     return servers.status(server).mayStoreWritesDespiteDrain()
-        && metadata.read(
-            view ->
-                view.chunkCountAt(server) > 0
-                    && view.featureLevel().has(Feature.COMMITS_DURING_DRAINS));
+        && metadata.read(view ->
+            view.chunkCountAt(server) > 0
+                && view.featureLevel().has(Feature.COMMITS_DURING_DRAINS));
   }
 
   /**

@@ -133,12 +133,11 @@ public final class ChunkLeases {
           .read(view -> view.spare(chunk).filter(spare -> !view.isAwaited(spare)))
           .map(Spare::lease)
           .filter(lease -> !lease.revoked())
-          .ifPresent(
-              lease ->
-                  proposals.propose(
-                      chunk,
-                      new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
-                      () -> {}));
+          .ifPresent(lease ->
+              proposals.propose(
+                  chunk,
+                  new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
+                  () -> {}));
     }
   }
 
@@ -160,13 +159,12 @@ public final class ChunkLeases {
     if (spares.remove(entry.handle())) {
       entry
           .lease()
-          .ifPresent(
-              lease ->
-                  event(
-                      EventKind.LEASE_GRANTED,
-                      entry.handle(),
-                      lease,
-                      Map.of("token", Long.toString(lease.token()), "spare", "true")));
+          .ifPresent(lease ->
+              event(
+                  EventKind.LEASE_GRANTED,
+                  entry.handle(),
+                  lease,
+                  Map.of("token", Long.toString(lease.token()), "spare", "true")));
     }
     mirror(entry, byPredecessor);
   }

@@ -105,11 +105,10 @@ public final class ChunkOpener {
   private boolean mayReopen(ChunkEntry entry) {
     return !metadata.isImmutable(entry)
         && !writePauses.delays(entry.spec().file())
-        && metadata.read(
-            view ->
-                view.file(entry.spec().file())
-                    .filter(file -> file.chunks().getLast().equals(entry.handle()))
-                    .isPresent());
+        && metadata.read(view ->
+            view.file(entry.spec().file())
+                .filter(file -> file.chunks().getLast().equals(entry.handle()))
+                .isPresent());
   }
 
   private void fence(ChunkHandle chunk, long token, long until, Consumer<Boolean> then) {

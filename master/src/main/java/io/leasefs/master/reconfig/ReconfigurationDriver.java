@@ -217,12 +217,11 @@ public final class ReconfigurationDriver {
     entry
         .lease()
         .map(lease -> servers.find(lease.server()))
-        .ifPresent(
-            primary ->
-                fields.putAll(
-                    servers.status(primary).isResponsive()
-                        ? Map.of("primaryReachable", "true")
-                        : primary.silence(now)));
+        .ifPresent(primary ->
+            fields.putAll(
+                servers.status(primary).isResponsive()
+                    ? Map.of("primaryReachable", "true")
+                    : primary.silence(now)));
     return fields;
   }
 
@@ -418,9 +417,8 @@ public final class ReconfigurationDriver {
     Reconfiguration reconfiguration = moving.get(entry.handle());
     return reconfiguration != null
         && entry.active().members().stream()
-            .anyMatch(
-                member ->
-                    reconfiguration.lacks(member, servers) && !reconfiguration.needsCopy(member));
+            .anyMatch(member ->
+                reconfiguration.lacks(member, servers) && !reconfiguration.needsCopy(member));
   }
 
   /** Time that working replicas needed to catch up does not count, however slow they were. */
@@ -574,10 +572,9 @@ public final class ReconfigurationDriver {
       boolean bad =
           replicas
               .find(entry.handle(), member.server())
-              .map(
-                  report ->
-                      !report.replica().equals(member.replica())
-                          || report.state() == ReplicaState.DAMAGED)
+              .map(report ->
+                  !report.replica().equals(member.replica())
+                      || report.state() == ReplicaState.DAMAGED)
               .orElseGet(() -> restored.isRestored(entry) && hasReported(member.server()));
       if (!bad && servers.status(member.server()).isResponsive()) {
         available++;

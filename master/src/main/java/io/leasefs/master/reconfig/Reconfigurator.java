@@ -121,16 +121,15 @@ public final class Reconfigurator {
   /** Begins to adopt the leases and pending reconfigurations of earlier terms. */
   public void start() {
     List<ChunkHandle> pending =
-        metadata.read(
-            view -> {
-              for (ChunkHandle chunk : view.spares()) {
-                inherited.put(view.spare(chunk).orElseThrow().lease().session(), chunk);
-              }
-              for (ServerEntry server : view.servers()) {
-                server.session().ifPresent(id -> inherited.putAll(id, view.leasesOf(id)));
-              }
-              return view.pendingReconfigurations();
-            });
+        metadata.read(view -> {
+          for (ChunkHandle chunk : view.spares()) {
+            inherited.put(view.spare(chunk).orElseThrow().lease().session(), chunk);
+          }
+          for (ServerEntry server : view.servers()) {
+            server.session().ifPresent(id -> inherited.putAll(id, view.leasesOf(id)));
+          }
+          return view.pendingReconfigurations();
+        });
     adoptions.addAll(inherited.values());
     adoptions.addAll(pending);
   }

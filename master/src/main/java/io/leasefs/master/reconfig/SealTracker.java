@@ -53,11 +53,9 @@ public final class SealTracker {
   public void reported(ServerId server, List<ReplicaReport> reports) {
     List<ReplicaReport> unsettled = new ArrayList<>(reports);
     var _ =
-        metadata.read(
-            view ->
-                unsettled.removeIf(
-                    report ->
-                        endsInCommittedSeal(report) && !view.isUnsealed(report.spec().handle())));
+        metadata.read(view ->
+            unsettled.removeIf(
+                report -> endsInCommittedSeal(report) && !view.isUnsealed(report.spec().handle())));
     unsettled.forEach(report -> reported(server, report));
   }
 

@@ -127,15 +127,14 @@ public final class BlockRepair {
     }
     replicas
         .of(entry.handle())
-        .forEach(
-            (server, report) -> {
-              boolean former =
-                  entry.active().memberAt(server).filter(one -> isThere(entry, one)).isEmpty();
-              if (former && report.lengthBytes() > 0 && servers.status(server).mayServeAsSource()) {
-                Member replica = new Member(server, report.disk(), report.replica());
-                sources.add(new Target(replica, servers.address(server)));
-              }
-            });
+        .forEach((server, report) -> {
+          boolean former =
+              entry.active().memberAt(server).filter(one -> isThere(entry, one)).isEmpty();
+          if (former && report.lengthBytes() > 0 && servers.status(server).mayServeAsSource()) {
+            Member replica = new Member(server, report.disk(), report.replica());
+            sources.add(new Target(replica, servers.address(server)));
+          }
+        });
     return sources;
   }
 

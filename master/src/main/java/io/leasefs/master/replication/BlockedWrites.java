@@ -72,15 +72,12 @@ public final class BlockedWrites {
             member -> servers.status(member.server()).isResponsive() && !entry.isReplaced(member))
         // A reopening that waits for a missing or damaged replica is abandoned instead.
         .filter(member -> !entry.isSealed() || driver.needsCopy(entry.handle(), member))
-        .filter(
-            member ->
-                driver.isLost(entry.handle(), member)
-                    || isUnrecoverable(entry, member)
-                    || isOutdated(entry, member))
-        .filter(
-            member ->
-                gate.isProven(
-                    new Removal.OfReplica(RemovalReason.MEMBER_BLOCKS_WRITES, entry, member)))
+        .filter(member ->
+            driver.isLost(entry.handle(), member)
+                || isUnrecoverable(entry, member)
+                || isOutdated(entry, member))
+        .filter(member ->
+            gate.isProven(new Removal.OfReplica(RemovalReason.MEMBER_BLOCKS_WRITES, entry, member)))
         .findFirst();
   }
 
@@ -97,10 +94,8 @@ public final class BlockedWrites {
       return Optional.empty();
     }
     return members.stream()
-        .filter(
-            member ->
-                facts.hasFailedDisk(member.server(), member.disk())
-                    && !health.isUsable(entry, member))
+        .filter(member ->
+            facts.hasFailedDisk(member.server(), member.disk()) && !health.isUsable(entry, member))
         .findFirst();
   }
 
@@ -120,10 +115,9 @@ public final class BlockedWrites {
   private boolean isUnrecoverable(ChunkEntry entry, Member member) {
     return replicas
         .find(entry.handle(), member.server())
-        .filter(
-            report ->
-                (report.condemned() || facts.hasFailedDisk(member.server(), report.disk()))
-                    && ReplicaFacts.isMember(entry, member.server(), report.replica()))
+        .filter(report ->
+            (report.condemned() || facts.hasFailedDisk(member.server(), report.disk()))
+                && ReplicaFacts.isMember(entry, member.server(), report.replica()))
         .isPresent();
   }
 
@@ -183,11 +177,10 @@ public final class BlockedWrites {
 
   private boolean hasWholeOrphan(ChunkEntry entry) {
     return replicas.of(entry.handle()).entrySet().stream()
-        .anyMatch(
-            one ->
-                servers.status(one.getKey()).isResponsive()
-                    && facts.isOutside(entry, one.getKey(), one.getValue())
-                    && ReplicaFacts.isWhole(entry, one.getValue()));
+        .anyMatch(one ->
+            servers.status(one.getKey()).isResponsive()
+                && facts.isOutside(entry, one.getKey(), one.getValue())
+                && ReplicaFacts.isWhole(entry, one.getValue()));
   }
 
   /**
@@ -201,13 +194,12 @@ public final class BlockedWrites {
     facts.intactOrphans(entry).stream()
         .filter(withRoom::contains)
         .findFirst()
-        .ifPresent(
-            server ->
-                gate.delete(
-                    RemovalReason.SPARE_ORPHAN,
-                    entry,
-                    server,
-                    replicas.find(entry.handle(), server).orElseThrow()));
+        .ifPresent(server ->
+            gate.delete(
+                RemovalReason.SPARE_ORPHAN,
+                entry,
+                server,
+                replicas.find(entry.handle(), server).orElseThrow()));
   }
 
   /**

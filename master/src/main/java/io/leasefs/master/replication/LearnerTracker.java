@@ -212,22 +212,20 @@ public final class LearnerTracker {
     }
     return servers
         .reconstruction(entry.handle())
-        .map(
-            from ->
-                new Erasure.Rebuild(from, false, entry.active().firstSerial(), stripe.id().value()))
-        .map(
-            rebuild ->
-                new CopyCommand(
-                    origins.specOf(entry),
-                    learner,
-                    entry.active().version(),
-                    learner,
-                    servers.address(learner.server()),
-                    entry.seal(),
-                    Optional.empty(),
-                    Optional.of(rebuild),
-                    Copies.Priority.NORMAL,
-                    /* partial= */ false));
+        .map(from ->
+            new Erasure.Rebuild(from, false, entry.active().firstSerial(), stripe.id().value()))
+        .map(rebuild ->
+            new CopyCommand(
+                origins.specOf(entry),
+                learner,
+                entry.active().version(),
+                learner,
+                servers.address(learner.server()),
+                entry.seal(),
+                Optional.empty(),
+                Optional.of(rebuild),
+                Copies.Priority.NORMAL,
+                /* partial= */ false));
   }
 
   /**

@@ -70,11 +70,10 @@ public final class RebalanceLog {
     resumed = true;
     proposed = metadata.read(StateView::rebalance);
     logging = proposed.isPresent();
-    proposed.ifPresent(
-        run ->
-            rebalancer.handle(
-                new Rebalance.Request(
-                    Rebalance.Action.START, run.thresholdPercent(), run.bytesPerSecond())));
+    proposed.ifPresent(run ->
+        rebalancer.handle(
+            new Rebalance.Request(
+                Rebalance.Action.START, run.thresholdPercent(), run.bytesPerSecond())));
   }
 
   private void record() {

@@ -111,14 +111,13 @@ public final class Rebalancer {
         movedBytes,
         state == State.IDLE ? 0 : shown.remainingBytes(),
         shown.nodes().stream()
-            .map(
-                node ->
-                    new Rebalance.ServerBalance(
-                        node.server(),
-                        node.rack(),
-                        initialBytes.getOrDefault(node.server(), node.bytes()),
-                        node.bytes(),
-                        shown.shareBytes(node)))
+            .map(node ->
+                new Rebalance.ServerBalance(
+                    node.server(),
+                    node.rack(),
+                    initialBytes.getOrDefault(node.server(), node.bytes()),
+                    node.bytes(),
+                    shown.shareBytes(node)))
             .toList(),
         running());
   }
@@ -325,35 +324,31 @@ public final class Rebalancer {
       shares = measureShares();
     }
     List<Node> nodes =
-        metadata.read(
-            view -> {
-              Map<ServerId, Long> pending = moves.pendingBytes(view);
-              return inService().stream()
-                  .map(
-                      server ->
-                          new Node(
-                              server.id(),
-                              server.rack(),
-                              shares.capacityBytes(server.id(), server.totalBytes()),
-                              shares.storedBytes(
-                                  server.id(),
-                                  view.bytesAt(server.id())
-                                      + pending.getOrDefault(server.id(), 0L))))
-                  .toList();
-            });
+        metadata.read(view -> {
+          Map<ServerId, Long> pending = moves.pendingBytes(view);
+          return inService().stream()
+              .map(server ->
+                  new Node(
+                      server.id(),
+                      server.rack(),
+                      shares.capacityBytes(server.id(), server.totalBytes()),
+                      shares.storedBytes(
+                          server.id(),
+                          view.bytesAt(server.id()) + pending.getOrDefault(server.id(), 0L))))
+              .toList();
+        });
     return new BalancePlan(nodes, settings.thresholdPercent());
   }
 
   private Shares measureShares() {
     return new Shares(
         inService().stream()
-            .map(
-                server ->
-                    new Shares.Space(
-                        server.id(),
-                        server.totalBytes(),
-                        server.freeBytes(),
-                        metadata.read(view -> view.bytesAt(server.id()))))
+            .map(server ->
+                new Shares.Space(
+                    server.id(),
+                    server.totalBytes(),
+                    server.freeBytes(),
+                    metadata.read(view -> view.bytesAt(server.id()))))
             .toList());
   }
 

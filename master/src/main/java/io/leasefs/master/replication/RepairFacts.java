@@ -190,19 +190,18 @@ public final class RepairFacts {
     occupied.stream().filter(server -> placer.candidate(server).isPresent()).forEach(takers::add);
     replicas
         .of(entry.handle())
-        .forEach(
-            (server, report) -> {
-              // A replica that only a full disk has stopped is intact, and must not make room for a
-              // copy. One on a failed disk may never resume.
-              boolean resumes =
-                  report.state() == Heartbeat.ReplicaState.DAMAGED
-                      && !report.condemned()
-                      && !report.mendable()
-                      && !replicaFacts.hasFailedDisk(server, report.disk());
-              if (resumes || entry.active().memberAt(server).isEmpty()) {
-                takers.remove(server);
-              }
-            });
+        .forEach((server, report) -> {
+          // A replica that only a full disk has stopped is intact, and must not make room for a
+          // copy. One on a failed disk may never resume.
+          boolean resumes =
+              report.state() == Heartbeat.ReplicaState.DAMAGED
+                  && !report.condemned()
+                  && !report.mendable()
+                  && !replicaFacts.hasFailedDisk(server, report.disk());
+          if (resumes || entry.active().memberAt(server).isEmpty()) {
+            takers.remove(server);
+          }
+        });
     return takers;
   }
 

@@ -70,11 +70,8 @@ public final class ReplicaMoves {
         && entry.isSealed()
         && Stream.concat(members.stream(), learners.stream())
             .anyMatch(replica -> isGoodAt(replica, move.target()))) {
-      members.replaceAll(
-          replica ->
-              isGoodAt(replica, move.source())
-                  ? new Copy(replica.member(), Health.DRAINING)
-                  : replica);
+      members.replaceAll(replica ->
+          isGoodAt(replica, move.source()) ? new Copy(replica.member(), Health.DRAINING) : replica);
     }
   }
 
@@ -83,48 +80,45 @@ public final class ReplicaMoves {
     List<Move> succeeded = new ArrayList<>();
     moves
         .entrySet()
-        .removeIf(
-            each -> {
-              ChunkEntry entry = metadata.chunk(each.getKey());
-              Move move = each.getValue();
-              if (entry == null) {
-                budget.release(each.getKey());
-                return true;
-              }
-              boolean copied = entry.active().memberAt(move.target()).isPresent();
-              boolean removed = entry.active().memberAt(move.source()).isEmpty();
-              boolean proceeds =
-                  copied
-                      ? !removed && hasExcess.test(entry)
-                      : entry.learnerAt(move.target()).isPresent();
-              if (membership.isBusy(entry.handle()) || (proceeds && entry.isSealed())) {
-                return false;
-              }
-              if (copied && removed) {
-                succeeded.add(move);
-              }
-              budget.charge(entry, Optional.empty());
-              return true;
-            });
+        .removeIf(each -> {
+          ChunkEntry entry = metadata.chunk(each.getKey());
+          Move move = each.getValue();
+          if (entry == null) {
+            budget.release(each.getKey());
+            return true;
+          }
+          boolean copied = entry.active().memberAt(move.target()).isPresent();
+          boolean removed = entry.active().memberAt(move.source()).isEmpty();
+          boolean proceeds =
+              copied
+                  ? !removed && hasExcess.test(entry)
+                  : entry.learnerAt(move.target()).isPresent();
+          if (membership.isBusy(entry.handle()) || (proceeds && entry.isSealed())) {
+            return false;
+          }
+          if (copied && removed) {
+            succeeded.add(move);
+          }
+          budget.charge(entry, Optional.empty());
+          return true;
+        });
     return succeeded;
   }
 
   /** By how much the logged bytes of each server will still change. */
   Map<ServerId, Long> pendingBytes(StateView view) {
     Map<ServerId, Long> pending = new HashMap<>();
-    moves.forEach(
-        (chunk, move) ->
-            view.chunk(chunk)
-                .ifPresent(
-                    entry -> {
-                      if (entry.active().memberAt(move.source()).isPresent()) {
-                        pending.merge(move.source(), -move.bytes(), Long::sum);
-                      }
-                      if (entry.active().memberAt(move.target()).isEmpty()
-                          && entry.learnerAt(move.target()).isEmpty()) {
-                        pending.merge(move.target(), move.bytes(), Long::sum);
-                      }
-                    }));
+    moves.forEach((chunk, move) ->
+        view.chunk(chunk)
+            .ifPresent(entry -> {
+              if (entry.active().memberAt(move.source()).isPresent()) {
+                pending.merge(move.source(), -move.bytes(), Long::sum);
+              }
+              if (entry.active().memberAt(move.target()).isEmpty()
+                  && entry.learnerAt(move.target()).isEmpty()) {
+                pending.merge(move.target(), move.bytes(), Long::sum);
+              }
+            }));
     return pending;
   }
 

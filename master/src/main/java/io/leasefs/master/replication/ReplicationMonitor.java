@@ -81,12 +81,11 @@ public final class ReplicationMonitor {
     this.repair = repair;
     this.check = check;
     chunkUpdates.listen(this::changed);
-    replicas.listen(
-        (server, chunk) -> {
-          repair.replicaChanged(server, chunk);
-          queue.replicaChanged(chunk);
-          schedule();
-        });
+    replicas.listen((server, chunk) -> {
+      repair.replicaChanged(server, chunk);
+      queue.replicaChanged(chunk);
+      schedule();
+    });
   }
 
   public void setListener(CheckListener listener) {

@@ -172,10 +172,9 @@ public final class ReplicationPlanner {
       replacedInPart(facts).stream()
           .filter(Copy::drained)
           .findFirst()
-          .ifPresent(
-              copy ->
-                  steps.add(
-                      new DropCopy(facts.chunk(), copy.member(), RemovalReason.REPLACED_IN_PART)));
+          .ifPresent(copy ->
+              steps.add(
+                  new DropCopy(facts.chunk(), copy.member(), RemovalReason.REPLACED_IN_PART)));
     } else if (sources > 0 && count(facts.members(), Health.REPAIRING) == 0) {
       steps.add(new AddCopy(facts.chunk(), sources, servers(facts)));
     }

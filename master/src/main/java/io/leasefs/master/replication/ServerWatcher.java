@@ -65,11 +65,10 @@ public final class ServerWatcher {
     this.servers = servers;
     this.queue = queue;
     registry.onChanged(changed::add);
-    registry.onReported(
-        server -> {
-          awaited.remove(server);
-          queue.serverChanged(server);
-        });
+    registry.onReported(server -> {
+      awaited.remove(server);
+      queue.serverChanged(server);
+    });
   }
 
   /** Compares the servers that may have changed, or are down, with the last call. */

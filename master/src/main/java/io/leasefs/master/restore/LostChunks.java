@@ -123,10 +123,8 @@ final class LostChunks {
               facts.wallMillis());
       Optional<AdoptReplicas> found = RestorePlanner.newerContent(copy);
       if (found
-          .filter(
-              one ->
-                  one.committedSerial() >= serial
-                      && one.lengthBytes() <= lost.spec().capacityBytes())
+          .filter(one ->
+              one.committedSerial() >= serial && one.lengthBytes() <= lost.spec().capacityBytes())
           .isPresent()) {
         propose(
             new Operation.AdoptReplacement(
@@ -180,10 +178,9 @@ final class LostChunks {
 
   private Stream<ChunkEntry> missingFromStripe(ChunkEntry entry) {
     return metadata.read(view -> view.stripes().members(entry.handle())).stream()
-        .filter(
-            member ->
-                liveReports(member.handle()).values().stream()
-                    .noneMatch(report -> report.seal().equals(member.seal())));
+        .filter(member ->
+            liveReports(member.handle()).values().stream()
+                .noneMatch(report -> report.seal().equals(member.seal())));
   }
 
   Map<ServerId, ReplicaReport> liveReports(ChunkHandle chunk) {

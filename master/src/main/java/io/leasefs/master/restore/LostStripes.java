@@ -70,12 +70,11 @@ final class LostStripes {
     this.outbox = outbox;
     this.chunkUpdates = chunkUpdates;
     this.index = index;
-    replicas.listen(
-        (_, chunk) -> {
-          if (running.containsKey(chunk)) {
-            context.tasks().background(this::tick);
-          }
-        });
+    replicas.listen((_, chunk) -> {
+      if (running.containsKey(chunk)) {
+        context.tasks().background(this::tick);
+      }
+    });
   }
 
   /** The newest content of the chunk that can be computed. */
@@ -121,18 +120,17 @@ final class LostStripes {
   void tick() {
     long now = clock.nanos();
     new TreeMap<>(running)
-        .forEach(
-            (chunk, job) -> {
-              boolean done = replicas.find(chunk, job.target().server()).isPresent();
-              if (done || now - job.progressNanos() > TIMEOUT_NANOS) {
-                running.remove(chunk);
-                failed.set(chunk, !done);
-                outbox.drop(job.target().server(), chunk, Outbox.Slot.COPY);
-                chunkUpdates.announce(job.restored());
-              } else if (servers.isCopying(chunk, job.target())) {
-                running.put(chunk, new Running(job.target(), job.restored(), now));
-              }
-            });
+        .forEach((chunk, job) -> {
+          boolean done = replicas.find(chunk, job.target().server()).isPresent();
+          if (done || now - job.progressNanos() > TIMEOUT_NANOS) {
+            running.remove(chunk);
+            failed.set(chunk, !done);
+            outbox.drop(job.target().server(), chunk, Outbox.Slot.COPY);
+            chunkUpdates.announce(job.restored());
+          } else if (servers.isCopying(chunk, job.target())) {
+            running.put(chunk, new Running(job.target(), job.restored(), now));
+          }
+        });
     for (int i = running.size(); i < MAX_RUNNING && !waiting.isEmpty(); i++) {
       chunkUpdates.announce(waiting.removeFirst());
     }
@@ -148,12 +146,11 @@ final class LostStripes {
         sources.addAll(replicas(i, data.chunk(), data.seal()::equals));
       }
     }
-    parity.forEach(
-        (handle, other) -> {
-          if (other.scheme().equals(stripe.scheme()) && seals(other).equals(seals(stripe))) {
-            sources.addAll(replicas(other.index(), handle, _ -> true));
-          }
-        });
+    parity.forEach((handle, other) -> {
+      if (other.scheme().equals(stripe.scheme()) && seals(other).equals(seals(stripe))) {
+        sources.addAll(replicas(other.index(), handle, _ -> true));
+      }
+    });
     if (wanted < 0
         || sources.stream().map(Erasure.Source::index).distinct().count()
             < stripe.scheme().data()) {
@@ -175,22 +172,20 @@ final class LostStripes {
     List<Erasure.Source> sources = new ArrayList<>();
     replicas
         .of(chunk)
-        .forEach(
-            (server, report) ->
-                report
-                    .seal()
-                    .filter(matches)
-                    .filter(_ -> servers.status(server).isAlive())
-                    .ifPresent(
-                        seal ->
-                            sources.add(
-                                new Erasure.Source(
-                                    position,
-                                    chunk,
-                                    report.accepted(),
-                                    seal,
-                                    server,
-                                    servers.address(server)))));
+        .forEach((server, report) ->
+            report
+                .seal()
+                .filter(matches)
+                .filter(_ -> servers.status(server).isAlive())
+                .ifPresent(seal ->
+                    sources.add(
+                        new Erasure.Source(
+                            position,
+                            chunk,
+                            report.accepted(),
+                            seal,
+                            server,
+                            servers.address(server)))));
     return sources;
   }
 

@@ -57,22 +57,19 @@ final class OriginIndex {
       origins.add(new Origin.Rewrite(file));
     }
     metadata
-        .read(
-            view ->
-                view.file(file)
-                    .filter(now -> position.index() < now.chunks().size())
-                    .map(_ -> view.fileOffset(file, position.index())))
+        .read(view ->
+            view.file(file)
+                .filter(now -> position.index() < now.chunks().size())
+                .map(_ -> view.fileOffset(file, position.index())))
         .ifPresent(offset -> origins.add(new Origin.Copy(file, offset)));
     origins.forEach(origin -> replacements.get(origin).forEach(one -> found.put(one, origin)));
     found
         .keySet()
-        .removeIf(
-            one ->
-                one.compareTo(chunk.handle()) <= 0
-                    || Ordinal.generation(one.value())
-                        < Ordinal.generation(chunk.active().version())
-                    || metadata.chunk(one) != null
-                    || !isPermitted(one, file));
+        .removeIf(one ->
+            one.compareTo(chunk.handle()) <= 0
+                || Ordinal.generation(one.value()) < Ordinal.generation(chunk.active().version())
+                || metadata.chunk(one) != null
+                || !isPermitted(one, file));
     return found;
   }
 
@@ -84,10 +81,9 @@ final class OriginIndex {
   private boolean isPermitted(ChunkHandle replacement, FileId file) {
     Identity writer = writers.get(replacement);
     return writer == null
-        || metadata.read(
-            view ->
-                !view.identities().isRevoked(writer.name())
-                    && view.access(Optional.of(writer)).mayRewrite(file));
+        || metadata.read(view ->
+            !view.identities().isRevoked(writer.name())
+                && view.access(Optional.of(writer)).mayRewrite(file));
   }
 
   private static boolean isOfSmallFile(ChunkSeal seal) {

@@ -61,9 +61,8 @@ public final class Origins {
             metadata
                 .stripe(handle)
                 .filter(stripe -> !stripe.data().contains(handle))
-                .map(
-                    stripe ->
-                        ofParity(stripe.scheme(), stripe.members().indexOf(handle), stripe.data()))
+                .map(stripe ->
+                    ofParity(stripe.scheme(), stripe.members().indexOf(handle), stripe.data()))
                 .orElseGet(() -> encode(inherited(chunk))));
   }
 
@@ -74,34 +73,30 @@ public final class Origins {
             .filter(report -> !report.replica().equals(ReplicaReport.UNKNOWN))
             .map(report -> OriginCodec.decode(report.spec()))
             // The commit has checked the writer's permissions.
-            .map(
-                one ->
-                    one instanceof Origin.Claim claim && chunk.index() == 0 ? claim.rewrite() : one)
+            .map(one ->
+                one instanceof Origin.Claim claim && chunk.index() == 0 ? claim.rewrite() : one)
             .toList();
     if (reported.isEmpty()) {
       return position(chunk);
     }
     return reported.stream()
-        .filter(
-            one ->
-                one instanceof Origin.Replacement known && known.file().equals(chunk.spec().file()))
+        .filter(one ->
+            one instanceof Origin.Replacement known && known.file().equals(chunk.spec().file()))
         .findFirst()
         .orElse(Origin.UNKNOWN);
   }
 
   private Origin position(ChunkEntry chunk) {
     FileId file = chunk.spec().file();
-    return metadata.read(
-        view ->
-            chunk.hasOwner()
-                    && view.file(file)
-                        .filter(
-                            now ->
-                                chunk.index() < now.chunks().size()
-                                    && now.chunks().get(chunk.index()).equals(chunk.handle()))
-                        .isPresent()
-                ? new Origin.Copy(file, view.fileOffset(file, chunk.index()))
-                : Origin.UNKNOWN);
+    return metadata.read(view ->
+        chunk.hasOwner()
+                && view.file(file)
+                    .filter(now ->
+                        chunk.index() < now.chunks().size()
+                            && now.chunks().get(chunk.index()).equals(chunk.handle()))
+                    .isPresent()
+            ? new Origin.Copy(file, view.fileOffset(file, chunk.index()))
+            : Origin.UNKNOWN);
   }
 
   private ChunkOrigin encode(Origin origin) {

@@ -26,11 +26,10 @@ final class ReportWait {
     // Raising the generation ends all sessions, so servers that have one came back before this
     // term.
     this.over =
-        metadata.read(
-            view ->
-                !view.restores().hasResumed()
-                    || (!view.servers().isEmpty()
-                        && view.servers().stream().allMatch(one -> one.session().isPresent())));
+        metadata.read(view ->
+            !view.restores().hasResumed()
+                || (!view.servers().isEmpty()
+                    && view.servers().stream().allMatch(one -> one.session().isPresent())));
   }
 
   /** Returns true when the wait has just ended. */

@@ -56,10 +56,8 @@ final class RestorePlanner {
     this.entry = facts.entry();
     facts
         .reports()
-        .forEach(
-            (server, report) ->
-                replicas.add(
-                    new Replica(new Member(server, report.disk(), report.replica()), report)));
+        .forEach((server, report) ->
+            replicas.add(new Replica(new Member(server, report.disk(), report.replica()), report)));
     replicas.sort(Comparator.comparing(replica -> replica.member().server()));
   }
 
@@ -97,14 +95,13 @@ final class RestorePlanner {
     RestorePlanner planner = new RestorePlanner(facts);
     ChunkEntry entry = facts.entry();
     return facts.reports().values().stream()
-        .anyMatch(
-            report ->
-                entry.isSealed()
-                    ? report.seal().equals(entry.seal())
-                        || (!entry.isLost()
-                            && report.state() == ReplicaState.OPEN
-                            && report.accepted() == entry.active().version())
-                    : planner.isUsable(report));
+        .anyMatch(report ->
+            entry.isSealed()
+                ? report.seal().equals(entry.seal())
+                    || (!entry.isLost()
+                        && report.state() == ReplicaState.OPEN
+                        && report.accepted() == entry.active().version())
+                : planner.isUsable(report));
   }
 
   private Optional<RestoreOperation> adoptNewerContent() {

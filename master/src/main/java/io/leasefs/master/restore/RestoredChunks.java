@@ -115,11 +115,10 @@ public final class RestoredChunks {
   public void checkWritable(FilePath path) {
     FileEntry file =
         metadata
-            .read(
-                view ->
-                    view.restores().hasResumed() && view.exists(path)
-                        ? view.file(view.lookUp(path))
-                        : Optional.<FileEntry>empty())
+            .read(view ->
+                view.restores().hasResumed() && view.exists(path)
+                    ? view.file(view.lookUp(path))
+                    : Optional.<FileEntry>empty())
             .filter(this::isUnwritten)
             .orElse(null);
     if (file != null && !file.chunks().stream().allMatch(this::isFinal)) {
@@ -184,10 +183,9 @@ public final class RestoredChunks {
   private boolean isReplaceable(ChunkEntry entry) {
     return !entry.sealedForEver()
         && metadata.read(view -> view.restores().isUnwritten(entry.spec().file()))
-        && (metadata.read(
-                view ->
-                    view.references().of(entry).stream()
-                        .allMatch(one -> view.references().isAsRestored(one.file())))
+        && (metadata.read(view ->
+            view.references().of(entry).stream()
+                .allMatch(one -> view.references().isAsRestored(one.file())))
             || isMissing(entry));
   }
 
@@ -213,13 +211,12 @@ public final class RestoredChunks {
   private boolean isConfirmed(ChunkEntry entry) {
     return entry.isSealed()
         && entry.active().members().stream()
-            .allMatch(
-                member ->
-                    replicas
-                        .find(entry.handle(), member.server())
-                        .filter(report -> report.accepted() == entry.active().version())
-                        .filter(report -> report.seal().equals(entry.seal()))
-                        .isPresent());
+            .allMatch(member ->
+                replicas
+                    .find(entry.handle(), member.server())
+                    .filter(report -> report.accepted() == entry.active().version())
+                    .filter(report -> report.seal().equals(entry.seal()))
+                    .isPresent());
   }
 
   private boolean isUnwritten(FileEntry file) {

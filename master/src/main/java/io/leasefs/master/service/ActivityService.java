@@ -31,21 +31,19 @@ final class ActivityService {
 
   CompletableFuture<Activity.Sample> sample(Activity.Query query) {
     Optional<Identity> caller = Caller.current();
-    return loop.later(
-        (leader, reply) -> {
-          ActivitySurvey survey =
-              new ActivitySurvey(
-                  leader.activity, query, caller, client -> accountOf(leader, client));
-          survey.step(leader.clock.nanos());
-          if (!survey.isDone()) {
-            if (!longSurveys.tryAcquire()) {
-              throw new LeaseFsException(
-                  ErrorCode.BUSY, "too many callers are asking for the activity", "try again");
-            }
-            var _ = reply.whenComplete((_, _) -> longSurveys.release());
-          }
-          proceed(leader, survey, caller, reply);
-        });
+    return loop.later((leader, reply) -> {
+      ActivitySurvey survey =
+          new ActivitySurvey(leader.activity, query, caller, client -> accountOf(leader, client));
+      survey.step(leader.clock.nanos());
+      if (!survey.isDone()) {
+        if (!longSurveys.tryAcquire()) {
+          throw new LeaseFsException(
+              ErrorCode.BUSY, "too many callers are asking for the activity", "try again");
+        }
+        var _ = reply.whenComplete((_, _) -> longSurveys.release());
+      }
+      proceed(leader, survey, caller, reply);
+    });
   }
 
   private static String accountOf(LeaderState leader, ClientKey client) {

@@ -130,10 +130,9 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
     Optional<Identity> caller = Caller.current();
-    return loop.later(
-        (leader, reply) ->
-            leader.leaderCheck.answer(
-                reply, () -> new SpaceCount(leader, request, caller, reply).start()));
+    return loop.later((leader, reply) ->
+        leader.leaderCheck.answer(
+            reply, () -> new SpaceCount(leader, request, caller, reply).start()));
   }
 
   @Override
@@ -160,16 +159,11 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
     Optional<Identity> caller = Caller.current();
-    return query(
-        leader ->
-            leader.metadata.read(
-                view ->
-                    new FileHolders(
-                            view,
-                            leader.clientListing(view, caller),
-                            leader.caches.listing(),
-                            caller)
-                        .of(path)));
+    return query(leader ->
+        leader.metadata.read(view ->
+            new FileHolders(
+                    view, leader.clientListing(view, caller), leader.caches.listing(), caller)
+                .of(path)));
   }
 
   private <T> CompletableFuture<T> aboutClients(Function<ClientListing, T> question) {
@@ -205,35 +199,31 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
-    return loop.later(
-        (leader, reply) -> {
-          leader.features.require(Feature.MAINTENANCE);
-          requireKnown(leader.servers, servers);
-          if (durationMillis < 0 || durationMillis > MAX_MAINTENANCE_MILLIS) {
-            throw invalid(
-                "maintenance must last between 0 and 7 days",
-                "for longer, use 'leasefs node drain'");
-          }
-          Operation operation =
-              new Operation.SetMaintenance(
-                  servers.stream().distinct().toList(),
-                  leader.expiry.majorityMillis().orElseGet(leader.clock::wallMillis),
-                  durationMillis);
-          propose(leader.log, operation, reply, leader.decommissioner::handOverLeases);
-        });
+    return loop.later((leader, reply) -> {
+      leader.features.require(Feature.MAINTENANCE);
+      requireKnown(leader.servers, servers);
+      if (durationMillis < 0 || durationMillis > MAX_MAINTENANCE_MILLIS) {
+        throw invalid(
+            "maintenance must last between 0 and 7 days", "for longer, use 'leasefs node drain'");
+      }
+      Operation operation =
+          new Operation.SetMaintenance(
+              servers.stream().distinct().toList(),
+              leader.expiry.majorityMillis().orElseGet(leader.clock::wallMillis),
+              durationMillis);
+      propose(leader.log, operation, reply, leader.decommissioner::handOverLeases);
+    });
   }
 
   @Override
   public CompletableFuture<Optional<String>> checkStop(List<ServerId> servers) {
-    return loop.later(
-        (leader, reply) -> {
-          requireKnown(leader.servers, servers);
-          List<ServerId> responsive =
-              leader.servers.where(ServerStatus::isResponsive).stream().map(Server::id).toList();
-          Stop stop = new Stop(new TreeSet<>(servers), responsive);
-          serveLong(
-              leader, stop, reply, result -> leader.tolerance.checkStop(stop.stopping, result));
-        });
+    return loop.later((leader, reply) -> {
+      requireKnown(leader.servers, servers);
+      List<ServerId> responsive =
+          leader.servers.where(ServerStatus::isResponsive).stream().map(Server::id).toList();
+      Stop stop = new Stop(new TreeSet<>(servers), responsive);
+      serveLong(leader, stop, reply, result -> leader.tolerance.checkStop(stop.stopping, result));
+    });
   }
 
   private static void requireKnown(ServerView servers, List<ServerId> named) {
@@ -250,29 +240,26 @@ public final class AdminService implements AdminApi {
 
   private CompletableFuture<Void> updateServer(
       ServerId server, Operation operation, Consumer<LeaderState> onApplied) {
-    return loop.later(
-        (leader, reply) -> {
-          requireKnown(leader.servers, List.of(server));
-          propose(leader.log, operation, reply, () -> onApplied.accept(leader));
-        });
+    return loop.later((leader, reply) -> {
+      requireKnown(leader.servers, List.of(server));
+      propose(leader.log, operation, reply, () -> onApplied.accept(leader));
+    });
   }
 
   @Override
   public CompletableFuture<Void> acceptMixedFiles(FilePath path) {
-    return loop.later(
-        (leader, reply) ->
-            propose(leader.log, new Operation.AcceptMixedFiles(path), reply, () -> {}));
+    return loop.later((leader, reply) ->
+        propose(leader.log, new Operation.AcceptMixedFiles(path), reply, () -> {}));
   }
 
   @Override
   public CompletableFuture<Void> setErasurePolicy(
       FilePath directory, Optional<ErasurePolicy> policy) {
-    return loop.later(
-        (leader, reply) -> {
-          leader.features.require(Feature.ERASURE_CODING);
-          policy.ifPresent(wanted -> requireServers(leader.servers, wanted.scheme()));
-          propose(leader.log, new Operation.SetErasurePolicy(directory, policy), reply, () -> {});
-        });
+    return loop.later((leader, reply) -> {
+      leader.features.require(Feature.ERASURE_CODING);
+      policy.ifPresent(wanted -> requireServers(leader.servers, wanted.scheme()));
+      propose(leader.log, new Operation.SetErasurePolicy(directory, policy), reply, () -> {});
+    });
   }
 
   private static void requireServers(ServerView servers, ErasureScheme scheme) {
@@ -319,37 +306,29 @@ public final class AdminService implements AdminApi {
 
   private CompletableFuture<List<LeaseStatus>> listLeases(
       Optional<ServerId> server, ChunkHandle after, int limit) {
-    return query(
-        leader ->
-            leader.metadata.read(StateView::leases).stream()
-                .filter(chunk -> chunk.compareTo(after) > 0)
-                .flatMap(chunk -> ChunkInspector.lease(leader, chunk).stream())
-                .filter(lease -> server.isEmpty() || lease.holder().equals(server.get()))
-                .limit(limit)
-                .toList());
+    return query(leader ->
+        leader.metadata.read(StateView::leases).stream()
+            .filter(chunk -> chunk.compareTo(after) > 0)
+            .flatMap(chunk -> ChunkInspector.lease(leader, chunk).stream())
+            .filter(lease -> server.isEmpty() || lease.holder().equals(server.get()))
+            .limit(limit)
+            .toList());
   }
 
   @Override
   public CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
-    return loop.later(
-        (leader, reply) -> {
-          LeaseMover.move(
-              leader.metadata,
-              leader.servers,
-              leader.reconfigurationRequests(),
-              chunk,
-              version,
-              to);
-          leader.leaderCheck.answer(reply, () -> reply.complete(null));
-        });
+    return loop.later((leader, reply) -> {
+      LeaseMover.move(
+          leader.metadata, leader.servers, leader.reconfigurationRequests(), chunk, version, to);
+      leader.leaderCheck.answer(reply, () -> reply.complete(null));
+    });
   }
 
   @Override
   public CompletableFuture<ChunkStatus> chunk(ChunkHandle chunk) {
-    return query(
-        leader ->
-            leader.metadata.read(
-                view -> ChunkInspector.status(leader, view, chunk, layouts, loop.unreachable())));
+    return query(leader ->
+        leader.metadata.read(
+            view -> ChunkInspector.status(leader, view, chunk, layouts, loop.unreachable())));
   }
 
   @Override
@@ -359,25 +338,23 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
-    return loop.later(
-        (leader, reply) ->
-            serveLong(
-                leader,
-                new HolderSearch(path),
-                reply,
-                result -> leader.caches.findHolders(path, result)));
+    return loop.later((leader, reply) ->
+        serveLong(
+            leader,
+            new HolderSearch(path),
+            reply,
+            result -> leader.caches.findHolders(path, result)));
   }
 
   @Override
   public CompletableFuture<List<ClientLease>> clientLeases(ClientLease.Kind kind, String after) {
-    return query(
-        leader ->
-            switch (kind) {
-              case DELEGATION -> leader.caches.listDelegations(after);
-              case LOCK -> leader.locks.describe(listing -> listing.locks(after));
-              case RANGE_LOCK -> leader.locks.describe(listing -> listing.ranges(after));
-              case CACHE -> after.isEmpty() ? leader.caches.listShared() : List.of();
-            });
+    return query(leader ->
+        switch (kind) {
+          case DELEGATION -> leader.caches.listDelegations(after);
+          case LOCK -> leader.locks.describe(listing -> listing.locks(after));
+          case RANGE_LOCK -> leader.locks.describe(listing -> listing.ranges(after));
+          case CACHE -> after.isEmpty() ? leader.caches.listShared() : List.of();
+        });
   }
 
   @Override
@@ -421,11 +398,10 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<QuarantinedCopy>> quarantined(Optional<CopyName> after, int limit) {
-    return query(
-        leader -> {
-          leader.replication.refresh();
-          return leader.orphans.quarantined(after, pageSize(limit));
-        });
+    return query(leader -> {
+      leader.replication.refresh();
+      return leader.orphans.quarantined(after, pageSize(limit));
+    });
   }
 
   @Override
@@ -463,23 +439,22 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<Finding>> check(FilePath path, String after, int limit) {
-    return loop.later(
-        (leader, reply) ->
-            leader
-                .caches
-                .gate()
-                .beforeLookup(
-                    Optional.empty(),
-                    new Scope(path, false),
-                    reply,
-                    () ->
-                        serveLong(
-                            leader,
-                            new Check(path, after, limit),
-                            reply,
-                            page ->
-                                new FileSystemCheck(leader, path, after, pageSize(limit), page)
-                                    .start())));
+    return loop.later((leader, reply) ->
+        leader
+            .caches
+            .gate()
+            .beforeLookup(
+                Optional.empty(),
+                new Scope(path, false),
+                reply,
+                () ->
+                    serveLong(
+                        leader,
+                        new Check(path, after, limit),
+                        reply,
+                        page ->
+                            new FileSystemCheck(leader, path, after, pageSize(limit), page)
+                                .start())));
   }
 
   /** Starts or joins work in slices, after a quorum has confirmed that this master still leads. */
@@ -501,9 +476,8 @@ public final class AdminService implements AdminApi {
         scheduler,
         nanos,
         () ->
-            query(
-                leader ->
-                    new SharedQuery.Answer<T>(visit.apply(leader), leader.servers.all().size())));
+            query(leader ->
+                new SharedQuery.Answer<T>(visit.apply(leader), leader.servers.all().size())));
   }
 
   private static int pageSize(int limit) {

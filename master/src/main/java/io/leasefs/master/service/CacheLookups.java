@@ -75,35 +75,32 @@ final class CacheLookups {
    */
   CompletableFuture<List<Caching.Lookup>> afterChange(
       Caching.Release release, Optional<Identity> caller) {
-    return loop.urgently(
-        (leader, reply) -> {
-          Function<StateView, List<Caching.Lookup>> reads =
-              view ->
-                  release.wanted().stream()
-                      .map(
-                          path ->
-                              Tolerated.get(
-                                      () ->
-                                          leader.caches.lease(
-                                              release.session(),
-                                              view,
-                                              path,
-                                              find(view, path, 0, caller)
-                                                  .map(found -> named(view, caller, path, found))),
-                                      ErrorCode.values())
-                                  .orElse(new Caching.Lookup(Optional.empty(), false, 0)))
-                      .toList();
-          // The gate has queued the task that lets these paths be leased again.
-          leader.tasks.background(reply, () -> reply.complete(leader.metadata.read(reads)));
-        });
+    return loop.urgently((leader, reply) -> {
+      Function<StateView, List<Caching.Lookup>> reads =
+          view ->
+              release.wanted().stream()
+                  .map(path ->
+                      Tolerated.get(
+                              () ->
+                                  leader.caches.lease(
+                                      release.session(),
+                                      view,
+                                      path,
+                                      find(view, path, 0, caller)
+                                          .map(found -> named(view, caller, path, found))),
+                              ErrorCode.values())
+                          .orElse(new Caching.Lookup(Optional.empty(), false, 0)))
+                  .toList();
+      // The gate has queued the task that lets these paths be leased again.
+      leader.tasks.background(reply, () -> reply.complete(leader.metadata.read(reads)));
+    });
   }
 
   CompletableFuture<Caching.Lookup> delegate(
       Caching.Session session, FilePath directory, Optional<Identity> caller) {
-    return loop.later(
-        (leader, reply) ->
-            leader.leaderCheck.answer(
-                reply, () -> leader.caches.grants().request(session, directory, caller, reply)));
+    return loop.later((leader, reply) ->
+        leader.leaderCheck.answer(
+            reply, () -> leader.caches.grants().request(session, directory, caller, reply)));
   }
 
   /** Reads once other sessions have flushed the path, and this master is known to lead. */

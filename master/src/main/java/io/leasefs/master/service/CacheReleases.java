@@ -33,28 +33,24 @@ final class CacheReleases {
     ownership.checkSession(release.session().id());
     Optional<Identity> caller = Caller.current();
     var _ =
-        loop.ask(
-            leader -> {
-              leader.caches.release(release);
-              return true;
-            });
+        loop.ask(leader -> {
+          leader.caches.release(release);
+          return true;
+        });
     CompletableFuture<T> changed = change.get();
     CompletableFuture<R> result =
-        changed.thenCompose(
-            value ->
-                lookups
-                    .afterChange(release, caller)
-                    .handle(
-                        (found, failure) ->
-                            reply.apply(value, failure == null ? found : List.of())));
+        changed.thenCompose(value ->
+            lookups
+                .afterChange(release, caller)
+                .handle(
+                    (found, failure) -> reply.apply(value, failure == null ? found : List.of())));
     // Lets the caller withdraw a change that is still queued.
     var _ =
-        result.whenComplete(
-            (_, _) -> {
-              if (result.isCancelled()) {
-                changed.cancel(false);
-              }
-            });
+        result.whenComplete((_, _) -> {
+          if (result.isCancelled()) {
+            changed.cancel(false);
+          }
+        });
     return result;
   }
 }

@@ -104,13 +104,12 @@ final class ChunkInspector {
       StateReads metadata, ReplicaFacts replicaFacts, ChunkEntry entry) {
     return metadata
         .stripe(entry.handle())
-        .map(
-            stripe ->
-                "; its "
-                    + stripe.scheme()
-                    + " stripe has lost too many members ("
-                    + serversOfMissingMembers(replicaFacts, entry)
-                    + ")")
+        .map(stripe ->
+            "; its "
+                + stripe.scheme()
+                + " stripe has lost too many members ("
+                + serversOfMissingMembers(replicaFacts, entry)
+                + ")")
         .orElse("");
   }
 
@@ -130,25 +129,24 @@ final class ChunkInspector {
   }
 
   static Optional<LeaseStatus> lease(LeaderState leader, ChunkHandle chunk) {
-    return leader.metadata.read(
-        view -> {
-          ChunkEntry entry = view.chunk(chunk).orElse(null);
-          if (entry == null || entry.lease().isEmpty()) {
-            return Optional.empty();
-          }
-          ChunkEntry.Lease lease = entry.lease().get();
-          return Optional.of(
-              new LeaseStatus(
-                  chunk,
-                  view.path(entry.spec().file()),
-                  entry.index(),
-                  lease.version(),
-                  lease.token(),
-                  lease.server(),
-                  lease.session(),
-                  leaseLeftNanos(leader.clock, leader.leaseTable, chunk, lease),
-                  lease.revoked()));
-        });
+    return leader.metadata.read(view -> {
+      ChunkEntry entry = view.chunk(chunk).orElse(null);
+      if (entry == null || entry.lease().isEmpty()) {
+        return Optional.empty();
+      }
+      ChunkEntry.Lease lease = entry.lease().get();
+      return Optional.of(
+          new LeaseStatus(
+              chunk,
+              view.path(entry.spec().file()),
+              entry.index(),
+              lease.version(),
+              lease.token(),
+              lease.server(),
+              lease.session(),
+              leaseLeftNanos(leader.clock, leader.leaseTable, chunk, lease),
+              lease.revoked()));
+    });
   }
 
   /** Time until another server may get the lease, if the holder stays silent. */
@@ -188,20 +186,19 @@ final class ChunkInspector {
     List<KnownReplica> known = new ArrayList<>();
     replicas
         .of(entry.handle())
-        .forEach(
-            (server, report) ->
-                known.add(
-                    new KnownReplica(
-                        server,
-                        report.replica(),
-                        entry
-                            .active()
-                            .memberAt(server)
-                            .map(Member::replica)
-                            .equals(Optional.of(report.replica())),
-                        report.state(),
-                        report.accepted(),
-                        report.lengthBytes())));
+        .forEach((server, report) ->
+            known.add(
+                new KnownReplica(
+                    server,
+                    report.replica(),
+                    entry
+                        .active()
+                        .memberAt(server)
+                        .map(Member::replica)
+                        .equals(Optional.of(report.replica())),
+                    report.state(),
+                    report.accepted(),
+                    report.lengthBytes())));
     return known;
   }
 
@@ -214,22 +211,19 @@ final class ChunkInspector {
       Optional<ReplicaReport> report =
           replicas
               .find(entry.handle(), server)
-              .filter(
-                  found ->
-                      found.replica().equals(member.replica())
-                          || found.replica().equals(ReplicaReport.UNKNOWN));
+              .filter(found ->
+                  found.replica().equals(member.replica())
+                      || found.replica().equals(ReplicaReport.UNKNOWN));
       boolean bad = report.filter(found -> found.state() == ReplicaState.DAMAGED).isPresent();
       (bad ? damaged : servers.status(server).isAlive() ? without : silent).add(server.name());
     }
     replicas
         .of(entry.handle())
-        .forEach(
-            (server, report) -> {
-              if (report.state() == ReplicaState.DAMAGED
-                  && entry.active().memberAt(server).isEmpty()) {
-                damaged.add(server.name()); // a former member
-              }
-            });
+        .forEach((server, report) -> {
+          if (report.state() == ReplicaState.DAMAGED && entry.active().memberAt(server).isEmpty()) {
+            damaged.add(server.name()); // a former member
+          }
+        });
     if (damaged.isEmpty() && without.isEmpty()) {
       return "reads are blocked: all servers with a replica are unreachable ("
           + String.join(", ", silent)

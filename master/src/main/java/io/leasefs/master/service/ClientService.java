@@ -140,29 +140,27 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Greeting> greet(
       ClientId client, Locality locality, ClientDescription description) {
     contacts.greeted(client, locality, description);
-    return requests.lookUp(
-        view -> {
-          String cluster =
-              view.clusterId()
-                  .orElseThrow(
-                      () ->
-                          new LeaseFsException(
-                              ErrorCode.STARTING, "the cluster is being initialized", "try again"));
-          return new Greeting(
-              cluster,
-              settings.version(),
-              loop.role().leader().orElse(settings.self()),
-              loop.role().term(),
-              Ordinal.generation(view.lastApplied()),
-              view.newestForgetting(),
-              settings.terms().ttlNanos(),
-              settings.chunkBytes(),
-              settings.replication(),
-              true,
-              true,
-              view.featureLevel(),
-              view.hosts().rackOf(locality).orElse(""));
-        });
+    return requests.lookUp(view -> {
+      String cluster =
+          view.clusterId()
+              .orElseThrow(() ->
+                  new LeaseFsException(
+                      ErrorCode.STARTING, "the cluster is being initialized", "try again"));
+      return new Greeting(
+          cluster,
+          settings.version(),
+          loop.role().leader().orElse(settings.self()),
+          loop.role().term(),
+          Ordinal.generation(view.lastApplied()),
+          view.newestForgetting(),
+          settings.terms().ttlNanos(),
+          settings.chunkBytes(),
+          settings.replication(),
+          true,
+          true,
+          view.featureLevel(),
+          view.hosts().rackOf(locality).orElse(""));
+    });
   }
 
   @Override
@@ -425,40 +423,37 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Long> renew(ClientId client, SessionId session) {
     ownership.checkSession(session);
     contacts.renewed(ClientKey.of(client), settings.clientTtlNanos() / 10);
-    return loop.urgently(
-        (leader, answer) -> {
-          // Also without TLS: the lease table holds the chunkservers' sessions too.
-          if (state
-              .read(view -> view.session(session))
-              .filter(entry -> !entry.client().equals(Optional.of(client)))
-              .isPresent()) {
-            throw new LeaseFsException(
-                ErrorCode.UNKNOWN_SESSION, "client " + client + " has no session " + session);
-          }
-          ClientKey key = ClientKey.of(client);
-          if (state.read(view -> view.evicted().contains(key))) {
-            // UNKNOWN_SESSION makes a writer leave its session, so it must wait for the end.
-            boolean alive = state.read(view -> view.session(session)).isPresent();
-            throw EvictedClients.refusal(alive ? ErrorCode.FENCED : ErrorCode.UNKNOWN_SESSION, key);
-          }
-          boolean heard = leader.leaseTable.heard(session, leader.clock.nanos());
-          if (!heard && loop.alone()) {
-            throw unknownSession(session);
-          }
-          leader.log.afterBarrier(
-              (good, failure) -> {
-                if (failure != null) {
-                  answer.completeExceptionally(failure);
-                } else if (!good) {
-                  answer.completeExceptionally(loop.notServing());
-                } else if (!leader.leaseTable.knows(session)
-                    || leader.leaseTable.isEnding(session)) {
-                  answer.completeExceptionally(unknownSession(session));
-                } else {
-                  answer.complete(settings.clientTtlNanos());
-                }
-              });
-        });
+    return loop.urgently((leader, answer) -> {
+      // Also without TLS: the lease table holds the chunkservers' sessions too.
+      if (state
+          .read(view -> view.session(session))
+          .filter(entry -> !entry.client().equals(Optional.of(client)))
+          .isPresent()) {
+        throw new LeaseFsException(
+            ErrorCode.UNKNOWN_SESSION, "client " + client + " has no session " + session);
+      }
+      ClientKey key = ClientKey.of(client);
+      if (state.read(view -> view.evicted().contains(key))) {
+        // UNKNOWN_SESSION makes a writer leave its session, so it must wait for the end.
+        boolean alive = state.read(view -> view.session(session)).isPresent();
+        throw EvictedClients.refusal(alive ? ErrorCode.FENCED : ErrorCode.UNKNOWN_SESSION, key);
+      }
+      boolean heard = leader.leaseTable.heard(session, leader.clock.nanos());
+      if (!heard && loop.alone()) {
+        throw unknownSession(session);
+      }
+      leader.log.afterBarrier((good, failure) -> {
+        if (failure != null) {
+          answer.completeExceptionally(failure);
+        } else if (!good) {
+          answer.completeExceptionally(loop.notServing());
+        } else if (!leader.leaseTable.knows(session) || leader.leaseTable.isEnding(session)) {
+          answer.completeExceptionally(unknownSession(session));
+        } else {
+          answer.complete(settings.clientTtlNanos());
+        }
+      });
+    });
   }
 
   @Override
@@ -497,11 +492,10 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Void> closeCacheSession(Caching.Session session) {
     ownership.checkSession(session.id());
-    return loop.urgently(
-        (leader, reply) -> {
-          leader.caches.closeSession(session);
-          reply.complete(null);
-        });
+    return loop.urgently((leader, reply) -> {
+      leader.caches.closeSession(session);
+      reply.complete(null);
+    });
   }
 
   @Override
@@ -867,9 +861,8 @@ public final class ClientService implements MasterApi {
       String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
     Optional<Identity> caller = Caller.current();
     Optional<ClientKey> known = client.or(() -> contacts.ofLockOwner(owner));
-    return loop.later(
-        (leader, reply) ->
-            leader.locks.openSession(owner, ttlNanos, detached, known, caller, reply));
+    return loop.later((leader, reply) ->
+        leader.locks.openSession(owner, ttlNanos, detached, known, caller, reply));
   }
 
   @Override
@@ -881,12 +874,11 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<List<Long>> renewLockSession(
       SessionId session, Optional<ClientKey> client) {
     ownership.checkSession(session);
-    client.ifPresent(
-        key ->
-            state
-                .read(view -> view.locks().session(session))
-                .filter(entry -> !entry.detached()) // Short commands renew those.
-                .ifPresent(entry -> contacts.renewed(key, entry.ttlNanos() / 2)));
+    client.ifPresent(key ->
+        state
+            .read(view -> view.locks().session(session))
+            .filter(entry -> !entry.detached()) // Short commands renew those.
+            .ifPresent(entry -> contacts.renewed(key, entry.ttlNanos() / 2)));
     return loop.urgently((leader, reply) -> leader.locks.renew(session, client, reply));
   }
 

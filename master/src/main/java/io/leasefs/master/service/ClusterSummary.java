@@ -198,9 +198,8 @@ final class ClusterSummary {
   private static NodeState state(StateReads metadata, ServerView servers, Server server) {
     return servers
         .status(server)
-        .nodeState(
-            () ->
-                metadata.read(view -> view.chunkCountAt(server.id())) == 0
-                    && servers.leases(server.id()) == 0);
+        .nodeState(() ->
+            metadata.read(view -> view.chunkCountAt(server.id())) == 0
+                && servers.leases(server.id()) == 0);
   }
 }

@@ -46,15 +46,14 @@ final class EditService {
 
   /** Tries to make the chunk at the offset writable. {@link #locate} reports the result. */
   CompletableFuture<Void> prepareWrite(FileId file, long openNumber, long offset) {
-    return loop.later(
-        (leader, reply) -> {
-          if (mayWrite(leader, file, opening -> opening.openNumber() == openNumber)) {
-            leader.edits.prepareWrite(
-                file, offset, deadline(leader), () -> prepared(leader, file, offset, reply));
-          } else {
-            reply.complete(null);
-          }
-        });
+    return loop.later((leader, reply) -> {
+      if (mayWrite(leader, file, opening -> opening.openNumber() == openNumber)) {
+        leader.edits.prepareWrite(
+            file, offset, deadline(leader), () -> prepared(leader, file, offset, reply));
+      } else {
+        reply.complete(null);
+      }
+    });
   }
 
   /** Tells the writer if a copy on write has no room, or is worth waiting for. */
@@ -63,10 +62,9 @@ final class EditService {
     leader
         .edits
         .copyFailureAt(file, offset)
-        .filter(
-            failure ->
-                failure.code() == ErrorCode.NO_SPACE
-                    || failure.reason() == ErrorReason.WAITING_FOR_COPY)
+        .filter(failure ->
+            failure.code() == ErrorCode.NO_SPACE
+                || failure.reason() == ErrorReason.WAITING_FOR_COPY)
         .ifPresentOrElse(reply::completeExceptionally, () -> reply.complete(null));
   }
 
@@ -83,10 +81,9 @@ final class EditService {
         file.openings().stream()
             .filter(opening -> opening.openNumber() == openNumber)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.UNKNOWN_SESSION, "file " + id + ": is not open in this session"))
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.UNKNOWN_SESSION, "file " + id + ": is not open in this session"))
             .token();
     if (token < file.fenceFloor()) {
       throw new LeaseFsException(
@@ -142,22 +139,21 @@ final class EditService {
     Optional<Identity> caller = Caller.current();
     Supplier<CompletableFuture<?>> log =
         () -> loop.mutate(id, caller, operation, (_, done) -> done);
-    return loop.later(
-        (leader, reply) -> {
-          if (!isNewRequestOfWriter(leader, id, caller, file)) {
-            // The log has the answer, and no writer is disturbed.
-            var _ = log.get().whenComplete((_, failure) -> answer(reply, failure));
-            return;
-          }
-          CompletableFuture<Void> sealed = new CompletableFuture<>();
-          leader.edits.beginTruncate(file);
-          seal.accept(leader, () -> sealed.complete(null));
-          var _ =
-              sealed
-                  .thenCompose(_ -> log.get())
-                  .whenComplete((_, _) -> leader.edits.endTruncate(file))
-                  .whenComplete((_, failure) -> answer(reply, failure));
-        });
+    return loop.later((leader, reply) -> {
+      if (!isNewRequestOfWriter(leader, id, caller, file)) {
+        // The log has the answer, and no writer is disturbed.
+        var _ = log.get().whenComplete((_, failure) -> answer(reply, failure));
+        return;
+      }
+      CompletableFuture<Void> sealed = new CompletableFuture<>();
+      leader.edits.beginTruncate(file);
+      seal.accept(leader, () -> sealed.complete(null));
+      var _ =
+          sealed
+              .thenCompose(_ -> log.get())
+              .whenComplete((_, _) -> leader.edits.endTruncate(file))
+              .whenComplete((_, failure) -> answer(reply, failure));
+    });
   }
 
   private static boolean isNewRequestOfWriter(
@@ -207,21 +203,20 @@ final class EditService {
    * that a client reports for a truncated file.
    */
   CompletableFuture<Boolean> awaitLastSeal(FileId file) {
-    return loop.later(
-        (leader, reply) ->
-            leader
-                .metadata
-                .read(view -> view.chunkAt(file, Long.MAX_VALUE))
-                .ifPresentOrElse(
-                    last ->
-                        leader
-                            .chunkWaiters()
-                            .await(
-                                last.handle(),
-                                now -> now.loggedLength().isPresent(),
-                                leader.clock.nanos() + SEAL_REPORT_NANOS,
-                                reply::complete),
-                    () -> reply.complete(true)));
+    return loop.later((leader, reply) ->
+        leader
+            .metadata
+            .read(view -> view.chunkAt(file, Long.MAX_VALUE))
+            .ifPresentOrElse(
+                last ->
+                    leader
+                        .chunkWaiters()
+                        .await(
+                            last.handle(),
+                            now -> now.loggedLength().isPresent(),
+                            leader.clock.nanos() + SEAL_REPORT_NANOS,
+                            reply::complete),
+                () -> reply.complete(true)));
   }
 
   /** Checked first, so that a request that will be refused does not disturb other writers. */
@@ -232,11 +227,10 @@ final class EditService {
     return leader
         .metadata
         .read(view -> view.file(id))
-        .filter(
-            file ->
-                file.openings().stream()
-                    .filter(own)
-                    .anyMatch(opening -> opening.token() >= file.fenceFloor()))
+        .filter(file ->
+            file.openings().stream()
+                .filter(own)
+                .anyMatch(opening -> opening.token() >= file.fenceFloor()))
         .isPresent();
   }
 

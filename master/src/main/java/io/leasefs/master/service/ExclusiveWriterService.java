@@ -35,22 +35,18 @@ final class ExclusiveWriterService {
                 id,
                 (_, call) -> new Operation.OpenExclusive(call, path),
                 (_, value) -> (Opened) value))
-        .thenCompose(
-            opened ->
-                prepareLastChunk(opened)
-                    .thenApply(
-                        metadata ->
-                            metadata.read(
-                                view -> opening(view, opened.file(), opened.openNumber()))));
+        .thenCompose(opened ->
+            prepareLastChunk(opened)
+                .thenApply(metadata ->
+                    metadata.read(view -> opening(view, opened.file(), opened.openNumber()))));
   }
 
   private CompletableFuture<StateReads> prepareLastChunk(Opened opened) {
-    return loop.urgently(
-        (leader, reply) -> {
-          // A late retry must not reopen a file that has been recovered.
-          var _ = leader.metadata.read(view -> opening(view, opened.file(), opened.openNumber()));
-          leader.opener.prepareLast(opened.chunk(), false, 0, _ -> reply.complete(leader.metadata));
-        });
+    return loop.urgently((leader, reply) -> {
+      // A late retry must not reopen a file that has been recovered.
+      var _ = leader.metadata.read(view -> opening(view, opened.file(), opened.openNumber()));
+      leader.opener.prepareLast(opened.chunk(), false, 0, _ -> reply.complete(leader.metadata));
+    });
   }
 
   /** Checks the opening in the same view, so a former writer never learns of a newer version. */
@@ -60,12 +56,11 @@ final class ExclusiveWriterService {
         file.openings().stream()
             .filter(held -> held.openNumber() == openNumber)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.FENCED,
-                        "the writer's lease has expired or was recovered",
-                        "open the file again"));
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.FENCED,
+                    "the writer's lease has expired or was recovered",
+                    "open the file again"));
     return new OpenFile(
         view.stat(id).orElseThrow(),
         opening.session(),

@@ -347,11 +347,10 @@ final class FileSystemCheck {
     }
     entry
         .pending()
-        .ifPresent(
-            pending ->
-                found.accept(
-                    Severity.PENDING,
-                    "changing to version " + pending.version() + " (" + pending.reason() + ")"));
+        .ifPresent(pending ->
+            found.accept(
+                Severity.PENDING,
+                "changing to version " + pending.version() + " (" + pending.reason() + ")"));
     entry.seal().ifPresent(seal -> checkLengths(entry, seal.lengthBytes(), found));
   }
 
@@ -359,16 +358,15 @@ final class FileSystemCheck {
     leader
         .replicas
         .of(entry.handle())
-        .forEach(
-            (server, report) -> {
-              if (entry.active().memberAt(server).isPresent()
-                  && report.state() == ReplicaState.SEALED
-                  && report.lengthBytes() != expected) {
-                found.accept(
-                    Severity.DAMAGED,
-                    server + " has " + report.lengthBytes() + " bytes instead of " + expected);
-              }
-            });
+        .forEach((server, report) -> {
+          if (entry.active().memberAt(server).isPresent()
+              && report.state() == ReplicaState.SEALED
+              && report.lengthBytes() != expected) {
+            found.accept(
+                Severity.DAMAGED,
+                server + " has " + report.lengthBytes() + " bytes instead of " + expected);
+          }
+        });
   }
 
   private void add(FilePath path, ChunkHandle chunk, Severity severity, String what) {

@@ -30,12 +30,11 @@ public final class IdentityService implements IdentityApi {
 
   /** Keeps a master's access control in step with its log. Call it before the log is opened. */
   public static void enforceRevocations(ReplicatedState state, AccessControl access) {
-    state.observe(
-        (view, effects) -> {
-          if (effects.has(Effects.Table.REVOKED_IDENTITIES)) {
-            access.setRevoked(view.identities().revoked(0).names());
-          }
-        });
+    state.observe((view, effects) -> {
+      if (effects.has(Effects.Table.REVOKED_IDENTITIES)) {
+        access.setRevoked(view.identities().revoked(0).names());
+      }
+    });
   }
 
   @Override
@@ -61,33 +60,31 @@ public final class IdentityService implements IdentityApi {
     }
     return masters
         .list()
-        .thenCompose(
-            group -> {
-              // Revoking a member could cost the quorum that is needed to undo it.
-              if (loop.role().leading()
-                  && group.stream().anyMatch(master -> master.id().name().equals(name))) {
-                throw invalid(
-                    name + " is one of the masters",
-                    "remove it from the group first; see 'leasefs masters --help'");
-              }
-              return log(name, true);
-            });
+        .thenCompose(group -> {
+          // Revoking a member could cost the quorum that is needed to undo it.
+          if (loop.role().leading()
+              && group.stream().anyMatch(master -> master.id().name().equals(name))) {
+            throw invalid(
+                name + " is one of the masters",
+                "remove it from the group first; see 'leasefs masters --help'");
+          }
+          return log(name, true);
+        });
   }
 
   private CompletableFuture<Void> log(String name, boolean revoked) {
     CompletableFuture<OperationResult> logged =
-        loop.later(
-            (leader, reply) ->
-                leader.log.propose(
-                    new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
-                    reply,
-                    (committed, failure) -> {
-                      if (committed == null) {
-                        reply.completeExceptionally(failure);
-                      } else {
-                        reply.complete(committed.result());
-                      }
-                    }));
+        loop.later((leader, reply) ->
+            leader.log.propose(
+                new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
+                reply,
+                (committed, failure) -> {
+                  if (committed == null) {
+                    reply.completeExceptionally(failure);
+                  } else {
+                    reply.complete(committed.result());
+                  }
+                }));
     return logged.thenAccept(OperationResult::valueOrThrow);
   }
 }

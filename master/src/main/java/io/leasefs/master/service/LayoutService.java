@@ -79,21 +79,19 @@ final class LayoutService {
    * Reading an open chunk needs a primary; requests one if there is none, and the reader retries.
    */
   private CompletableFuture<FileLayout> forReader(CompletableFuture<FileLayout> answer) {
-    return answer.thenApply(
-        layout -> {
-          if (!layout.chunks().isEmpty()) {
-            ChunkLayout last = layout.chunks().getLast();
-            if (last.seal().isEmpty() && last.primary().isEmpty()) {
-              var _ =
-                  loop.ask(
-                      leader -> {
-                        leader.reconfigurationRequests().needPrimary(last.handle());
-                        return true;
-                      });
-            }
-          }
-          return layout;
-        });
+    return answer.thenApply(layout -> {
+      if (!layout.chunks().isEmpty()) {
+        ChunkLayout last = layout.chunks().getLast();
+        if (last.seal().isEmpty() && last.primary().isEmpty()) {
+          var _ =
+              loop.ask(leader -> {
+                leader.reconfigurationRequests().needPrimary(last.handle());
+                return true;
+              });
+        }
+      }
+      return layout;
+    });
   }
 
   CompletableFuture<ChunkLayout> chunkLayout(ChunkHandle chunk, long knownVersion, long waitNanos) {
@@ -102,30 +100,29 @@ final class LayoutService {
       return currentLayout(chunk, caller, false);
     }
     long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
-    return loop.later(
-        (leader, answer) -> {
-          long deadline = leader.clock.nanos() + wait;
-          whenFresh(
-              leader,
-              answer,
-              () -> {
-                leader.retention().used(find(leader, chunk, caller));
-                leader.reconfigurationRequests().needPrimary(chunk);
-                leader
-                    .chunkWaiters()
-                    .await(
-                        chunk,
-                        entry ->
-                            entry.seal().isPresent()
-                                || (entry.active().version() > knownVersion
-                                    && entry.active().primary().isPresent()),
-                        deadline,
-                        _ -> {
-                          boolean queued = leader.reconfigurator.waitsInBacklog(chunk);
-                          Requests.forward(currentLayout(chunk, caller, queued), answer);
-                        });
-              });
-        });
+    return loop.later((leader, answer) -> {
+      long deadline = leader.clock.nanos() + wait;
+      whenFresh(
+          leader,
+          answer,
+          () -> {
+            leader.retention().used(find(leader, chunk, caller));
+            leader.reconfigurationRequests().needPrimary(chunk);
+            leader
+                .chunkWaiters()
+                .await(
+                    chunk,
+                    entry ->
+                        entry.seal().isPresent()
+                            || (entry.active().version() > knownVersion
+                                && entry.active().primary().isPresent()),
+                    deadline,
+                    _ -> {
+                      boolean queued = leader.reconfigurator.waitsInBacklog(chunk);
+                      Requests.forward(currentLayout(chunk, caller, queued), answer);
+                    });
+          });
+    });
   }
 
   CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
@@ -142,9 +139,8 @@ final class LayoutService {
 
   private CompletableFuture<ChunkLayout> currentLayout(
       ChunkHandle chunk, Optional<Identity> caller, boolean queued) {
-    return requests.lookUp(
-        view ->
-            layouts.forWaitingWriter(view, find(view, chunk, caller), queued, loop.unreachable()));
+    return requests.lookUp(view ->
+        layouts.forWaitingWriter(view, find(view, chunk, caller), queued, loop.unreachable()));
   }
 
   private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {
@@ -209,17 +205,16 @@ final class LayoutService {
       then.run();
       return;
     }
-    leader.log.afterBarrier(
-        (good, failure) -> {
-          if (!good) {
-            answer.completeExceptionally(failure != null ? failure : loop.notServing());
-            return;
-          }
-          try {
-            then.run();
-          } catch (RuntimeException e) {
-            answer.completeExceptionally(e);
-          }
-        });
+    leader.log.afterBarrier((good, failure) -> {
+      if (!good) {
+        answer.completeExceptionally(failure != null ? failure : loop.notServing());
+        return;
+      }
+      try {
+        then.run();
+      } catch (RuntimeException e) {
+        answer.completeExceptionally(e);
+      }
+    });
   }
 }

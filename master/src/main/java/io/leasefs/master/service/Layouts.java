@@ -200,10 +200,9 @@ public final class Layouts {
         token,
         entry
             .pending()
-            .filter(
-                change ->
-                    change.step() == ChunkEntry.Step.RECOVERING
-                        && change.version() == entry.active().version() + 1)
+            .filter(change ->
+                change.step() == ChunkEntry.Step.RECOVERING
+                    && change.version() == entry.active().version() + 1)
             .isPresent());
   }
 

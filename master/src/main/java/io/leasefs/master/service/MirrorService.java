@@ -117,9 +117,8 @@ final class MirrorService implements MirrorApi {
   @Override
   public CompletableFuture<List<Status>> listMirrors() {
     Optional<Identity> caller = Caller.current();
-    return loop.later(
-        (leader, reply) ->
-            leader.leaderCheck.answer(reply, () -> reply.complete(list(leader, caller))));
+    return loop.later((leader, reply) ->
+        leader.leaderCheck.answer(reply, () -> reply.complete(list(leader, caller))));
   }
 
   private static List<Status> list(LeaderState leader, Optional<Identity> caller) {
@@ -134,15 +133,14 @@ final class MirrorService implements MirrorApi {
     Report bounded =
         new Report(
             Math.max(0, report.bytesLeft()), Ascii.truncate(report.error(), MAX_TEXT, "..."));
-    return loop.later(
-        (leader, reply) -> {
-          MirrorEntry mirror =
-              find(leader, directory)
-                  .filter(one -> one.admission().token() == token)
-                  .orElseThrow(() -> MirrorRules.takenOver(directory));
-          leader.mirrors.heard(mirror, Optional.of(bounded));
-          reply.complete(null);
-        });
+    return loop.later((leader, reply) -> {
+      MirrorEntry mirror =
+          find(leader, directory)
+              .filter(one -> one.admission().token() == token)
+              .orElseThrow(() -> MirrorRules.takenOver(directory));
+      leader.mirrors.heard(mirror, Optional.of(bounded));
+      reply.complete(null);
+    });
   }
 
   @Override

@@ -77,28 +77,25 @@ final class NameFilter {
       return reply;
     }
     CompletableFuture<T> shown =
-        reply.handle(
-            (value, failure) -> {
-              if (failure == null) {
-                return value == null
-                    ? value
-                    : state.read(view -> show.apply(view.access(caller), value));
-              }
-              Throwable cause =
-                  failure instanceof CompletionException ? failure.getCause() : failure;
-              throw new CompletionException(
-                  cause instanceof LeaseFsException known
-                      ? state.read(view -> hidden(names.apply(view.access(caller)), known))
-                      : cause);
-            });
+        reply.handle((value, failure) -> {
+          if (failure == null) {
+            return value == null
+                ? value
+                : state.read(view -> show.apply(view.access(caller), value));
+          }
+          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          throw new CompletionException(
+              cause instanceof LeaseFsException known
+                  ? state.read(view -> hidden(names.apply(view.access(caller)), known))
+                  : cause);
+        });
     // A caller withdraws a queued request by cancelling the control loop's own future.
     var _ =
-        shown.whenComplete(
-            (_, _) -> {
-              if (shown.isCancelled()) {
-                reply.cancel(false);
-              }
-            });
+        shown.whenComplete((_, _) -> {
+          if (shown.isCancelled()) {
+            reply.cancel(false);
+          }
+        });
     return shown;
   }
 

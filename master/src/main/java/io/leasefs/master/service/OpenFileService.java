@@ -158,11 +158,9 @@ final class OpenFileService {
             (_, call) -> new OpenForWrite(call, path, token, wallMillis.getAsLong(), expected),
             (_, value) -> (Opened) value)
         .thenApply(opened -> state.read(view -> checkRepeat(view, opened, token, caller)))
-        .thenCompose(
-            opened ->
-                loop.urgently(
-                    (leader, reply) ->
-                        Requests.forward(prepare(leader, opened, path, token), reply)));
+        .thenCompose(opened ->
+            loop.urgently(
+                (leader, reply) -> Requests.forward(prepare(leader, opened, path, token), reply)));
   }
 
   /**
@@ -187,16 +185,15 @@ final class OpenFileService {
     leader.opener.prepareLast(opened.chunk(), opened.born(), token, prepared::complete);
     return prepared
         .thenCombine(leader.edits.fence(opened.file(), token), Boolean::logicalAnd)
-        .thenApply(
-            fenced -> {
-              if (!leader.term.serving()) {
-                throw loop.notServing();
-              }
-              if (!fenced) {
-                throw notYetFenced(path, token);
-              }
-              return state.read(view -> opened(leader, view, opened, token));
-            });
+        .thenApply(fenced -> {
+          if (!leader.term.serving()) {
+            throw loop.notServing();
+          }
+          if (!fenced) {
+            throw notYetFenced(path, token);
+          }
+          return state.read(view -> opened(leader, view, opened, token));
+        });
   }
 
   private static LeaseFsException notYetFenced(FilePath path, long token) {
@@ -262,37 +259,33 @@ final class OpenFileService {
     if (seal.isPresent() && state.read(view -> view.wasTruncated(file))) {
       entry = entry.thenCombine(edits.awaitLastSeal(file), (found, _) -> found);
     }
-    return entry.thenCompose(
-        found ->
-            loop.mutate(
-                id,
-                caller,
-                (leader, call) -> {
-                  if (leader.edits.isTruncating(file)) {
-                    throw new LeaseFsException(ErrorCode.BUSY, "the file is being truncated");
-                  }
-                  return new AddChunk(
-                      call,
-                      file,
-                      afterIndex,
-                      seal,
-                      leader.placer.places(
-                          found.replication(), found.chunkBytes(), Set.of(), writer),
-                      wallMillis.getAsLong(),
-                      neededBytes);
-                },
-                (leader, value) -> state.read(view -> added(leader, view, file, (Added) value))));
+    return entry.thenCompose(found ->
+        loop.mutate(
+            id,
+            caller,
+            (leader, call) -> {
+              if (leader.edits.isTruncating(file)) {
+                throw new LeaseFsException(ErrorCode.BUSY, "the file is being truncated");
+              }
+              return new AddChunk(
+                  call,
+                  file,
+                  afterIndex,
+                  seal,
+                  leader.placer.places(found.replication(), found.chunkBytes(), Set.of(), writer),
+                  wallMillis.getAsLong(),
+                  neededBytes);
+            },
+            (leader, value) -> state.read(view -> added(leader, view, file, (Added) value))));
   }
 
   private AddedChunk added(LeaderState leader, StateView view, FileId file, Added added) {
     ChunkEntry chunk =
         view.chunk(added.chunk())
-            .orElseThrow(
-                () ->
-                    view.wasTruncated(file)
-                        ? new LeaseFsException(
-                            ErrorCode.STALE_VERSION, "the file has been truncated")
-                        : Requests.gone(file));
+            .orElseThrow(() ->
+                view.wasTruncated(file)
+                    ? new LeaseFsException(ErrorCode.STALE_VERSION, "the file has been truncated")
+                    : Requests.gone(file));
     return new AddedChunk(
         layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable()),
         added.born() ? firstGrant(leader.metadata, leader.servers, chunk) : Optional.empty());

@@ -32,11 +32,10 @@ final class Ownership {
   void checkClient(ClientId client) {
     Optional<Identity> caller = Caller.current();
     var _ =
-        state.read(
-            view -> {
-              view.client(client).ifPresent(_ -> view.identities().checkClient(client, caller));
-              return true;
-            });
+        state.read(view -> {
+          view.client(client).ifPresent(_ -> view.identities().checkClient(client, caller));
+          return true;
+        });
   }
 
   void checkOpening(FileId file, long openNumber) {

@@ -10,9 +10,8 @@ public final class PermitService {
 
   /** Waits for a barrier, because a newer leader may have started or shortened a lease. */
   public static CompletableFuture<Long> permit(ControlLoop loop, Acknowledgement acknowledgement) {
-    return loop.later(
-        (leader, reply) ->
-            leader.leaderCheck.answer(
-                reply, () -> reply.complete(leader.sites.permitNanos(acknowledgement))));
+    return loop.later((leader, reply) ->
+        leader.leaderCheck.answer(
+            reply, () -> reply.complete(leader.sites.permitNanos(acknowledgement))));
   }
 }

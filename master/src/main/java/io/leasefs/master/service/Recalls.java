@@ -31,13 +31,12 @@ final class Recalls {
     if (!loop.hasDelegations() || !state.read(view -> loop.mayBeDelegated(view, scope))) {
       return lookup.get();
     }
-    return loop.later(
-        (leader, reply) ->
-            leader
-                .caches
-                .gate()
-                .beforeLookup(
-                    Optional.empty(), scope, reply, () -> Requests.forward(lookup.get(), reply)));
+    return loop.later((leader, reply) ->
+        leader
+            .caches
+            .gate()
+            .beforeLookup(
+                Optional.empty(), scope, reply, () -> Requests.forward(lookup.get(), reply)));
   }
 
   /**
@@ -50,19 +49,18 @@ final class Recalls {
       Optional<SessionId> holder,
       BiConsumer<LockManager, CompletableFuture<T>> request) {
     Optional<FileId> file = Delegating.lockedFile(name);
-    return loop.later(
-        (leader, reply) ->
-            leader
-                .caches
-                .gate()
-                .afterRecall(
-                    view ->
-                        file.map(view::paths).orElse(List.of()).stream()
-                            .map(path -> new Scope(path, false))
-                            .toList(),
-                    holder,
-                    Delegating.Demand.YIELD,
-                    reply,
-                    answer -> request.accept(leader.locks, answer)));
+    return loop.later((leader, reply) ->
+        leader
+            .caches
+            .gate()
+            .afterRecall(
+                view ->
+                    file.map(view::paths).orElse(List.of()).stream()
+                        .map(path -> new Scope(path, false))
+                        .toList(),
+                holder,
+                Delegating.Demand.YIELD,
+                reply,
+                answer -> request.accept(leader.locks, answer)));
   }
 }

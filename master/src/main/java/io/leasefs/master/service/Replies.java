@@ -18,10 +18,9 @@ final class Replies {
     return result
         .status()
         .or(() -> view.stat(result.file()))
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.OUTCOME_UNKNOWN,
-                    "the change was applied, but its file has been removed since"));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.OUTCOME_UNKNOWN,
+                "the change was applied, but its file has been removed since"));
   }
 }

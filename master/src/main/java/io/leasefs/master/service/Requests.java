@@ -42,14 +42,13 @@ final class Requests {
 
   static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
     var _ =
-        from.whenComplete(
-            (value, failure) -> {
-              if (failure != null) {
-                to.completeExceptionally(failure);
-              } else {
-                to.complete(value);
-              }
-            });
+        from.whenComplete((value, failure) -> {
+          if (failure != null) {
+            to.completeExceptionally(failure);
+          } else {
+            to.complete(value);
+          }
+        });
   }
 
   /** Logs a change and replies with the file's new status. */

@@ -27,10 +27,8 @@ public final class ReservationReplies {
     try {
       Reserved reserved =
           view.activeReservation(chunk)
-              .orElseThrow(
-                  () ->
-                      new LeaseFsException(
-                          ErrorCode.NOT_FOUND, "chunk " + chunk + " is not reserved"));
+              .orElseThrow(() ->
+                  new LeaseFsException(ErrorCode.NOT_FOUND, "chunk " + chunk + " is not reserved"));
       return CompletableFuture.completedFuture(of(view, reserved, Endpoints::internal));
     } catch (LeaseFsException e) {
       return CompletableFuture.failedFuture(e);

@@ -256,39 +256,36 @@ final class SnapshotService implements SnapshotApi {
   private CompletableFuture<FileStatus> copy(
       RequestId id, CopyTree.Kind kind, Supplier<FilePath> source, Supplier<FilePath> target) {
     Optional<Identity> caller = Caller.current();
-    return loop.later(
-        (leader, reply) -> {
-          var request = new TreeCopies.Request(id, caller, kind, source.get(), target.get());
-          // The pause of the source could keep a holder of either tree from sending its changes.
-          leader
-              .caches
-              .gate()
-              .afterRecall(
-                  _ ->
-                      List.of(new Scope(request.source(), true), new Scope(request.target(), true)),
-                  Optional.empty(),
-                  Delegating.Demand.RETURN,
-                  reply,
-                  answer -> forward(id, leader.copies.attempt(request), answer));
-        });
+    return loop.later((leader, reply) -> {
+      var request = new TreeCopies.Request(id, caller, kind, source.get(), target.get());
+      // The pause of the source could keep a holder of either tree from sending its changes.
+      leader
+          .caches
+          .gate()
+          .afterRecall(
+              _ -> List.of(new Scope(request.source(), true), new Scope(request.target(), true)),
+              Optional.empty(),
+              Delegating.Demand.RETURN,
+              reply,
+              answer -> forward(id, leader.copies.attempt(request), answer));
+    });
   }
 
   private static void forward(
       RequestId id, CompletableFuture<OperationResult> copy, CompletableFuture<FileStatus> reply) {
     var _ =
-        copy.whenComplete(
-            (result, failure) -> {
-              switch (result) {
-                case null -> reply.completeExceptionally(failure);
-                case OperationResult.Rejected rejected ->
-                    reply.completeExceptionally(rejected.toException());
-                case OperationResult.Applied(OperationResult.Touched touched)
-                    when touched.status().isPresent() ->
-                    reply.complete(touched.status().get());
-                case OperationResult.Applied _ ->
-                    reply.completeExceptionally(
-                        invalid("request " + id + " was first used for another change"));
-              }
-            });
+        copy.whenComplete((result, failure) -> {
+          switch (result) {
+            case null -> reply.completeExceptionally(failure);
+            case OperationResult.Rejected rejected ->
+                reply.completeExceptionally(rejected.toException());
+            case OperationResult.Applied(OperationResult.Touched touched)
+                when touched.status().isPresent() ->
+                reply.complete(touched.status().get());
+            case OperationResult.Applied _ ->
+                reply.completeExceptionally(
+                    invalid("request " + id + " was first used for another change"));
+          }
+        });
   }
 }

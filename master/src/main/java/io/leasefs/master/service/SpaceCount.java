@@ -215,16 +215,15 @@ final class SpaceCount {
     leader
         .replicas
         .of(handle)
-        .forEach(
-            (server, report) -> {
-              if (chunk.flatMap(entry -> entry.active().memberAt(server)).isEmpty()) {
-                long bytes =
-                    measured == null || measured.replicas() <= 0
-                        ? report.lengthBytes()
-                        : measured.bytes() / measured.replicas();
-                addOverhead(whyKept(view, chunk, server, report), bytes);
-              }
-            });
+        .forEach((server, report) -> {
+          if (chunk.flatMap(entry -> entry.active().memberAt(server)).isEmpty()) {
+            long bytes =
+                measured == null || measured.replicas() <= 0
+                    ? report.lengthBytes()
+                    : measured.bytes() / measured.replicas();
+            addOverhead(whyKept(view, chunk, server, report), bytes);
+          }
+        });
   }
 
   private Overhead whyKept(

@@ -61,11 +61,9 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
       StateReads metadata, ServerView servers, StateView view, Added added) {
     ChunkEntry chunk =
         view.spare(added.chunk())
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.STALE_VERSION,
-                        "chunk " + added.chunk() + ": is no longer a spare"))
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.STALE_VERSION, "chunk " + added.chunk() + ": is no longer a spare"))
             .chunk();
     return new AddedChunk(
         layouts.chunk(view, chunk, 0, loop.unreachable()),
@@ -97,10 +95,9 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     List<ServerId> members = spare.placements().stream().map(Placement::server).toList();
     long capacityBytes = spare.chunk().spec().capacityBytes();
     return members.stream()
-            .allMatch(
-                server ->
-                    leader.servers.status(server).mayTakeReplica()
-                        || leader.placer.standsIn(server, members.size(), capacityBytes))
+            .allMatch(server ->
+                leader.servers.status(server).mayTakeReplica()
+                    || leader.placer.standsIn(server, members.size(), capacityBytes))
         && !canAvoidSlowMember(leader, members, capacityBytes);
   }
 
@@ -116,11 +113,10 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
   private ChunkLayout attached(StateView view, FileId file, Added added) {
     ChunkEntry chunk =
         view.chunk(added.chunk())
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(
-                        ErrorCode.NOT_FOUND,
-                        "file " + file + ": was truncated or deleted during the write"));
+            .orElseThrow(() ->
+                new LeaseFsException(
+                    ErrorCode.NOT_FOUND,
+                    "file " + file + ": was truncated or deleted during the write"));
     return layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable());
   }
 }

@@ -34,19 +34,17 @@ record TokenPolicy(StateView view, Identity caller) {
       // BUSY makes the client reserve again without blaming a chunkserver.
       Reserved reserved =
           view.activeReservation(request.chunk())
-              .orElseThrow(
-                  () ->
-                      new LeaseFsException(
-                          ErrorCode.BUSY, "chunk " + request.chunk() + " is not reserved"));
+              .orElseThrow(() ->
+                  new LeaseFsException(
+                      ErrorCode.BUSY, "chunk " + request.chunk() + " is not reserved"));
       require(owns(reserved.session()), request);
       return new Range(new ChunkHandle(reserved.firstChunk()), reserved.count());
     }
     ChunkEntry entry =
         view.spare(request.chunk())
-            .filter(
-                spare ->
-                    request.access() == ChunkTokens.Access.WRITE
-                        && spare.writer().value() == request.session())
+            .filter(spare ->
+                request.access() == ChunkTokens.Access.WRITE
+                    && spare.writer().value() == request.session())
             .map(Spare::chunk)
             .or(() -> view.chunk(request.chunk()))
             .orElseThrow(() -> noSuchChunk(request.chunk()));

@@ -45,16 +45,15 @@ final class TrashEmptying {
 
   /** Completes with the number of entries that were deleted. */
   CompletableFuture<Integer> start() {
-    return loop.later(
-        (leader, reply) -> {
-          Emptying key = new Emptying(id, caller);
-          if (leader.longRequests.has(key)
-              || leader.metadata.read(this::nextEntries).size() >= Removals.STEP) {
-            leader.longRequests.serve(key, reply, result -> step(leader, result));
-          } else {
-            finish(reply);
-          }
-        });
+    return loop.later((leader, reply) -> {
+      Emptying key = new Emptying(id, caller);
+      if (leader.longRequests.has(key)
+          || leader.metadata.read(this::nextEntries).size() >= Removals.STEP) {
+        leader.longRequests.serve(key, reply, result -> step(leader, result));
+      } else {
+        finish(reply);
+      }
+    });
   }
 
   private void step(LeaderState leader, CompletableFuture<Integer> reply) {

@@ -189,12 +189,11 @@ public final class CopyOnWrite {
     this.replicas = replicas;
     this.outbox = outbox;
     this.origins = origins;
-    replicas.listen(
-        (_, chunk) -> {
-          if (ordered.containsKey(chunk)) {
-            context.tasks().background(() -> advance(chunk));
-          }
-        });
+    replicas.listen((_, chunk) -> {
+      if (ordered.containsKey(chunk)) {
+        context.tasks().background(() -> advance(chunk));
+      }
+    });
   }
 
   /**
@@ -250,17 +249,15 @@ public final class CopyOnWrite {
   private Optional<LeaseFsException> progress(ChunkEntry source) {
     return ordered.values().stream()
         .filter(copy -> copy.source.owner().equals(source.owner()))
-        .filter(
-            copy ->
-                copy.progressNanos - copy.begunNanos > GRACE_NANOS
-                    && !failures.containsKey(source.handle()))
+        .filter(copy ->
+            copy.progressNanos - copy.begunNanos > GRACE_NANOS
+                && !failures.containsKey(source.handle()))
         .findFirst()
-        .map(
-            copy ->
-                new LeaseFsException(
-                    ErrorCode.TIMED_OUT,
-                    ErrorReason.WAITING_FOR_COPY,
-                    "a copy on write is in progress on " + names(copy.servers())));
+        .map(copy ->
+            new LeaseFsException(
+                ErrorCode.TIMED_OUT,
+                ErrorReason.WAITING_FOR_COPY,
+                "a copy on write is in progress on " + names(copy.servers())));
   }
 
   /** What the writers of a shared chunk are waiting for, if anything. */
@@ -269,10 +266,9 @@ public final class CopyOnWrite {
         .filter(copy -> copy.source.handle().equals(source))
         .findFirst()
         .map(copy -> "a writer waits for a copy on write on " + names(copy.servers()))
-        .or(
-            () ->
-                Optional.ofNullable(failures.get(source))
-                    .map(last -> "the last copy on write failed: " + last.reason().getMessage()));
+        .or(() ->
+            Optional.ofNullable(failures.get(source))
+                .map(last -> "the last copy on write failed: " + last.reason().getMessage()));
   }
 
   private static String names(Collection<ServerId> servers) {
@@ -480,10 +476,8 @@ public final class CopyOnWrite {
     return metadata
         .read(view -> view.file(source.spec().file()))
         .map(FileEntry::chunks)
-        .filter(
-            chunks ->
-                source.index() < chunks.size()
-                    && chunks.get(source.index()).equals(source.handle()))
+        .filter(chunks ->
+            source.index() < chunks.size() && chunks.get(source.index()).equals(source.handle()))
         .isPresent();
   }
 }

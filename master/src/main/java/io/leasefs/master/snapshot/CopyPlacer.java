@@ -70,12 +70,11 @@ final class CopyPlacer {
   List<Member> sources(ChunkEntry source) {
     return source.active().members().stream()
         .filter(member -> servers.status(member.server()).mayServeAsSource())
-        .filter(
-            member ->
-                replicas
-                    .find(source.handle(), member.server())
-                    .map(report -> isIntact(report, member.replica()))
-                    .orElse(true))
+        .filter(member ->
+            replicas
+                .find(source.handle(), member.server())
+                .map(report -> isIntact(report, member.replica()))
+                .orElse(true))
         .toList();
   }
 
@@ -151,9 +150,8 @@ final class CopyPlacer {
             .filter(server -> servers.status(server).isResponsive())
             .filter(server -> !server.disks().isEmpty())
             .filter(server -> places.stream().noneMatch(one -> one.server().equals(server.id())))
-            .filter(
-                server ->
-                    server.disks().stream().allMatch(disk -> lacksRoom(server, disk, capacity)))
+            .filter(server ->
+                server.disks().stream().allMatch(disk -> lacksRoom(server, disk, capacity)))
             .limit(least)
             .count();
     String problem =

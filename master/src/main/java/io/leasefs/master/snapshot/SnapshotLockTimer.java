@@ -44,11 +44,10 @@ public final class SnapshotLockTimer {
   public void tick() {
     metadata
         .read(this::read)
-        .ifPresent(
-            reading -> {
-              proposing = true;
-              log.propose(reading, (_, _) -> proposing = false);
-            });
+        .ifPresent(reading -> {
+          proposing = true;
+          log.propose(reading, (_, _) -> proposing = false);
+        });
   }
 
   private Optional<Operation> read(StateView view) {

@@ -246,13 +246,12 @@ public final class TreeCopies {
     Source source;
     try {
       source =
-          metadata.read(
-              view -> {
-                CopyTree copy = operation(job, call(job));
-                FileId tree = view.snapshots().checkCopy(copy, view.access(job.request.caller));
-                return new Source(
-                    tree, view.snapshots().isLarge(copy), view.snapshots().unsettledChunks(tree));
-              });
+          metadata.read(view -> {
+            CopyTree copy = operation(job, call(job));
+            FileId tree = view.snapshots().checkCopy(copy, view.access(job.request.caller));
+            return new Source(
+                tree, view.snapshots().isLarge(copy), view.snapshots().unsettledChunks(tree));
+          });
     } catch (LeaseFsException refused) {
       // No writer is disturbed, and the log stores the refusal for retries.
       commit(job);
@@ -363,24 +362,21 @@ public final class TreeCopies {
   private void commit(Job job) {
     CompletableFuture<OperationResult> logged = new CompletableFuture<>();
     var _ =
-        logged.whenComplete(
-            (result, failure) -> {
-              if (failure != null) {
-                fail(job, failure);
-              } else if (result instanceof OperationResult.Rejected rejected
-                  && rejected.code() == ErrorCode.BUSY) {
-                // A change that was already on its way has opened a chunk or added entries.
-                endStaging(job);
-                retry(job, new LeaseFsException(ErrorCode.TIMED_OUT, rejected.message()));
-              } else {
-                end(
-                    job,
-                    result instanceof OperationResult.Rejected refusal
-                        ? refusal.code().name()
-                        : "OK");
-                job.result.complete(result);
-              }
-            });
+        logged.whenComplete((result, failure) -> {
+          if (failure != null) {
+            fail(job, failure);
+          } else if (result instanceof OperationResult.Rejected rejected
+              && rejected.code() == ErrorCode.BUSY) {
+            // A change that was already on its way has opened a chunk or added entries.
+            endStaging(job);
+            retry(job, new LeaseFsException(ErrorCode.TIMED_OUT, rejected.message()));
+          } else {
+            end(
+                job,
+                result instanceof OperationResult.Rejected refusal ? refusal.code().name() : "OK");
+            job.result.complete(result);
+          }
+        });
     try {
       mutations.mutate(job.request.id, job.request.caller, call -> admitted(job, call), logged);
     } catch (LeaseFsException e) {

@@ -118,11 +118,10 @@ final class WaitingSchedules {
     return view.mirrors().all().stream()
         .filter(mirror -> directory.isWithin(mirror.directory()))
         .findAny()
-        .flatMap(
-            mirror ->
-                mirror
-                    .lastRound()
-                    .map(round -> SnapshotApi.path(mirror.directory(), round.snapshot())));
+        .flatMap(mirror ->
+            mirror
+                .lastRound()
+                .map(round -> SnapshotApi.path(mirror.directory(), round.snapshot())));
   }
 
   private static Optional<Lock> lock(

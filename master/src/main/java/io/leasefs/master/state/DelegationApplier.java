@@ -34,10 +34,9 @@ final class DelegationApplier {
         .filter(CacheSessionEntry::delegates)
         .filter(session -> session.client().equals(in.call().id().client()))
         .filter(_ -> Ordinal.generation(id.value()) == Ordinal.generation(in.ordinal()))
-        .orElseThrow(
-            () ->
-                new LeaseFsException(
-                    ErrorCode.FENCED, "the delegations of session " + id + " have ended"));
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.FENCED, "the delegations of session " + id + " have ended"));
   }
 
   /** Throws unless the session may take this step. Returns the context in which it applies. */

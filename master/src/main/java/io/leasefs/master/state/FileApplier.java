@@ -212,11 +212,10 @@ final class FileApplier {
     WriterTable writers = namespace.writers();
     writers
         .exclusiveOpening(id)
-        .ifPresent(
-            held -> {
-              writers.close(id, held.session(), held.openNumber());
-              namespace.objectLocks().closed(id, 0);
-            });
+        .ifPresent(held -> {
+          writers.close(id, held.session(), held.openNumber());
+          namespace.objectLocks().closed(id, 0);
+        });
     return touched(file);
   }
 
@@ -342,11 +341,10 @@ final class FileApplier {
     Optional<ChunkEntry> last = lastChunk(file).map(chunks::get);
     boolean open =
         namespace.writers().openings(operation.file()).stream()
-            .anyMatch(
-                o ->
-                    o.session().equals(session)
-                        && o.openNumber() == operation.openNumber()
-                        && o.token() >= namespace.writers().fenceFloor(operation.file()));
+            .anyMatch(o ->
+                o.session().equals(session)
+                    && o.openNumber() == operation.openNumber()
+                    && o.token() >= namespace.writers().fenceFloor(operation.file()));
     boolean seals = open && last.isPresent() && isOf(last.get(), operation.sealed());
     if (seals) {
       chunkApplier.checkSeal(last.get(), operation.sealed().orElseThrow().seal());

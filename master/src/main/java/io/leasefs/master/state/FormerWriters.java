@@ -76,11 +76,10 @@ final class FormerWriters {
 
   void write(StateSink sink) {
     sink.number(files.size());
-    files.forEach(
-        (file, clients) -> {
-          sink.number(file.value());
-          ChunkEntryCodec.writeList(sink, clients, client -> sink.number(client.value()));
-        });
+    files.forEach((file, clients) -> {
+      sink.number(file.value());
+      ChunkEntryCodec.writeList(sink, clients, client -> sink.number(client.value()));
+    });
   }
 
   void read(StateSource source) {

@@ -137,19 +137,17 @@ public final class IdentityTable {
 
   void write(StateSink sink) {
     sink.number(clients.size());
-    clients.forEach(
-        (client, name) -> {
-          sink.number(client.high());
-          sink.number(client.low());
-          sink.text(name);
-        });
+    clients.forEach((client, name) -> {
+      sink.number(client.high());
+      sink.number(client.low());
+      sink.text(name);
+    });
     sink.number(sessions.size());
-    sessions.forEach(
-        (session, owner) -> {
-          sink.number(session.value());
-          sink.text(owner.name());
-          sink.text(owner.kind().name());
-        });
+    sessions.forEach((session, owner) -> {
+      sink.number(session.value());
+      sink.text(owner.name());
+      sink.text(owner.kind().name());
+    });
     sink.number(revokedVersion);
     sink.number(revoked.size());
     for (Revocation entry : revoked.values()) {

@@ -367,11 +367,10 @@ public final class LockTable {
 
   void writeClients(StateSink sink) {
     sink.number(clients.size());
-    clients.forEach(
-        (session, client) -> {
-          sink.number(session.value());
-          sink.number(client.value());
-        });
+    clients.forEach((session, client) -> {
+      sink.number(session.value());
+      sink.number(client.value());
+    });
   }
 
   void readClients(StateSource source) {

@@ -577,45 +577,41 @@ public final class MetadataState extends StateView {
     identities.invariant(this);
     mirrors().invariant();
     long[] held = new long[1];
-    namespace.invariant(
-        file -> {
-          for (int i = 0; i < file.chunks.size(); i++) {
-            ChunkHandle handle = file.chunks.get(i);
-            if (handle.isHole()) {
-              check(
-                  file.attributes.sparse() && handle.holeBytes() <= file.chunkBytes(),
-                  "hole",
-                  file.id);
-              continue;
-            }
-            ChunkEntry chunk = chunks.find(handle);
-            if (chunk == null) {
-              throw new IllegalStateException("file " + file.id + " has unknown chunk " + handle);
-            }
-            held[0]++;
-            ChunkReference reference = new ChunkReference(new FileId(file.id), i);
-            check(
-                chunk.owner().equals(reference) == chunks.isOwner(chunk.handle(), reference),
-                "owner",
-                chunk);
-            check(
-                chunk.isShareable() || !chunks.isShared(chunk.handle()),
-                "shared, but not final",
-                chunk);
-            check(
-                chunk.loggedLength().isPresent() || i == file.chunks.size() - 1,
-                "unsealed, not last",
-                chunk);
-          }
-        });
-    chunks.forEach(
-        chunk -> {
-          if (!chunk.hasOwner()
-              && (chunks.stripes().of(chunk.handle()).isPresent()
-                  || chunks.isDetached(chunk.handle()))) {
-            held[0]++;
-          }
-        });
+    namespace.invariant(file -> {
+      for (int i = 0; i < file.chunks.size(); i++) {
+        ChunkHandle handle = file.chunks.get(i);
+        if (handle.isHole()) {
+          check(
+              file.attributes.sparse() && handle.holeBytes() <= file.chunkBytes(), "hole", file.id);
+          continue;
+        }
+        ChunkEntry chunk = chunks.find(handle);
+        if (chunk == null) {
+          throw new IllegalStateException("file " + file.id + " has unknown chunk " + handle);
+        }
+        held[0]++;
+        ChunkReference reference = new ChunkReference(new FileId(file.id), i);
+        check(
+            chunk.owner().equals(reference) == chunks.isOwner(chunk.handle(), reference),
+            "owner",
+            chunk);
+        check(
+            chunk.isShareable() || !chunks.isShared(chunk.handle()),
+            "shared, but not final",
+            chunk);
+        check(
+            chunk.loggedLength().isPresent() || i == file.chunks.size() - 1,
+            "unsealed, not last",
+            chunk);
+      }
+    });
+    chunks.forEach(chunk -> {
+      if (!chunk.hasOwner()
+          && (chunks.stripes().of(chunk.handle()).isPresent()
+              || chunks.isDetached(chunk.handle()))) {
+        held[0]++;
+      }
+    });
     if (held[0] != chunks.referenceCount()) {
       throw new IllegalStateException(
           "references " + chunks.referenceCount() + ", in files " + held[0]);

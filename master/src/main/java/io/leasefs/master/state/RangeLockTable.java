@@ -133,11 +133,9 @@ public final class RangeLockTable {
 
   private List<Row> rows() {
     List<Row> rows = new ArrayList<>();
-    byName.forEach(
-        (name, owners) ->
-            owners.forEach(
-                (owner, ranges) ->
-                    ranges.forEach(range -> rows.add(new Row(name, owner.session(), range)))));
+    byName.forEach((name, owners) ->
+        owners.forEach((owner, ranges) ->
+            ranges.forEach(range -> rows.add(new Row(name, owner.session(), range)))));
     return rows;
   }
 

@@ -101,14 +101,13 @@ final class SessionApplier {
     if (old != null && operation.incarnation() == old.incarnation()) {
       return new Registered(
           old.session()
-              .orElseThrow(
-                  () ->
-                      new LeaseFsException(
-                          ErrorCode.UNKNOWN_SESSION,
-                          operation.server()
-                              + ": the session of incarnation "
-                              + old.incarnation()
-                              + " has ended; register a new one")));
+              .orElseThrow(() ->
+                  new LeaseFsException(
+                      ErrorCode.UNKNOWN_SESSION,
+                      operation.server()
+                          + ": the session of incarnation "
+                          + old.incarnation()
+                          + " has ended; register a new one")));
     }
     checkDisks(operation);
     if (old != null) {

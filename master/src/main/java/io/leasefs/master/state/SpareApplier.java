@@ -109,11 +109,10 @@ final class SpareApplier {
         && FileApplier.lastChunk(file).equals(Optional.of(spare.predecessor()))
         && namespace.writers().fenceFloor(id) == spare.fenceFloor()
         && namespace.writers().openings(id).stream()
-            .anyMatch(
-                opening ->
-                    opening.session().equals(spare.writer())
-                        && opening.token() >= spare.fenceFloor()
-                        && opening.openNumber() < spare.chunk().handle().value());
+            .anyMatch(opening ->
+                opening.session().equals(spare.writer())
+                    && opening.token() >= spare.fenceFloor()
+                    && opening.openNumber() < spare.chunk().handle().value());
   }
 
   /** Returns false, having changed nothing, unless AddChunk could create the same chunk now. */

@@ -150,12 +150,11 @@ public final class StripeReads {
   public Optional<Erasure.Reconstruction> forRead(
       ChunkHandle chunk, ServerId asked, Predicate<ServerId> unreachable) {
     return reconstruction(chunk, unreachable)
-        .filter(
-            found -> {
-              ChunkEntry entry = view.chunks.get(chunk);
-              return entry.active().memberAt(asked).isPresent()
-                  || replicas(found.index(), entry, unreachable).isEmpty();
-            });
+        .filter(found -> {
+          ChunkEntry entry = view.chunks.get(chunk);
+          return entry.active().memberAt(asked).isPresent()
+              || replicas(found.index(), entry, unreachable).isEmpty();
+        });
   }
 
   private List<Erasure.Source> replicas(

@@ -100,15 +100,14 @@ public final class ControlQueue {
       return;
     }
     long queuedNanos = clock.nanos();
-    normal.add(
-        () -> {
-          requests.decrementAndGet();
-          if (clock.nanos() - queuedNanos > REQUEST_EXPIRY_NANOS) {
-            reply.completeExceptionally(overloaded("the request expired in its queue"));
-          } else if (!reply.isDone()) {
-            task.run();
-          }
-        });
+    normal.add(() -> {
+      requests.decrementAndGet();
+      if (clock.nanos() - queuedNanos > REQUEST_EXPIRY_NANOS) {
+        reply.completeExceptionally(overloaded("the request expired in its queue"));
+      } else if (!reply.isDone()) {
+        task.run();
+      }
+    });
     threads.direct().execute(this::runNext);
   }
 

@@ -22,14 +22,13 @@ public final class LeaderCheck {
       run(reply, answer);
       return;
     }
-    log.afterBarrier(
-        (leading, failure) -> {
-          if (leading) {
-            run(reply, answer);
-          } else {
-            reply.completeExceptionally(failure != null ? failure : term.notServing());
-          }
-        });
+    log.afterBarrier((leading, failure) -> {
+      if (leading) {
+        run(reply, answer);
+      } else {
+        reply.completeExceptionally(failure != null ? failure : term.notServing());
+      }
+    });
   }
 
   /** Fails a request for a reason that was read from this master's state. */

@@ -41,11 +41,9 @@ public final class LongRequest<T> extends CompletableFuture<T> {
     attempts.removeIf(attempt -> attempt.reply.isDone());
     attempts.add(new Attempt<>(reply, clock.nanos()));
     var _ =
-        whenComplete(
-            (value, failure) -> {
-              var _ =
-                  failure == null ? reply.complete(value) : reply.completeExceptionally(failure);
-            });
+        whenComplete((value, failure) -> {
+          var _ = failure == null ? reply.complete(value) : reply.completeExceptionally(failure);
+        });
   }
 
   /** Call it after each step of the work. */

@@ -142,11 +142,10 @@ public final class Proposer {
       Executor onSuccess,
       BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
     var _ =
-        entry.whenComplete(
-            (committed, failure) -> {
-              Executor way = failure == null ? onSuccess : queue::urgent;
-              way.execute(() -> handler.accept(committed, failure));
-            });
+        entry.whenComplete((committed, failure) -> {
+          Executor way = failure == null ? onSuccess : queue::urgent;
+          way.execute(() -> handler.accept(committed, failure));
+        });
   }
 
   private static LeaseFsException outcomeUnknown() {

@@ -80,11 +80,10 @@ public final class Term {
   /** A server that has seen entries which this log lacks. Conclusive only after a barrier. */
   public Optional<Heard> witnessOfLostEntries() {
     long term = withGeneration();
-    return metadata.read(
-        view ->
-            leadership
-                .witness
-                .ahead(view.lastApplied(), term)
-                .or(() -> leadership.witness.find(view.restores()::isOfAnotherRestore)));
+    return metadata.read(view ->
+        leadership
+            .witness
+            .ahead(view.lastApplied(), term)
+            .or(() -> leadership.witness.find(view.restores()::isOfAnotherRestore)));
   }
 }

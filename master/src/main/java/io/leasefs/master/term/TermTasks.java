@@ -36,14 +36,13 @@ public final class TermTasks {
         request.cancel(false);
       }
     }
-    queue.background(
-        () -> {
-          if (!term.serving()) {
-            reply.completeExceptionally(term.notServing());
-          } else if (!reply.isDone()) {
-            runFor(reply, task);
-          }
-        });
+    queue.background(() -> {
+      if (!term.serving()) {
+        reply.completeExceptionally(term.notServing());
+      } else if (!reply.isDone()) {
+        runFor(reply, task);
+      }
+    });
   }
 
   /** A request whose step has failed must end, or its next attempt would wait for it. */

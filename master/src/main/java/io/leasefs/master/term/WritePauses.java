@@ -59,13 +59,11 @@ public final class WritePauses {
    */
   public boolean tryPause(FileId tree) {
     boolean overlaps =
-        metadata.read(
-            view ->
-                writersFirst.elementSet().stream()
-                    .anyMatch(
-                        other ->
-                            view.snapshots().isWithin(tree, other)
-                                || view.snapshots().isWithin(other, tree)));
+        metadata.read(view ->
+            writersFirst.elementSet().stream()
+                .anyMatch(other ->
+                    view.snapshots().isWithin(tree, other)
+                        || view.snapshots().isWithin(other, tree)));
     if (!overlaps) {
       pauses.computeIfAbsent(tree, _ -> new Pause(clock.nanos())).copies++;
     }

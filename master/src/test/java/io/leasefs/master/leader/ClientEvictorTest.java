@@ -192,9 +192,8 @@ class ClientEvictorTest {
     assertThat(world.server("a").responses)
         .filteredOn(response -> !response.grants().isEmpty())
         .isNotEmpty()
-        .allSatisfy(
-            response ->
-                assertThat(response.sessionChanges().map(SessionChanges::since)).contains(0L));
+        .allSatisfy(response ->
+            assertThat(response.sessionChanges().map(SessionChanges::since)).contains(0L));
   }
 
   @Test

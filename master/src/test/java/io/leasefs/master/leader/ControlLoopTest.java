@@ -433,11 +433,10 @@ class ControlLoopTest {
 
     assertThat(world.get(world.operator.why(chunk)))
         .singleElement()
-        .satisfies(
-            wait ->
-                assertThat(wait.what())
-                    .startsWith("waiting to move off draining")
-                    .contains("no other chunkserver can take a replica"));
+        .satisfies(wait ->
+            assertThat(wait.what())
+                .startsWith("waiting to move off draining")
+                .contains("no other chunkserver can take a replica"));
   }
 
   @Test
@@ -487,10 +486,9 @@ class ControlLoopTest {
 
     assertThat(world.get(world.operator.why(chunk)))
         .extracting(AdminApi.Wait::what)
-        .anyMatch(
-            what ->
-                what.startsWith("reads are blocked: the replicas are damaged on ")
-                    && what.endsWith("; unreachable on " + away.id));
+        .anyMatch(what ->
+            what.startsWith("reads are blocked: the replicas are damaged on ")
+                && what.endsWith("; unreachable on " + away.id));
   }
 
   private static String members(World world, ChunkHandle chunk) {
@@ -523,14 +521,11 @@ class ControlLoopTest {
 
     ChunkEntry sealed = world.chunk(chunk);
     assertThat(world.servers.values())
-        .allSatisfy(
-            server ->
-                assertThat(server.commands)
-                    .contains(
-                        new Heartbeat.SettledCommand(
-                            chunk,
-                            sealed.active().version(),
-                            sealed.seal().orElseThrow().serial())));
+        .allSatisfy(server ->
+            assertThat(server.commands)
+                .contains(
+                    new Heartbeat.SettledCommand(
+                        chunk, sealed.active().version(), sealed.seal().orElseThrow().serial())));
   }
 
   @Test
@@ -753,10 +748,9 @@ class ControlLoopTest {
     world.pass(20 * SECOND);
 
     assertThat(lost.commands)
-        .anyMatch(
-            command ->
-                command instanceof Heartbeat.DeleteCommand delete
-                    && delete.replica().equals(Heartbeat.ReplicaReport.UNKNOWN));
+        .anyMatch(command ->
+            command instanceof Heartbeat.DeleteCommand delete
+                && delete.replica().equals(Heartbeat.ReplicaReport.UNKNOWN));
     assertThat(lost.copy(chunk).state).isEqualTo(Heartbeat.ReplicaState.SEALED);
     assertThat(world.chunk(chunk).active().members()).hasSize(3);
   }
@@ -1258,9 +1252,8 @@ class ControlLoopTest {
 
   private static long begun(World world, ChunkHandle chunk) {
     return world.log.appended.stream()
-        .filter(
-            one ->
-                one instanceof Operation.BeginReconfiguration begin && begin.chunk().equals(chunk))
+        .filter(one ->
+            one instanceof Operation.BeginReconfiguration begin && begin.chunk().equals(chunk))
         .count();
   }
 
@@ -1809,12 +1802,11 @@ class ControlLoopTest {
     world.pass(5 * SECOND);
 
     assertThat(world.get(world.operator.status()).lastReassignment())
-        .hasValueSatisfying(
-            event -> {
-              assertThat(event.chunk()).contains(chunk);
-              assertThat(event.subject()).isEqualTo(world.chunk(chunk).active().primary());
-              assertThat(event.subject()).isNotEqualTo(Optional.of(first.id));
-            });
+        .hasValueSatisfying(event -> {
+          assertThat(event.chunk()).contains(chunk);
+          assertThat(event.subject()).isEqualTo(world.chunk(chunk).active().primary());
+          assertThat(event.subject()).isNotEqualTo(Optional.of(first.id));
+        });
   }
 
   @Test

@@ -420,11 +420,10 @@ class LeaseScenariosTest {
     assertThat(open.join().last().orElseThrow().configuration().version()).isEqualTo(active);
     assertThat(world.servers.values())
         .flatExtracting(server -> server.commands)
-        .anyMatch(
-            command ->
-                command instanceof Heartbeat.RecoverCommand recover
-                    && recover.version() == active
-                    && recover.fenceFloor() == 34);
+        .anyMatch(command ->
+            command instanceof Heartbeat.RecoverCommand recover
+                && recover.version() == active
+                && recover.fenceFloor() == 34);
     assertThat(primary(world, chunk)).isEqualTo(holder);
 
     long before = world.log.lastApplied();

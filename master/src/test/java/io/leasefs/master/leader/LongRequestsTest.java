@@ -152,10 +152,8 @@ class LongRequestsTest {
     world.get(world.client.createSnapshot(world.request(), TOP, "s"));
     world.get(world.client.mkdir(world.request(), deepest.child("new"), false, 0755));
     var diff =
-        new FutureTask<>(
-            () ->
-                world.get(
-                    world.client.diffSnapshots(TOP, "s", Optional.empty(), Optional.empty())));
+        new FutureTask<>(() ->
+            world.get(world.client.diffSnapshots(TOP, "s", Optional.empty(), Optional.empty())));
 
     Thread.ofPlatform().stackSize(160 << 10).start(diff);
     assertThat(diff.get().entries())
@@ -182,11 +180,10 @@ class LongRequestsTest {
     assertThat(++attempts).isLessThan(10);
     return request
         .get()
-        .exceptionallyCompose(
-            failure ->
-                Throwables.getRootCause(failure) instanceof LeaseFsException answer
-                        && answer.reason() == ErrorReason.WAITING_FOR_COPY
-                    ? untilAnswered(request)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Throwables.getRootCause(failure) instanceof LeaseFsException answer
+                    && answer.reason() == ErrorReason.WAITING_FOR_COPY
+                ? untilAnswered(request)
+                : CompletableFuture.failedFuture(failure));
   }
 }

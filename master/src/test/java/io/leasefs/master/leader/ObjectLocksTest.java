@@ -124,9 +124,8 @@ class ObjectLocksTest {
     }
 
     assertThat(List.of("ann", "bob, @backup", "backup", "@ann", ""))
-        .filteredOn(
-            text ->
-                new ObjectLockLimits(ObjectLockLimits.parseUsers(text), Duration.ZERO).allows(ann))
+        .filteredOn(text ->
+            new ObjectLockLimits(ObjectLockLimits.parseUsers(text), Duration.ZERO).allows(ann))
         .containsExactly("ann", "bob, @backup");
     assertThatThrownBy(() -> ObjectLockLimits.parseUsers("ann bob"))
         .hasMessageContaining("ann bob");

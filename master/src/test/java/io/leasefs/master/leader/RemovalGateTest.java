@@ -58,12 +58,11 @@ class RemovalGateTest {
     assertThat(cs1.copies).containsKey(chunk);
     assertThat(refusals())
         .singleElement()
-        .satisfies(
-            event -> {
-              assertThat(event.subject()).contains(cs1.id);
-              assertThat(event.chunk()).contains(chunk);
-              assertThat(event.fields()).containsEntry("reason", reason.label());
-            });
+        .satisfies(event -> {
+          assertThat(event.subject()).contains(cs1.id);
+          assertThat(event.chunk()).contains(chunk);
+          assertThat(event.fields()).containsEntry("reason", reason.label());
+        });
   }
 
   @Test

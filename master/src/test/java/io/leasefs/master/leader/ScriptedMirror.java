@@ -95,12 +95,11 @@ final class ScriptedMirror {
     return world
         .client
         .writeFiles(request(), batch)
-        .thenAccept(
-            result -> {
-              if (result.outcomes().getFirst() instanceof SmallFiles.Failed failed) {
-                throw failed.toException();
-              }
-            });
+        .thenAccept(result -> {
+          if (result.outcomes().getFirst() instanceof SmallFiles.Failed failed) {
+            throw failed.toException();
+          }
+        });
   }
 
   ErrorReason reasonOf(CompletableFuture<?> refused) {

@@ -316,10 +316,8 @@ class ShortLogTest {
     ChunkHandle chunk = closed(world, "/f");
     FakeServer member = world.server("cs1");
     ReplicaId replica = requireNonNull(member.copies.get(chunk)).replica;
-    assertThatThrownBy(
-            () ->
-                world.get(
-                    world.operator.deleteQuarantined(new CopyName(member.id, chunk), replica)))
+    assertThatThrownBy(() ->
+            world.get(world.operator.deleteQuarantined(new CopyName(member.id, chunk), replica)))
         .hasMessageContaining("no such replica in quarantine");
   }
 }

@@ -221,13 +221,12 @@ class SnapshotScenariosTest {
     assertThat(world.chunk(handle(open)).isSealed()).isTrue();
     assertThat(copy.configuration().members())
         .hasSize(3)
-        .allSatisfy(
-            member ->
-                assertThat(world.server(member.server().name()).commands)
-                    .filteredOn(CopyCommand.class::isInstance)
-                    .map(CopyCommand.class::cast)
-                    .isNotEmpty()
-                    .allMatch(command -> command.source().server().equals(member.server())));
+        .allSatisfy(member ->
+            assertThat(world.server(member.server().name()).commands)
+                .filteredOn(CopyCommand.class::isInstance)
+                .map(CopyCommand.class::cast)
+                .isNotEmpty()
+                .allMatch(command -> command.source().server().equals(member.server())));
   }
 
   @Test

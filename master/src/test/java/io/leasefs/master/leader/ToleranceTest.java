@@ -80,11 +80,10 @@ class ToleranceTest {
     world.closed("/f");
     Optional<Tolerance> atOnce =
         world.get(
-            world.loop.ask(
-                leader -> {
-                  leader.replicas.forget(new ServerId("cs1"));
-                  return leader.tolerance.current();
-                }));
+            world.loop.ask(leader -> {
+              leader.replicas.forget(new ServerId("cs1"));
+              return leader.tolerance.current();
+            }));
     assertThat(atOnce).isEmpty();
   }
 
@@ -126,9 +125,8 @@ class ToleranceTest {
     assertThat(obstacle(holder.equals("cs1") ? "cs2" : "cs1")).isEmpty();
     List<ChunkHandle> page =
         world.get(
-            world.loop.ask(
-                leader ->
-                    leader.metadata.read(view -> view.unsealedChunks(new ChunkHandle(0), 7))));
+            world.loop.ask(leader ->
+                leader.metadata.read(view -> view.unsealedChunks(new ChunkHandle(0), 7))));
     assertThat(page).hasSize(7);
   }
 

@@ -190,12 +190,11 @@ final class World {
         };
     EventLog eventLog =
         new EventLog(new ServerId("m1"), () -> now, () -> now / MILLIS, 10_000, events::add);
-    eventLog.onRemoval(
-        (reason, admitted) -> {
-          if (!admitted && !expectsRefusals) {
-            throw new AssertionError("the gate has refused a removal: " + reason);
-          }
-        });
+    eventLog.onRemoval((reason, admitted) -> {
+      if (!admitted && !expectsRefusals) {
+        throw new AssertionError("the gate has refused a removal: " + reason);
+      }
+    });
     loop =
         new ControlLoop(
             new Environment(

@@ -13,12 +13,11 @@ import org.junit.jupiter.api.Test;
 class BarrierBatchTest {
   private final List<CompletableFuture<Committed>> appended = new ArrayList<>();
   private final BarrierBatch barriers =
-      new BarrierBatch(
-          () -> {
-            CompletableFuture<Committed> entry = new CompletableFuture<>();
-            appended.add(entry);
-            return entry;
-          });
+      new BarrierBatch(() -> {
+        CompletableFuture<Committed> entry = new CompletableFuture<>();
+        appended.add(entry);
+        return entry;
+      });
 
   private void commit(int which) {
     appended.get(which).complete(new Committed(which + 1, 1, new Applied(Done.DONE), Effects.NONE));
@@ -46,10 +45,9 @@ class BarrierBatchTest {
     var _ =
         barriers
             .barrier()
-            .whenComplete(
-                (c, e) -> {
-                  var _ = barriers.barrier().thenAccept(inner::complete);
-                });
+            .whenComplete((c, e) -> {
+              var _ = barriers.barrier().thenAccept(inner::complete);
+            });
     commit(0);
     assertThat(appended).hasSize(2);
     commit(1);
@@ -59,10 +57,9 @@ class BarrierBatchTest {
   @Test
   void aBarrierThatCannotBeginDoesNotBlockLaterOnes() {
     BarrierBatch throwing =
-        new BarrierBatch(
-            () -> {
-              throw new IllegalStateException("no link");
-            });
+        new BarrierBatch(() -> {
+          throw new IllegalStateException("no link");
+        });
     assertThat(throwing.barrier()).isCompletedExceptionally();
     assertThat(throwing.barrier()).isCompletedExceptionally();
   }

@@ -136,17 +136,16 @@ class OperationBytesTest {
   private static void collectFields(Message message, Set<String> names) {
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              names.add(field.getFullName());
-              for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
-                if (element instanceof Message nested) {
-                  collectFields(nested, names);
-                } else if (field.getType() == FieldDescriptor.Type.ENUM) {
-                  names.add(field.getEnumType().getFullName() + "." + element);
-                }
-              }
-            });
+        .forEach((field, value) -> {
+          names.add(field.getFullName());
+          for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
+            if (element instanceof Message nested) {
+              collectFields(nested, names);
+            } else if (field.getType() == FieldDescriptor.Type.ENUM) {
+              names.add(field.getEnumType().getFullName() + "." + element);
+            }
+          }
+        });
   }
 
   /** Adds {@code name=value} for each value inside records, lists, maps and optionals. */

@@ -410,16 +410,15 @@ public final class RandomOperations {
   private Operation replaceChunk() {
     return sharedAndOpen().stream()
         .findFirst()
-        .<Operation>map(
-            chunk ->
-                new ReplaceChunk(
-                    chunk.spec().file(),
-                    chunk.index(),
-                    chunk.handle(),
-                    chunk.seal().orElseThrow(),
-                    reservedCopy,
-                    chunk.active().members().stream().map(Member::server).toList(),
-                    chunk.handle().value() % 2 == 0))
+        .<Operation>map(chunk ->
+            new ReplaceChunk(
+                chunk.spec().file(),
+                chunk.index(),
+                chunk.handle(),
+                chunk.seal().orElseThrow(),
+                reservedCopy,
+                chunk.active().members().stream().map(Member::server).toList(),
+                chunk.handle().value() % 2 == 0))
         .orElse(new AbandonCopy(reservedCopy));
   }
 
@@ -658,10 +657,9 @@ public final class RandomOperations {
           .filter(session -> session.delegates() && session.client().equals(reserver))
           .findFirst()
           .map(session -> wall % 4 == 0 ? allowance(session) : delegatedChanges(session))
-          .orElseGet(
-              () ->
-                  new Operation.OpenCacheSession(
-                      term(), reserver, "mount", wall, Optional.empty(), true));
+          .orElseGet(() ->
+              new Operation.OpenCacheSession(
+                  term(), reserver, "mount", wall, Optional.empty(), true));
     }
     List<SmallFiles.Change> changes = new ArrayList<>();
     for (int left = random.nextInt(5); left > 0; left--) {
@@ -1072,13 +1070,12 @@ public final class RandomOperations {
         .pending()
         .orElseThrow()
         .seed()
-        .ifPresent(
-            seed ->
-                chunk
-                    .active()
-                    .memberAt(seed.server())
-                    .ifPresent(
-                        member -> members.addFirst(new Participant(member, seed.incarnation()))));
+        .ifPresent(seed ->
+            chunk
+                .active()
+                .memberAt(seed.server())
+                .ifPresent(
+                    member -> members.addFirst(new Participant(member, seed.incarnation()))));
     return members;
   }
 

@@ -69,10 +69,9 @@ final class RandomStripes {
         chunk.active().members().stream()
             .filter(member -> isFree(member.server()))
             .findFirst()
-            .ifPresent(
-                member ->
-                    planned.add(
-                        new AddStripe.Replica(chunk.handle(), chunk.seal().orElseThrow(), member)));
+            .ifPresent(member ->
+                planned.add(
+                    new AddStripe.Replica(chunk.handle(), chunk.seal().orElseThrow(), member)));
       }
     }
     if (planned.size() < SCHEME.data() || freeServers().size() < SCHEME.parity()) {

@@ -38,13 +38,12 @@ class SharesTest {
     Shares shares = new Shares(List.of(servers));
     List<Node> nodes =
         Stream.of(servers)
-            .map(
-                one ->
-                    new Node(
-                        one.server(),
-                        "r",
-                        shares.capacityBytes(one.server(), one.capacityBytes()),
-                        one.replicaBytes()))
+            .map(one ->
+                new Node(
+                    one.server(),
+                    "r",
+                    shares.capacityBytes(one.server(), one.capacityBytes()),
+                    one.replicaBytes()))
             .toList();
     return nodes.stream().map(new BalancePlan(nodes, 5)::shareBytes).toList();
   }

@@ -35,13 +35,8 @@ class SpreadPlacementTest {
   void eitherSecondaryMayEndTheChain() {
     List<Candidate> all = List.of(at("a", "r1", 90), at("b", "r2", 70), at("c", "r2", 50));
     assertThat(List.of(0L, 1L))
-        .map(
-            salt ->
-                placement
-                    .choose(all, List.of(), RackSizes.EQUAL, 3, 1, salt)
-                    .getLast()
-                    .server()
-                    .name())
+        .map(salt ->
+            placement.choose(all, List.of(), RackSizes.EQUAL, 3, 1, salt).getLast().server().name())
         .containsExactlyInAnyOrder("b", "c");
   }
 

@@ -162,11 +162,10 @@ class ReplicaPlacerTest {
   void parityGoesToTheRackWithoutData() {
     start(i -> i >= 997 ? "small" : "r" + i % 2);
     Set<ServerId> data = ids(IntStream.range(0, 6));
-    assertCheap(
-        () ->
-            assertThat(placer.chooseForParity(3, CHUNK, data))
-                .extracting(Candidate::rack)
-                .containsExactly("small", "small", "small"));
+    assertCheap(() ->
+        assertThat(placer.chooseForParity(3, CHUNK, data))
+            .extracting(Candidate::rack)
+            .containsExactly("small", "small", "small"));
   }
 
   @Test
@@ -176,11 +175,10 @@ class ReplicaPlacerTest {
     assertRefusedCheaply(ErrorCode.NO_SPACE);
     free[617] = DISK;
     beat(617);
-    assertCheap(
-        () ->
-            assertThat(placer.places(1, CHUNK, Set.of()))
-                .extracting(Placement::server)
-                .containsExactly(id(617)));
+    assertCheap(() ->
+        assertThat(placer.places(1, CHUNK, Set.of()))
+            .extracting(Placement::server)
+            .containsExactly(id(617)));
   }
 
   @Test
@@ -248,11 +246,10 @@ class ReplicaPlacerTest {
   }
 
   private void assertRefusedCheaply(ErrorCode code) {
-    assertCheap(
-        () ->
-            assertThatThrownBy(this::place)
-                .isInstanceOfSatisfying(
-                    LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(code)));
+    assertCheap(() ->
+        assertThatThrownBy(this::place)
+            .isInstanceOfSatisfying(
+                LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(code)));
   }
 
   /** The first call may build a pool. A scan would read the clock 3,000 times. */

@@ -17,12 +17,9 @@ class CopySourcesTest {
   private static final ServerId TARGET = new ServerId("ax1");
 
   private final CopySources sources =
-      new CopySources(
-          id ->
-              new CopySources.Site(
-                  id.name().substring(0, 2),
-                  id.name().substring(0, 1),
-                  id.name().endsWith("slow")));
+      new CopySources(id ->
+          new CopySources.Site(
+              id.name().substring(0, 2), id.name().substring(0, 1), id.name().endsWith("slow")));
 
   @Test
   void prefersTheHostThenTheRackWhateverTheirLoad() {

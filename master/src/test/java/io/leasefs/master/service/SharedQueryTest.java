@@ -16,11 +16,10 @@ class SharedQueryTest {
   private SharedQuery<Integer> queryOf(int servers) {
     return new SharedQuery<>(
         (delay, task) -> {
-          timers.add(
-              () -> {
-                now += delay;
-                task.run();
-              });
+          timers.add(() -> {
+            now += delay;
+            task.run();
+          });
           return () -> {};
         },
         () -> now,

@@ -102,12 +102,11 @@ class BucketVersionsTest {
             new PathChange.SetRetention(Optional.empty(), Optional.of(retention), 0, false)));
     List<RequestId> sent = new ArrayList<>();
     OperationResult reply =
-        admin.apply(
-            call -> {
-              sent.add(call.id());
-              return new Operation.ChangePath(
-                  call, path("/b/k"), new PathChange.SetLegalHold(Optional.empty(), true), 0);
-            });
+        admin.apply(call -> {
+          sent.add(call.id());
+          return new Operation.ChangePath(
+              call, path("/b/k"), new PathChange.SetLegalHold(Optional.empty(), true), 0);
+        });
     assertThat(((OperationResult.Touched) reply.valueOrThrow()).status().orElseThrow().objectLock())
         .isEqualTo(new ObjectLock(Optional.of(retention), true));
     assertThat(admin.reloaded().result(sent.getFirst())).contains(reply);
@@ -536,10 +535,9 @@ class BucketVersionsTest {
   private void putMany(String prefix, int count) {
     SmallFiles.Change[] puts =
         IntStream.range(0, count)
-            .mapToObj(
-                i ->
-                    new SmallFiles.Create(
-                        path(prefix + i), true, 1, StateClient.CHUNK, Durability.REPLICATED, 0644))
+            .mapToObj(i ->
+                new SmallFiles.Create(
+                    path(prefix + i), true, 1, StateClient.CHUNK, Durability.REPLICATED, 0644))
             .map(file -> new SmallFiles.Put(file, Optional.empty(), true, Optional.empty()))
             .toArray(SmallFiles.Change[]::new);
     for (int from = 0; from < count; from += 100) {

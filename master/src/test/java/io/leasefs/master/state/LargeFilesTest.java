@@ -37,12 +37,11 @@ class LargeFilesTest {
 
     Fixture(FeatureLevel level) {
       load =
-          new SmallFileLoad(
-              operation -> {
-                var committed = state.apply(1, 0, operation);
-                mostFreed = Math.max(mostFreed, committed.effects().freed().size());
-                return committed.result();
-              });
+          new SmallFileLoad(operation -> {
+            var committed = state.apply(1, 0, operation);
+            mostFreed = Math.max(mostFreed, committed.effects().freed().size());
+            return committed.result();
+          });
       load.apply(new Operation.RaiseFeatureLevel(level));
       load.fill(CHUNKS);
       file = state.read(view -> view.lookUp(PATH));
@@ -126,15 +125,14 @@ class LargeFilesTest {
   void truncationLeavesTheChunksOfACloneAlone() {
     Fixture fixture = new Fixture(FeatureLevel.NEWEST);
     FilePath clone = new FilePath("/clone");
-    fixture.run(
-        call ->
-            new Operation.CopyTree(
-                call,
-                Operation.CopyTree.Kind.CLONE,
-                SmallFileLoad.path(700).parent(),
-                clone,
-                10_000,
-                0));
+    fixture.run(call ->
+        new Operation.CopyTree(
+            call,
+            Operation.CopyTree.Kind.CLONE,
+            SmallFileLoad.path(700).parent(),
+            clone,
+            10_000,
+            0));
     fixture.joined().run(call -> new Operation.Truncate(call, fixture.file, 0, 0));
     fixture.state.invariant();
     fixture.purgeAll();

@@ -239,11 +239,10 @@ class LockedContentTest {
 
     void attempt(int index, StateClient client) {
       List<Operation> made = new ArrayList<>();
-      client.apply(
-          call -> {
-            made.add(operations(call).get(index));
-            return made.getFirst();
-          });
+      client.apply(call -> {
+        made.add(operations(call).get(index));
+        return made.getFirst();
+      });
       collectGarbage();
 
       FileEntry after = state.file(file).orElseThrow(() -> new AssertionError(made));

@@ -128,10 +128,9 @@ class PathChangeApplierTest {
     ok(
         change(etl, file, new PathChange.Hold(true)),
         change(guest, file, new PathChange.Hold(true)),
-        etl.run(
-            call ->
-                new Operation.ChangePath(
-                    call, path("/open/f"), new PathChange.Delete(false, true, false), 0)),
+        etl.run(call ->
+            new Operation.ChangePath(
+                call, path("/open/f"), new PathChange.Delete(false, true, false), 0)),
         change(etl, file, new PathChange.Hold(false)));
     assertThat(state.purgeable(9)).isEmpty();
     assertThat(guest.access().mayRead(id)).isTrue();

@@ -75,13 +75,12 @@ class PermissionsTest {
         guest.open("/etl/none"),
         guest.mkdir("/etl/f/x", 0755),
         guest.delete("/etl/none"),
-        guest.run(
-            call ->
-                new Operation.ChangePath(
-                    call,
-                    path("/open/g"),
-                    new PathChange.Rename(path("/etl/f/x"), RenameMode.INTO_DIRECTORY),
-                    0)));
+        guest.run(call ->
+            new Operation.ChangePath(
+                call,
+                path("/open/g"),
+                new PathChange.Rename(path("/etl/f/x"), RenameMode.INTO_DIRECTORY),
+                0)));
     assertThat(analyst.open("/etl/none")).isEqualTo("NOT_FOUND");
   }
 
@@ -99,17 +98,16 @@ class PermissionsTest {
     var publication =
         Optional.of(new MasterApi.Publication(path("/tmp/f"), true, Optional.empty()));
     denied(
-        guest.run(
-            call ->
-                new Operation.CloseFile(
-                    call,
-                    admin.stat("/tmp/h").id(),
-                    1,
-                    Optional.empty(),
-                    publication,
-                    false,
-                    0,
-                    Optional.empty())));
+        guest.run(call ->
+            new Operation.CloseFile(
+                call,
+                admin.stat("/tmp/h").id(),
+                1,
+                Optional.empty(),
+                publication,
+                false,
+                0,
+                Optional.empty())));
     ok(guest.delete("/tmp/g"), admin.chown("/tmp", "guest", "data"), guest.delete("/tmp/f"));
   }
 
@@ -194,10 +192,9 @@ class PermissionsTest {
     assertThat(guest.access().mayOpenForWrite(file)).isFalse();
 
     ok(
-        admin.run(
-            call ->
-                new Operation.ChangePath(
-                    call, path("/open"), new PathChange.Delete(false, true, false), 0)));
+        admin.run(call ->
+            new Operation.ChangePath(
+                call, path("/open"), new PathChange.Delete(false, true, false), 0)));
     FileId directory = admin.state.purgeable(1, _ -> false).getFirst();
     admin.state.apply(admin.state.nextOrdinal(0), 1, new Operation.PurgeFiles(List.of(directory)));
     assertThat(admin.state.stat(directory)).isEmpty();

@@ -110,28 +110,21 @@ class QuotasTest {
 
   private String reopen(String path) {
     ChunkHandle chunk = client.state.chunkAt(client.stat(path).id(), 0).orElseThrow().handle();
-    return client.run(
-        _ ->
-            new Operation.BeginReconfiguration(
-                chunk,
-                2,
-                Operation.ReconfigurationReason.OVERWRITE,
-                false,
-                false,
-                Optional.empty()));
+    return client.run(_ ->
+        new Operation.BeginReconfiguration(
+            chunk, 2, Operation.ReconfigurationReason.OVERWRITE, false, false, Optional.empty()));
   }
 
   private String addChunkAfter(int length) {
-    return client.run(
-        call ->
-            new Operation.AddChunk(
-                call,
-                client.stat("/q/f").id(),
-                0,
-                Optional.of(new ChunkSeal(4, length, 0)),
-                client.places,
-                0,
-                0));
+    return client.run(call ->
+        new Operation.AddChunk(
+            call,
+            client.stat("/q/f").id(),
+            0,
+            Optional.of(new ChunkSeal(4, length, 0)),
+            client.places,
+            0,
+            0));
   }
 
   private void limit(long bytes, long files) {

@@ -144,17 +144,13 @@ class RetainedBytesTest {
   }
 
   private String remove(String path) {
-    return client.run(
-        call ->
-            new Operation.ChangePath(
-                call, path(path), new PathChange.Delete(true, true, false), 0));
+    return client.run(call ->
+        new Operation.ChangePath(call, path(path), new PathChange.Delete(true, true, false), 0));
   }
 
   private String expend(String path) {
-    return client.run(
-        call ->
-            new Operation.ChangePath(
-                call, path(path), new PathChange.Delete(false, false, true), 0));
+    return client.run(call ->
+        new Operation.ChangePath(call, path(path), new PathChange.Delete(false, false, true), 0));
   }
 
   private String deleteSnapshot(String name) {

@@ -214,10 +214,8 @@ class ScheduleStateTest {
 
   private static String refusalOfSnapshot(StateClient client) {
     OperationResult result =
-        client.apply(
-            call ->
-                new CopyTree(
-                    call, CopyTree.Kind.SNAPSHOT, path("/a"), path("/a/.snapshot/s"), 100, 0));
+        client.apply(call ->
+            new CopyTree(call, CopyTree.Kind.SNAPSHOT, path("/a"), path("/a/.snapshot/s"), 100, 0));
     return ((OperationResult.Rejected) result).message();
   }
 
@@ -238,17 +236,14 @@ class ScheduleStateTest {
   }
 
   private static String set(StateClient client, SnapshotTiers tiers, Mode mode) {
-    return client.run(
-        call ->
-            new Operation.ChangeSchedule(
-                call, path("/a"), tiers, OptionalLong.empty(), mode, 2_048));
+    return client.run(call ->
+        new Operation.ChangeSchedule(call, path("/a"), tiers, OptionalLong.empty(), mode, 2_048));
   }
 
   private static String lock(StateClient client, String directory) {
-    return client.run(
-        call ->
-            new Operation.ChangeSchedule(
-                call, path(directory), BOTH, OptionalLong.of(30 * DAY), Mode.REPLACE, 2_048));
+    return client.run(call ->
+        new Operation.ChangeSchedule(
+            call, path(directory), BOTH, OptionalLong.of(30 * DAY), Mode.REPLACE, 2_048));
   }
 
   private static String setOne(StateClient client, SnapshotSchedule schedule) {
@@ -262,10 +257,8 @@ class ScheduleStateTest {
       long now = START + hour * HOUR;
       var target = path("/a/.snapshot/" + hour);
       ok(
-          admin.run(
-              call ->
-                  new CopyTree(
-                      call, CopyTree.Kind.SCHEDULED_SNAPSHOT, path("/a"), target, 100, now)));
+          admin.run(call ->
+              new CopyTree(call, CopyTree.Kind.SCHEDULED_SNAPSHOT, path("/a"), target, 100, now)));
       hours().forEach(taken -> expire(taken, now));
     }
   }

@@ -191,29 +191,26 @@ class SnapshotModelTest {
   private void check(MetadataState in, FileId root, Taken expected) {
     FilePath top = pathOf(root);
     assertThat(read(in, top)).isEqualTo(expected.copy);
-    expected.copy.forEach(
-        (name, entry) -> {
-          List<FilePath> names = in.paths(new FileId(entry.id));
-          FileStatus status = in.stat(FilePath.ofId(new FileId(entry.id)));
-          assertThat(names)
-              .contains(path(top + name), status.path())
-              .hasSize(entry.directory ? 1 : status.details().links());
-        });
+    expected.copy.forEach((name, entry) -> {
+      List<FilePath> names = in.paths(new FileId(entry.id));
+      FileStatus status = in.stat(FilePath.ofId(new FileId(entry.id)));
+      assertThat(names)
+          .contains(path(top + name), status.path())
+          .hasSize(entry.directory ? 1 : status.details().links());
+    });
   }
 
   /** A snapshot and the reported differences must give any other state of its directory. */
   private void checkComparisons() {
-    taken.forEach(
-        (from, before) -> {
-          FilePath directory = directoryOf(from);
-          assertThat(rebuild(from, directory, "", "")).isEqualTo(read(state, directory));
-          taken.forEach(
-              (to, after) -> {
-                if (after.directory.equals(before.directory)) {
-                  assertThat(rebuild(from, pathOf(to), "", "")).isEqualTo(after.source);
-                }
-              });
-        });
+    taken.forEach((from, before) -> {
+      FilePath directory = directoryOf(from);
+      assertThat(rebuild(from, directory, "", "")).isEqualTo(read(state, directory));
+      taken.forEach((to, after) -> {
+        if (after.directory.equals(before.directory)) {
+          assertThat(rebuild(from, pathOf(to), "", "")).isEqualTo(after.source);
+        }
+      });
+    });
   }
 
   /** The entries below {@code at}, from those below {@code was} and the differences. */
@@ -286,9 +283,8 @@ class SnapshotModelTest {
   private static Map<String, String> contents(Map<String, Entry> tree) {
     Map<Long, String> firstNames = new HashMap<>();
     Map<String, String> contents = new TreeMap<>();
-    tree.forEach(
-        (name, one) ->
-            contents.put(name, one.content + firstNames.computeIfAbsent(one.id, _ -> name)));
+    tree.forEach((name, one) ->
+        contents.put(name, one.content + firstNames.computeIfAbsent(one.id, _ -> name)));
     return contents;
   }
 

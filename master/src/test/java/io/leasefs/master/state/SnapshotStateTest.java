@@ -207,15 +207,14 @@ class SnapshotStateTest {
     assertThat(admin.run(_ -> copy)).isEqualTo("BUSY");
     ChunkEntry chunk = state.chunkAt(admin.stat("/a/sub/g").id(), 0).orElseThrow();
     assertThat(
-            admin.run(
-                _ ->
-                    new Operation.BeginReconfiguration(
-                        chunk.handle(),
-                        2,
-                        Operation.ReconfigurationReason.OVERWRITE,
-                        false,
-                        false,
-                        Optional.empty())))
+            admin.run(_ ->
+                new Operation.BeginReconfiguration(
+                    chunk.handle(),
+                    2,
+                    Operation.ReconfigurationReason.OVERWRITE,
+                    false,
+                    false,
+                    Optional.empty())))
         .isEqualTo("STALE_VERSION");
     ok(alice.put("/elsewhere", 0644, 1));
 
@@ -368,22 +367,15 @@ class SnapshotStateTest {
   }
 
   private static String schedule(StateClient client) {
-    return client.run(
-        call ->
-            new Operation.SetSnapshotSchedule(
-                call, path("/a"), Optional.of(new SnapshotSchedule(1_000, 5_000))));
+    return client.run(call ->
+        new Operation.SetSnapshotSchedule(
+            call, path("/a"), Optional.of(new SnapshotSchedule(1_000, 5_000))));
   }
 
   private String scheduled(String name, long millis) {
-    return admin.run(
-        call ->
-            new CopyTree(
-                call,
-                Kind.SCHEDULED_SNAPSHOT,
-                path("/a"),
-                path("/a/.snapshot/" + name),
-                100,
-                millis));
+    return admin.run(call ->
+        new CopyTree(
+            call, Kind.SCHEDULED_SNAPSHOT, path("/a"), path("/a/.snapshot/" + name), 100, millis));
   }
 
   private String expire(String name, long millis) {

@@ -94,17 +94,16 @@ class SpareApplierTest {
   void refusedForALaterOpeningOfTheSameSession() {
     long opening = state.file(file).orElseThrow().openings().getFirst().openNumber();
     ok(
-        client.run(
-            call ->
-                new Operation.CloseFile(
-                    call,
-                    file,
-                    opening,
-                    Optional.empty(),
-                    Optional.empty(),
-                    false,
-                    0,
-                    Optional.empty())),
+        client.run(call ->
+            new Operation.CloseFile(
+                call,
+                file,
+                opening,
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                0,
+                Optional.empty())),
         client.open(PATH));
     assertRefused();
   }

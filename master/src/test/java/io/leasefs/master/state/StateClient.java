@@ -115,20 +115,19 @@ final class StateClient {
   }
 
   String create(String path, int mode, boolean withChunk) {
-    return run(
-        call ->
-            new Operation.CreateFile(
-                call,
-                path(path),
-                true,
-                1,
-                CHUNK,
-                Durability.REPLICATED,
-                mode,
-                Optional.empty(),
-                withChunk ? places : List.of(),
-                0,
-                TERM));
+    return run(call ->
+        new Operation.CreateFile(
+            call,
+            path(path),
+            true,
+            1,
+            CHUNK,
+            Durability.REPLICATED,
+            mode,
+            Optional.empty(),
+            withChunk ? places : List.of(),
+            0,
+            TERM));
   }
 
   String put(String path, int mode, int length) {
@@ -149,9 +148,8 @@ final class StateClient {
   }
 
   String rename(String from, String to) {
-    return run(
-        call ->
-            new Operation.ChangePath(call, path(from), new PathChange.Rename(path(to), true), 0));
+    return run(call ->
+        new Operation.ChangePath(call, path(from), new PathChange.Rename(path(to), true), 0));
   }
 
   String concat(String target, String source) {
@@ -159,10 +157,8 @@ final class StateClient {
   }
 
   String delete(String path) {
-    return run(
-        call ->
-            new Operation.ChangePath(
-                call, path(path), new PathChange.Delete(true, false, false), 0));
+    return run(call ->
+        new Operation.ChangePath(call, path(path), new PathChange.Delete(true, false, false), 0));
   }
 
   String restore(String path) {
@@ -170,42 +166,35 @@ final class StateClient {
   }
 
   String chmod(String path, int mode) {
-    return run(
-        call ->
-            new Operation.ChangePath(
-                call,
-                path(path),
-                new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty()),
-                0));
+    return run(call ->
+        new Operation.ChangePath(
+            call,
+            path(path),
+            new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty()),
+            0));
   }
 
   String chown(String path, String owner, String group) {
-    return run(
-        call ->
-            new Operation.ChangePath(
-                call,
-                path(path),
-                new PathChange.SetOwner(Optional.of(owner), Optional.of(group)),
-                0));
+    return run(call ->
+        new Operation.ChangePath(
+            call, path(path), new PathChange.SetOwner(Optional.of(owner), Optional.of(group)), 0));
   }
 
   String setQuota(String path, long bytes, long files) {
-    return run(
-        call ->
-            new Operation.ChangePath(
-                call, path(path), new PathChange.SetQuota(new Quota(bytes, files)), 0));
+    return run(call ->
+        new Operation.ChangePath(
+            call, path(path), new PathChange.SetQuota(new Quota(bytes, files)), 0));
   }
 
   /** Logs the call with which a leader of this release upgrades the rules. */
   StateClient withCurrentRules() {
     ok(
-        run(
-            call ->
-                new Operation.ChangePath(
-                    new ClientCall(call.id(), 1_000, TERM, identity, true, true),
-                    FilePath.ROOT,
-                    new PathChange.Mkdir(true, 0755),
-                    0)));
+        run(call ->
+            new Operation.ChangePath(
+                new ClientCall(call.id(), 1_000, TERM, identity, true, true),
+                FilePath.ROOT,
+                new PathChange.Mkdir(true, 0755),
+                0)));
     return this;
   }
 

@@ -53,18 +53,14 @@ final class Assembly {
       file = file.thenCompose(present -> add(present, segment, copies));
     }
     return file.thenCompose(_ -> target.sealedChunks(part))
-        .thenCompose(
-            has ->
-                has.hasChecksumOf(wanted)
-                    ? CopySync.isOnDisk(transfer, has)
-                    : completedFuture(false))
+        .thenCompose(has ->
+            has.hasChecksumOf(wanted) ? CopySync.isOnDisk(transfer, has) : completedFuture(false))
         .exceptionallyCompose(
             why -> isRefusal(Futures.failureOf(why)) ? completedFuture(false) : failedFuture(why))
-        .thenCompose(
-            verified ->
-                verified
-                    ? target.stat(part).thenApply(Optional::of)
-                    : target.delete(part).thenApply(_ -> Optional.empty()));
+        .thenCompose(verified ->
+            verified
+                ? target.stat(part).thenApply(Optional::of)
+                : target.delete(part).thenApply(_ -> Optional.empty()));
   }
 
   /** Whether the target will never allow the plan, although it may accept the file's data. */
@@ -82,11 +78,10 @@ final class Assembly {
     Supplier<CompletableFuture<FileStatus>> clone =
         () -> target.call(files -> files.cloneFile(donor, temporary));
     return tolerate(clone.get(), ErrorCode.ALREADY_EXISTS)
-        .thenCompose(
-            made ->
-                made.isPresent()
-                    ? completedFuture(made.get())
-                    : target.delete(temporary).thenCompose(_ -> clone.get()))
+        .thenCompose(made ->
+            made.isPresent()
+                ? completedFuture(made.get())
+                : target.delete(temporary).thenCompose(_ -> clone.get()))
         .thenCompose(
             made -> made.lengthBytes() == bytes ? done() : target.truncate(temporary, bytes))
         .thenCompose(_ -> target.call(files -> files.concat(file, temporary)));
@@ -99,25 +94,22 @@ final class Assembly {
     }
     return target
         .find(part)
-        .thenCompose(
-            found ->
-                found.isEmpty() || found.get().openWriters() > 0
-                    ? beginAnew()
-                    : Notes.read(target, transfer.staging().plan(found.get()))
-                        .thenCompose(
-                            begun ->
-                                begun.equals(Optional.of(plan.fingerprint()))
-                                    ? completedFuture(found.get())
-                                    : beginAnew()));
+        .thenCompose(found ->
+            found.isEmpty() || found.get().openWriters() > 0
+                ? beginAnew()
+                : Notes.read(target, transfer.staging().plan(found.get()))
+                    .thenCompose(begun ->
+                        begun.equals(Optional.of(plan.fingerprint()))
+                            ? completedFuture(found.get())
+                            : beginAnew()));
   }
 
   private CompletableFuture<FileStatus> beginAnew() {
     return sender
         .createEmpty(wanted.status())
-        .thenCompose(
-            empty ->
-                Notes.write(target, transfer.staging().plan(empty), empty, plan.fingerprint())
-                    .thenApply(_ -> empty));
+        .thenCompose(empty ->
+            Notes.write(target, transfer.staging().plan(empty), empty, plan.fingerprint())
+                .thenApply(_ -> empty));
   }
 
   private CompletableFuture<FileStatus> add(
@@ -131,11 +123,10 @@ final class Assembly {
         segment
             .offer()
             .filter(_ -> file.lengthBytes() == segment.start())
-            .map(
-                offer ->
-                    offer.donor().equals(wanted.status())
-                        ? join(offer, part)
-                        : copies.apply(offer.donor()).thenCompose(donor -> join(offer, donor)))
+            .map(offer ->
+                offer.donor().equals(wanted.status())
+                    ? join(offer, part)
+                    : copies.apply(offer.donor()).thenCompose(donor -> join(offer, donor)))
             .orElseGet(() -> completedFuture(file));
     return segment.missing().isEmpty()
         ? joined

@@ -62,20 +62,18 @@ final class BuildPhase {
       return completedFuture(false);
     }
     return target
-        .call(
-            files ->
-                files
-                    .router()
-                    .ask(
-                        "snapshots of " + directory,
-                        master -> master.listSnapshots(directory, false, "", 1)))
-        .thenApply(
-            snapshots -> {
-              if (!snapshots.isEmpty()) {
-                leaveOut(entry, directory.child(entry.name()));
-              }
-              return !snapshots.isEmpty();
-            });
+        .call(files ->
+            files
+                .router()
+                .ask(
+                    "snapshots of " + directory,
+                    master -> master.listSnapshots(directory, false, "", 1)))
+        .thenApply(snapshots -> {
+          if (!snapshots.isEmpty()) {
+            leaveOut(entry, directory.child(entry.name()));
+          }
+          return !snapshots.isEmpty();
+        });
   }
 
   private void leaveOut(FilePath entry, FilePath taken) {

@@ -39,31 +39,27 @@ final class Changes {
 
   /** What differs in a directory of the old snapshot. */
   Cursor<Change> inOld(FilePath directory) {
-    return Cursor.ofPages(
-        after ->
-            compare(job.oldRoot(), directory, job.newRoot(), after)
-                .thenApply(page -> page.map(Change::of)));
+    return Cursor.ofPages(after ->
+        compare(job.oldRoot(), directory, job.newRoot(), after)
+            .thenApply(page -> page.map(Change::of)));
   }
 
   private Cursor<Change> inNew(FilePath directory, Optional<FilePath> old) {
     if (job.from().isEmpty()) {
-      return Cursor.ofPages(
-          after ->
-              source
-                  .call(files -> files.list(directory, after))
-                  .thenApply(page -> page.map(Change::created)));
+      return Cursor.ofPages(after ->
+          source
+              .call(files -> files.list(directory, after))
+              .thenApply(page -> page.map(Change::created)));
     }
     NavigableSet<String> unseen = new TreeSet<>(suspects.entriesOf(directory));
     old.ifPresent(path -> unseen.addAll(suspects.entriesOf(path)));
     Cursor<Change> different =
-        Cursor.ofPages(
-            after ->
-                compare(job.newRoot(), directory, job.oldRoot(), after)
-                    .thenApply(
-                        page -> {
-                          page.items().forEach(pair -> unseen.remove(pair.name()));
-                          return page.map(pair -> distrusting(Change.of(pair)));
-                        }));
+        Cursor.ofPages(after ->
+            compare(job.newRoot(), directory, job.oldRoot(), after)
+                .thenApply(page -> {
+                  page.items().forEach(pair -> unseen.remove(pair.name()));
+                  return page.map(pair -> distrusting(Change.of(pair)));
+                }));
     return unseen.isEmpty() || old.isEmpty()
         ? different
         : different.followedBy(Cursor.ofPages(_ -> unchanged(directory, old.get(), unseen)));

@@ -67,13 +67,12 @@ public final class ClientFiles implements ClusterFiles {
   public CompletableFuture<Page<FileStatus>> list(FilePath directory, String after) {
     return router()
         .ask("list " + directory, master -> master.list(directory, after, PAGE_ENTRIES))
-        .thenApply(
-            entries ->
-                new Page<>(
-                    entries,
-                    entries.size() < PAGE_ENTRIES
-                        ? Optional.empty()
-                        : Optional.of(entries.getLast().path().name())));
+        .thenApply(entries ->
+            new Page<>(
+                entries,
+                entries.size() < PAGE_ENTRIES
+                    ? Optional.empty()
+                    : Optional.of(entries.getLast().path().name())));
   }
 
   @Override

@@ -120,33 +120,30 @@ final class ClusterCalls {
 
   private CompletableFuture<ChunkMap> sealedChunks(FilePath file, long waitedNanos) {
     return chunks(file)
-        .thenCompose(
-            map -> {
-              if (map.isSealed()) {
-                return completedFuture(map);
-              }
-              if (waitedNanos >= MAX_SEAL_WAIT_NANOS) {
-                throw LeaseFsException.at(file.text(), ErrorCode.BUSY, "is still being written");
-              }
-              long nanos = Math.clamp(waitedNanos / 2, FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
-              return steps.pause(nanos).thenCompose(_ -> sealedChunks(file, waitedNanos + nanos));
-            });
+        .thenCompose(map -> {
+          if (map.isSealed()) {
+            return completedFuture(map);
+          }
+          if (waitedNanos >= MAX_SEAL_WAIT_NANOS) {
+            throw LeaseFsException.at(file.text(), ErrorCode.BUSY, "is still being written");
+          }
+          long nanos = Math.clamp(waitedNanos / 2, FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
+          return steps.pause(nanos).thenCompose(_ -> sealedChunks(file, waitedNanos + nanos));
+        });
   }
 
   /** The chunks of a file that {@code fsck} finds to be corrupt or unavailable. */
   CompletableFuture<Set<ChunkHandle>> damagedChunks(FilePath file) {
     return steps
-        .call(
-            () ->
-                files
-                    .router()
-                    .askAdmin("fsck " + file, 0, admin -> admin.check(file, "", MAX_FINDINGS)))
-        .thenApply(
-            found ->
-                found.stream()
-                    .filter(one -> one.severity() != Severity.PENDING)
-                    .flatMap(one -> one.chunk().stream())
-                    .collect(Collectors.toSet()));
+        .call(() ->
+            files
+                .router()
+                .askAdmin("fsck " + file, 0, admin -> admin.check(file, "", MAX_FINDINGS)))
+        .thenApply(found ->
+            found.stream()
+                .filter(one -> one.severity() != Severity.PENDING)
+                .flatMap(one -> one.chunk().stream())
+                .collect(Collectors.toSet()));
   }
 
   AsyncReader reader(ChunkMap file) {
@@ -165,20 +162,18 @@ final class ClusterCalls {
   CompletableFuture<ByteBuffer> read(AsyncReader file, DataRange range) {
     ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(range.end() - range.start()));
     return steps
-        .call(
-            () ->
-                activity()
-                    .read(
-                        file.path().text(),
-                        () -> file.read(range.start(), bytes),
-                        _ -> bytes.position()))
-        .thenApply(
-            _ -> {
-              if (bytes.hasRemaining()) {
-                throw LeaseFsException.at(
-                    file.path().text(), ErrorCode.BUSY, "became shorter while it was read");
-              }
-              return bytes.flip();
-            });
+        .call(() ->
+            activity()
+                .read(
+                    file.path().text(),
+                    () -> file.read(range.start(), bytes),
+                    _ -> bytes.position()))
+        .thenApply(_ -> {
+          if (bytes.hasRemaining()) {
+            throw LeaseFsException.at(
+                file.path().text(), ErrorCode.BUSY, "became shorter while it was read");
+          }
+          return bytes.flip();
+        });
   }
 }

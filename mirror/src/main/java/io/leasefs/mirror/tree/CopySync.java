@@ -112,22 +112,19 @@ final class CopySync {
   private CompletableFuture<Void> readBack(List<Overwrite> writes) {
     return target
         .call(files -> files.layout(copy.path(), 0).thenApply(files::reader))
-        .thenCompose(
-            reader ->
-                ForEach.run(
-                    steps, Cursor.of(writes.iterator()), 1, write -> compare(reader, write)));
+        .thenCompose(reader ->
+            ForEach.run(steps, Cursor.of(writes.iterator()), 1, write -> compare(reader, write)));
   }
 
   private CompletableFuture<Void> compare(AsyncReader reader, Overwrite write) {
     return target
         .read(reader, write.range())
-        .thenAccept(
-            bytes -> {
-              if (!hash(bytes).equals(write.hash())) {
-                throw LeaseFsException.at(
-                    copy.path().text(), ErrorCode.BUSY, "lost a write before it was synced");
-              }
-            });
+        .thenAccept(bytes -> {
+          if (!hash(bytes).equals(write.hash())) {
+            throw LeaseFsException.at(
+                copy.path().text(), ErrorCode.BUSY, "lost a write before it was synced");
+          }
+        });
   }
 
   /** Runs a task for the stored chunks in the ranges, a few at a time. */

@@ -35,12 +35,11 @@ interface Cursor<T> {
         }
         return pageAfter
             .apply(after.get())
-            .thenCompose(
-                page -> {
-                  items.addAll(page.items());
-                  after = page.next();
-                  return next();
-                });
+            .thenCompose(page -> {
+              items.addAll(page.items());
+              after = page.next();
+              return next();
+            });
       }
     };
   }

@@ -61,12 +61,10 @@ final class DetachPhase {
     }
     return transfer
         .createStaging()
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.QUOTA_EXCEEDED
-                    ? makeRoom(job.oldRoot(), job.target())
-                        .thenCompose(_ -> transfer.createStaging())
-                    : failedFuture(failure))
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code() == ErrorCode.QUOTA_EXCEEDED
+                ? makeRoom(job.oldRoot(), job.target()).thenCompose(_ -> transfer.createStaging())
+                : failedFuture(failure))
         .thenCompose(_ -> detachBelow(job.oldRoot(), job.target(), false));
   }
 
@@ -117,18 +115,17 @@ final class DetachPhase {
     FilePath path = directory.child(old.name());
     boolean gone = isUnwanted(entry);
     return (change.isDirectory() ? detachBelow(old, path, gone) : done())
-        .thenCompose(
-            _ -> {
-              if (gone) {
-                return toBeDeleted ? done() : delete(path);
-              }
-              if (!change.sameOrigin()) {
-                return change.isDirectory() ? stageDirectory(entry, path) : stage(entry, path);
-              }
-              return change.isDirectory()
-                  ? narrowIfChanged(path, entry)
-                  : stageIfItGainsNames(entry, path);
-            });
+        .thenCompose(_ -> {
+          if (gone) {
+            return toBeDeleted ? done() : delete(path);
+          }
+          if (!change.sameOrigin()) {
+            return change.isDirectory() ? stageDirectory(entry, path) : stage(entry, path);
+          }
+          return change.isDirectory()
+              ? narrowIfChanged(path, entry)
+              : stageIfItGainsNames(entry, path);
+        });
   }
 
   /** It reaches its new parents before its entries are final, so it stays closed until then. */

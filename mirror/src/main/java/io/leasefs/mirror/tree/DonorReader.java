@@ -40,11 +40,10 @@ final class DonorReader {
     Map<FileStatus, Map<Range<Long>, Long>> shifts = new LinkedHashMap<>();
     places
         .asMapOfRanges()
-        .forEach(
-            (range, place) ->
-                shifts
-                    .computeIfAbsent(place.donor(), _ -> new LinkedHashMap<>())
-                    .put(range, place.shift()));
+        .forEach((range, place) ->
+            shifts
+                .computeIfAbsent(place.donor(), _ -> new LinkedHashMap<>())
+                .put(range, place.shift()));
     var donors = new DonorReader(transfer.target());
     return ForEach.run(
             transfer.steps(),
@@ -72,12 +71,11 @@ final class DonorReader {
     return target
         .read(origin.reader(), range)
         .thenApply(Optional::of)
-        .exceptionally(
-            _ -> {
-              // Each further piece might wait for the same retries, and the source has them all.
-              origins.clear();
-              return Optional.empty();
-            });
+        .exceptionally(_ -> {
+          // Each further piece might wait for the same retries, and the source has them all.
+          origins.clear();
+          return Optional.empty();
+        });
   }
 
   private CompletableFuture<?> add(
@@ -92,13 +90,11 @@ final class DonorReader {
 
   private void add(ChunkMap copy, Map<Range<Long>, Long> shifts) {
     AsyncReader reader = target.reader(copy);
-    shifts.forEach(
-        (range, shift) -> {
-          var there =
-              Range.closedOpen(range.lowerEndpoint() + shift, range.upperEndpoint() + shift);
-          if (!copy.unreachable().intersects(there)) {
-            origins.put(range, new Origin(reader, shift));
-          }
-        });
+    shifts.forEach((range, shift) -> {
+      var there = Range.closedOpen(range.lowerEndpoint() + shift, range.upperEndpoint() + shift);
+      if (!copy.unreachable().intersects(there)) {
+        origins.put(range, new Origin(reader, shift));
+      }
+    });
   }
 }

@@ -83,12 +83,11 @@ final class Donors {
                     transfer.target().damagedChunks(job.inBase(file)),
                     ErrorCode.NOT_FOUND,
                     ErrorCode.NOT_A_DIRECTORY)
-                .thenAccept(
-                    damaged -> {
-                      if (damaged.filter(Set::isEmpty).isEmpty()) {
-                        markUnreadable(file);
-                      }
-                    }));
+                .thenAccept(damaged -> {
+                  if (damaged.filter(Set::isEmpty).isEmpty()) {
+                    markUnreadable(file);
+                  }
+                }));
   }
 
   /**
@@ -106,17 +105,14 @@ final class Donors {
             .toList();
     return addPages(wanted, from, without, NONE)
         .thenCompose(found -> examine(found.files()).thenApply(_ -> found))
-        .thenCompose(
-            found -> {
-              List<FilePath> usable =
-                  found.files().stream().filter(one -> !isUnusable(one)).toList();
-              if (usable.size() == found.files().size() || searchesLeft == 1) {
-                return completedFuture(new SharerPage(usable, found.namedByOthers(), 0));
-              }
-              Stream<FilePath> more = found.files().stream().filter(this::isUnusable);
-              return search(
-                  wanted, Stream.concat(without.stream(), more).toList(), searchesLeft - 1);
-            });
+        .thenCompose(found -> {
+          List<FilePath> usable = found.files().stream().filter(one -> !isUnusable(one)).toList();
+          if (usable.size() == found.files().size() || searchesLeft == 1) {
+            return completedFuture(new SharerPage(usable, found.namedByOthers(), 0));
+          }
+          Stream<FilePath> more = found.files().stream().filter(this::isUnusable);
+          return search(wanted, Stream.concat(without.stream(), more).toList(), searchesLeft - 1);
+        });
   }
 
   private CompletableFuture<SharerPage> addPages(
@@ -126,20 +122,19 @@ final class Donors {
     return transfer
         .source()
         .call(files -> files.findSharers(query))
-        .thenCompose(
-            page -> {
-              var all =
-                  new SharerPage(
-                      Stream.concat(known.files().stream(), page.files().stream())
-                          .distinct()
-                          .limit(MAX_FILES)
-                          .toList(),
-                      known.namedByOthers() || page.namedByOthers(),
-                      page.nextIndex());
-              return page.nextIndex() == 0
-                  ? completedFuture(all)
-                  : addPages(wanted, from, excluded, all);
-            });
+        .thenCompose(page -> {
+          var all =
+              new SharerPage(
+                  Stream.concat(known.files().stream(), page.files().stream())
+                      .distinct()
+                      .limit(MAX_FILES)
+                      .toList(),
+                  known.namedByOthers() || page.namedByOthers(),
+                  page.nextIndex());
+          return page.nextIndex() == 0
+              ? completedFuture(all)
+              : addPages(wanted, from, excluded, all);
+        });
   }
 
   /** Plans with the file's previous version and with other files, as far as the target has them. */
@@ -162,9 +157,8 @@ final class Donors {
             wanted
                 .shiftsTo(donor)
                 .asMapOfRanges()
-                .forEach(
-                    (range, shift) ->
-                        places.put(range, new ClonePlan.Place(donor.status(), shift)));
+                .forEach((range, shift) ->
+                    places.put(range, new ClonePlan.Place(donor.status(), shift)));
           }
         };
     previous.ifPresent(consider);
@@ -174,10 +168,9 @@ final class Donors {
             Cursor.of(others.iterator()),
             LOOKUPS_IN_FLIGHT,
             path -> transfer.source().sealedChunks(path).thenAccept(consider))
-        .thenApply(
-            _ ->
-                ClonePlan.of(wanted, offers.values().stream().flatMap(List::stream).toList())
-                    .withPlaces(places));
+        .thenApply(_ ->
+            ClonePlan.of(wanted, offers.values().stream().flatMap(List::stream).toList())
+                .withPlaces(places));
   }
 
   private boolean mayUse(FileStatus donor) {

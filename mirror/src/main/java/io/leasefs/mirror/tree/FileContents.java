@@ -84,11 +84,10 @@ final class FileContents {
             sender.opening(() -> target.call(files -> files.cloneFile(twin.path(), clone))),
             ErrorCode.ALREADY_EXISTS)
         .thenCompose(_ -> target.stat(clone))
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).reason() == ErrorReason.CLONE_LIMIT
-                    ? sender.send(wanted, share)
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).reason() == ErrorReason.CLONE_LIMIT
+                ? sender.send(wanted, share)
+                : failedFuture(failure));
   }
 
   private static boolean isKnownToStay(Side entry, FileStatus copy) {
@@ -130,23 +129,21 @@ final class FileContents {
             .map(old -> source.sealedChunks(old.path()).thenApply(Optional::of))
             .orElseGet(() -> completedFuture(Optional.empty()));
     return CompletableFuture.allOf(now, sharers, previous)
-        .thenCompose(
-            _ -> {
-              var version = new Version(entry, now.resultNow(), previous.resultNow(), share, claim);
-              boolean trusted = !suspects.contains(entry);
-              Supplier<CompletableFuture<FileStatus>> task =
-                  () -> version.provide(present, earlier, sharers.resultNow().files());
-              // Without a note, a later name or run could not tell that this one has done the work.
-              return !trusted || version.looksUnchanged() || sharers.resultNow().namedByOthers()
-                  ? once(entry.status(), present, task)
-                  : task.get();
-            })
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                claim.release();
-              }
-            });
+        .thenCompose(_ -> {
+          var version = new Version(entry, now.resultNow(), previous.resultNow(), share, claim);
+          boolean trusted = !suspects.contains(entry);
+          Supplier<CompletableFuture<FileStatus>> task =
+              () -> version.provide(present, earlier, sharers.resultNow().files());
+          // Without a note, a later name or run could not tell that this one has done the work.
+          return !trusted || version.looksUnchanged() || sharers.resultNow().namedByOthers()
+              ? once(entry.status(), present, task)
+              : task.get();
+        })
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            claim.release();
+          }
+        });
   }
 
   /** Runs a task that provides the content, unless a note says that this job has done so. */
@@ -156,20 +153,16 @@ final class FileContents {
       Supplier<CompletableFuture<FileStatus>> task) {
     FilePath note = transfer.staging().provided(wanted);
     return Notes.read(target, note)
-        .thenCompose(
-            id ->
-                id.isEmpty()
-                    ? completedFuture(Optional.<FileStatus>empty())
-                    : withId(id.get(), wanted, present))
-        .thenCompose(
-            noted ->
-                noted.isPresent()
-                    ? completedFuture(noted.get())
-                    : task.get()
-                        .thenCompose(
-                            file ->
-                                Notes.write(target, note, wanted, file.id().value())
-                                    .thenApply(_ -> file)));
+        .thenCompose(id ->
+            id.isEmpty()
+                ? completedFuture(Optional.<FileStatus>empty())
+                : withId(id.get(), wanted, present))
+        .thenCompose(noted ->
+            noted.isPresent()
+                ? completedFuture(noted.get())
+                : task.get()
+                    .thenCompose(file ->
+                        Notes.write(target, note, wanted, file.id().value()).thenApply(_ -> file)));
   }
 
   private CompletableFuture<Optional<FileStatus>> withId(
@@ -191,11 +184,10 @@ final class FileContents {
             donor.id(),
             () ->
                 Notes.read(target, transfer.staging().provided(donor))
-                    .thenCompose(
-                        id ->
-                            id.isPresent()
-                                ? completedFuture(new FileId(id.get()))
-                                : provideEarly(donor)))
+                    .thenCompose(id ->
+                        id.isPresent()
+                            ? completedFuture(new FileId(id.get()))
+                            : provideEarly(donor)))
         .thenApply(FilePath::ofId);
   }
 
@@ -248,20 +240,18 @@ final class FileContents {
         Optional<FileStatus> present, Optional<String> earlier, List<FilePath> sharers) {
       boolean inPlace = trusted(present).isPresent() && !changed().equals(now.all());
       return finished(present)
-          .thenCompose(
-              kept ->
-                  orElse(kept, () -> claim.take(inPlace).thenCompose(_ -> fromEarlier(earlier))))
+          .thenCompose(kept ->
+              orElse(kept, () -> claim.take(inPlace).thenCompose(_ -> fromEarlier(earlier))))
           .thenCompose(file -> orElse(file, () -> reuse(trusted(present), sharers)))
-          .thenCompose(
-              file -> {
-                if (file.isPresent()) {
-                  return completedFuture(file.get());
-                }
-                // The other sharers of an unreadable donor can still share among themselves.
-                return sharers.stream().anyMatch(donors::isUnusable)
-                    ? lookUp(entry, present, earlier, share, claim)
-                    : sender.send(now, share);
-              });
+          .thenCompose(file -> {
+            if (file.isPresent()) {
+              return completedFuture(file.get());
+            }
+            // The other sharers of an unreadable donor can still share among themselves.
+            return sharers.stream().anyMatch(donors::isUnusable)
+                ? lookUp(entry, present, earlier, share, claim)
+                : sender.send(now, share);
+          });
     }
 
     /** Whether an untouched copy would pass for a finished one. */
@@ -312,11 +302,10 @@ final class FileContents {
     private CompletableFuture<Boolean> isIntact(FileStatus copy) {
       return target
           .chunks(copy.path())
-          .thenCompose(
-              has ->
-                  has.isSealed() && has.hasChecksumOf(now)
-                      ? CopySync.isOnDisk(transfer, has)
-                      : completedFuture(false));
+          .thenCompose(has ->
+              has.isSealed() && has.hasChecksumOf(now)
+                  ? CopySync.isOnDisk(transfer, has)
+                  : completedFuture(false));
     }
 
     private CompletableFuture<Optional<FileStatus>> fromEarlier(Optional<String> snapshot) {
@@ -327,16 +316,14 @@ final class FileContents {
       return target
           .findFile(SnapshotApi.path(job.target(), snapshot.get()).child(relative))
           .thenCompose(this::finished)
-          .thenCompose(
-              twin -> {
-                if (twin.isEmpty()) {
-                  return completedFuture(twin);
-                }
-                var plan =
-                    ClonePlan.of(now, List.of(new ClonePlan.Offer(twin.get(), 0, now.all())));
-                return new Assembly(transfer, sender, now, plan, share)
-                    .run(donor -> completedFuture(donor.path()));
-              });
+          .thenCompose(twin -> {
+            if (twin.isEmpty()) {
+              return completedFuture(twin);
+            }
+            var plan = ClonePlan.of(now, List.of(new ClonePlan.Offer(twin.get(), 0, now.all())));
+            return new Assembly(transfer, sender, now, plan, share)
+                .run(donor -> completedFuture(donor.path()));
+          });
     }
 
     private CompletableFuture<Optional<FileStatus>> reuse(
@@ -354,10 +341,9 @@ final class FileContents {
       }
       return donors
           .plan(now, previous, others)
-          .thenCompose(
-              plan ->
-                  patch(present, plan)
-                      .thenCompose(patched -> orElse(patched, () -> assemble(plan, sharers))));
+          .thenCompose(plan ->
+              patch(present, plan)
+                  .thenCompose(patched -> orElse(patched, () -> assemble(plan, sharers))));
     }
 
     /** Writing in place needs no room for a second version, so it wins unless it sends more. */

@@ -77,28 +77,25 @@ final class FilePlacer {
         .note(entry)
         .thenCompose(_ -> placing.get())
         .thenRun(() -> transfer.counters().files.incrementAndGet())
-        .exceptionallyCompose(
-            failure ->
-                skippedFiles
-                    .cannotBeCopied(wanted)
-                    .thenCompose(
-                        leftOut ->
-                            leftOut && skippedFiles.add(wanted)
-                                ? keepOutdated(entry, path)
-                                : failedFuture(failure)));
+        .exceptionallyCompose(failure ->
+            skippedFiles
+                .cannotBeCopied(wanted)
+                .thenCompose(leftOut ->
+                    leftOut && skippedFiles.add(wanted)
+                        ? keepOutdated(entry, path)
+                        : failedFuture(failure)));
   }
 
   private CompletableFuture<Void> keepOutdated(Side entry, FilePath path) {
     return target
         .delete(staging.part(entry.status()))
         .thenCompose(_ -> findCopy(entry, path, false))
-        .thenCompose(
-            copy ->
-                copy.isEmpty()
-                    ? done()
-                    : skippedFiles
-                        .keep(entry, copy.get())
-                        .thenCompose(_ -> bringTo(path, entry, copy.get())));
+        .thenCompose(copy ->
+            copy.isEmpty()
+                ? done()
+                : skippedFiles
+                    .keep(entry, copy.get())
+                    .thenCompose(_ -> bringTo(path, entry, copy.get())));
   }
 
   /** The present copy is at its path, or {@link DetachPhase} has moved it. */
@@ -106,11 +103,10 @@ final class FilePlacer {
       Side entry, FilePath path, boolean knownFree) {
     CompletableFuture<Optional<FileStatus>> found =
         knownFree ? completedFuture(Optional.empty()) : target.find(path);
-    return found.thenCompose(
-        present ->
-            present.isEmpty() && entry.counterpart().isPresent()
-                ? target.find(staging.moved(entry))
-                : found);
+    return found.thenCompose(present ->
+        present.isEmpty() && entry.counterpart().isPresent()
+            ? target.find(staging.moved(entry))
+            : found);
   }
 
   private CompletableFuture<Void> bringTo(FilePath path, Side entry, FileStatus copy) {
@@ -128,18 +124,16 @@ final class FilePlacer {
   private CompletableFuture<Void> placeOnlyName(
       Side entry, FilePath path, boolean knownFree, Counters.Share share) {
     return findCopy(entry, path, knownFree)
-        .thenCompose(
-            present ->
-                updateOrBuild(entry, present, path, share)
-                    .thenCompose(
-                        updated -> {
-                          if (present.isEmpty() || present.get().path().equals(path)) {
-                            return done();
-                          }
-                          return updated
-                              ? transfer.unstage(entry, path)
-                              : target.delete(present.get().path()).thenAccept(_ -> {});
-                        }));
+        .thenCompose(present ->
+            updateOrBuild(entry, present, path, share)
+                .thenCompose(updated -> {
+                  if (present.isEmpty() || present.get().path().equals(path)) {
+                    return done();
+                  }
+                  return updated
+                      ? transfer.unstage(entry, path)
+                      : target.delete(present.get().path()).thenAccept(_ -> {});
+                }));
   }
 
   private CompletableFuture<Void> placeLink(Side entry, FilePath path, Counters.Share share) {
@@ -161,25 +155,23 @@ final class FilePlacer {
   private CompletableFuture<Boolean> linkFrom(FilePath staged, Side entry, FilePath path) {
     return target
         .find(staged)
-        .thenCompose(
-            file ->
-                file.isEmpty()
-                    ? completedFuture(false)
-                    : link(file.get(), entry, path).thenApply(_ -> true));
+        .thenCompose(file ->
+            file.isEmpty()
+                ? completedFuture(false)
+                : link(file.get(), entry, path).thenApply(_ -> true));
   }
 
   private CompletableFuture<?> link(FileStatus staged, Side entry, FilePath path) {
     return target
         .find(path)
-        .thenCompose(
-            present -> {
-              if (present.isPresent()) {
-                return present.get().id().equals(staged.id())
-                    ? done()
-                    : target.delete(path).thenCompose(_ -> addName(staged, entry, path));
-              }
-              return addName(staged, entry, path);
-            });
+        .thenCompose(present -> {
+          if (present.isPresent()) {
+            return present.get().id().equals(staged.id())
+                ? done()
+                : target.delete(path).thenCompose(_ -> addName(staged, entry, path));
+          }
+          return addName(staged, entry, path);
+        });
   }
 
   private CompletableFuture<Void> addName(FileStatus staged, Side entry, FilePath path) {
@@ -205,16 +197,15 @@ final class FilePlacer {
     FileStatus wanted = entry.status();
     return contents
         .provide(entry, present, share)
-        .thenCompose(
-            file -> {
-              boolean kept = present.filter(copy -> copy.id().equals(file.id())).isPresent();
-              if (kept && hasRightNames(entry, file)) {
-                return updateAttributes(entry, file).thenApply(_ -> true);
-              }
-              return (kept ? contents.cloneOf(file, wanted, share) : completedFuture(file))
-                  .thenCompose(staged -> publish(wanted, staged, present, builtPath))
-                  .thenApply(_ -> false);
-            });
+        .thenCompose(file -> {
+          boolean kept = present.filter(copy -> copy.id().equals(file.id())).isPresent();
+          if (kept && hasRightNames(entry, file)) {
+            return updateAttributes(entry, file).thenApply(_ -> true);
+          }
+          return (kept ? contents.cloneOf(file, wanted, share) : completedFuture(file))
+              .thenCompose(staged -> publish(wanted, staged, present, builtPath))
+              .thenApply(_ -> false);
+        });
   }
 
   /** Only the old snapshot can vouch for the other names of a file. */
@@ -254,10 +245,9 @@ final class FilePlacer {
     // A file that was written under a fenced lock cannot be replaced, but it can be deleted.
     return target
         .applyAll(changes)
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.FENCED
-                    ? target.delete(path).thenCompose(_ -> target.applyAll(changes))
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code() == ErrorCode.FENCED
+                ? target.delete(path).thenCompose(_ -> target.applyAll(changes))
+                : failedFuture(failure));
   }
 }

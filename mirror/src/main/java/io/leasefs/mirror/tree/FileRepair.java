@@ -90,21 +90,18 @@ public final class FileRepair {
   /** The listener gets one file at a time, and must not block. */
   public CompletableFuture<Void> run(List<Damaged> files, BiConsumer<Damaged, Outcome> listener) {
     FilePath staging = transfer.staging().directory();
-    return steps.start(
-        () ->
-            target
-                .delete(staging)
-                .thenCompose(_ -> transfer.createStaging())
-                .thenCompose(
-                    _ ->
-                        ForEach.run(
-                            steps,
-                            Cursor.of(files.iterator()),
-                            FILES_IN_FLIGHT,
-                            file ->
-                                repair(file).thenAccept(outcome -> listener.accept(file, outcome))))
-                .thenCompose(_ -> target.delete(staging))
-                .thenAccept(_ -> {}));
+    return steps.start(() ->
+        target
+            .delete(staging)
+            .thenCompose(_ -> transfer.createStaging())
+            .thenCompose(_ ->
+                ForEach.run(
+                    steps,
+                    Cursor.of(files.iterator()),
+                    FILES_IN_FLIGHT,
+                    file -> repair(file).thenAccept(outcome -> listener.accept(file, outcome))))
+            .thenCompose(_ -> target.delete(staging))
+            .thenAccept(_ -> {}));
   }
 
   /** Makes the run fail with BUSY, unless it ends first. */
@@ -115,11 +112,10 @@ public final class FileRepair {
   private CompletableFuture<Outcome> repair(Damaged file) {
     return tolerate(
             findCopy(file.copies())
-                .thenCompose(
-                    copy ->
-                        copy.isEmpty()
-                            ? completedFuture(Outcome.NO_COPY)
-                            : repairFrom(file, copy.get())),
+                .thenCompose(copy ->
+                    copy.isEmpty()
+                        ? completedFuture(Outcome.NO_COPY)
+                        : repairFrom(file, copy.get())),
             ErrorCode.NOT_FOUND,
             ErrorCode.ALREADY_EXISTS,
             ErrorCode.FILE_IN_USE,
@@ -153,12 +149,10 @@ public final class FileRepair {
             return completedFuture(Outcome.ONLY_OLDER);
           }
           return tolerate(fetch(file, copy), ErrorCode.CORRUPT)
-              .thenCompose(
-                  staged ->
-                      staged.isEmpty()
-                          ? completedFuture(Outcome.NO_COPY)
-                          : replace(
-                              file, staged.get(), same ? Optional.empty() : Optional.of(copy)));
+              .thenCompose(staged ->
+                  staged.isEmpty()
+                      ? completedFuture(Outcome.NO_COPY)
+                      : replace(file, staged.get(), same ? Optional.empty() : Optional.of(copy)));
         });
   }
 
@@ -185,20 +179,15 @@ public final class FileRepair {
       Damaged file, FileStatus staged, Optional<FileStatus> older) {
     return target
         .stat(file.status().path())
-        .thenCompose(
-            present -> {
-              List<PathChange.At> changes =
-                  new ArrayList<>(Attributes.changesExceptAccess(older.orElse(present), staged));
-              changes.addAll(Attributes.accessChanges(present, staged));
-              return target.applyAll(changes);
-            })
-        .thenCompose(
-            _ ->
-                ForEach.run(
-                    steps,
-                    Cursor.of(file.names().iterator()),
-                    1,
-                    name -> publish(file, staged, name)))
+        .thenCompose(present -> {
+          List<PathChange.At> changes =
+              new ArrayList<>(Attributes.changesExceptAccess(older.orElse(present), staged));
+          changes.addAll(Attributes.accessChanges(present, staged));
+          return target.applyAll(changes);
+        })
+        .thenCompose(_ ->
+            ForEach.run(
+                steps, Cursor.of(file.names().iterator()), 1, name -> publish(file, staged, name)))
         .thenApply(_ -> older.isEmpty() ? Outcome.REPAIRED : Outcome.REPLACED_BY_OLDER);
   }
 

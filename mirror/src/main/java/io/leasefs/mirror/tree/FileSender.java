@@ -113,25 +113,23 @@ final class FileSender {
         () ->
             transfer
                 .reading(wanted, all, source.read(transfer.reader(wanted), all))
-                .thenCompose(
-                    content -> {
-                      if (Crc32c.of(content) != wanted.checksum()) {
-                        throw mismatch(wanted);
-                      }
-                      share.sent(content.remaining());
-                      return put(wanted.status(), content);
-                    }));
+                .thenCompose(content -> {
+                  if (Crc32c.of(content) != wanted.checksum()) {
+                    throw mismatch(wanted);
+                  }
+                  share.sent(content.remaining());
+                  return put(wanted.status(), content);
+                }));
   }
 
   private CompletableFuture<FileStatus> sendLarge(ChunkMap wanted, Counters.Share share) {
     FilePath part = transfer.staging().part(wanted.status());
     return target
         .find(part)
-        .thenCompose(
-            begun ->
-                begun.isPresent()
-                    ? patchOpened(wanted, wanted.all(), begun.get(), share)
-                    : completedFuture(false))
+        .thenCompose(begun ->
+            begun.isPresent()
+                ? patchOpened(wanted, wanted.all(), begun.get(), share)
+                : completedFuture(false))
         .thenCompose(finished -> finished ? done() : sendFromStart(wanted, share))
         .thenCompose(_ -> target.stat(part));
   }
@@ -139,12 +137,11 @@ final class FileSender {
   private CompletableFuture<Void> sendFromStart(ChunkMap wanted, Counters.Share share) {
     return createEmpty(wanted.status())
         .thenCompose(empty -> wholeCopy(wanted, empty, share).run(wanted.all()))
-        .thenAccept(
-            verified -> {
-              if (!verified) {
-                throw mismatch(wanted);
-              }
-            });
+        .thenAccept(verified -> {
+          if (!verified) {
+            throw mismatch(wanted);
+          }
+        });
   }
 
   private CompletableFuture<FileStatus> put(FileStatus wanted, ByteBuffer content) {

@@ -75,11 +75,10 @@ final class ForEach<T> {
     afterwards(
         done()
             .thenCompose(_ -> items.next())
-            .thenAccept(
-                item -> {
-                  waiting = item;
-                  exhausted = item.isEmpty();
-                }),
+            .thenAccept(item -> {
+              waiting = item;
+              exhausted = item.isEmpty();
+            }),
         () -> fetching = false);
   }
 
@@ -106,13 +105,12 @@ final class ForEach<T> {
 
   private void afterwards(CompletableFuture<?> work, Runnable ended) {
     var _ =
-        work.whenComplete(
-            (_, thrown) -> {
-              if (thrown != null && failure == null) {
-                failure = Futures.failureOf(thrown);
-              }
-              ended.run();
-              steps.later(this::advance);
-            });
+        work.whenComplete((_, thrown) -> {
+          if (thrown != null && failure == null) {
+            failure = Futures.failureOf(thrown);
+          }
+          ended.run();
+          steps.later(this::advance);
+        });
   }
 }

@@ -73,11 +73,10 @@ final class Pieces implements Cursor<DataRange> {
   private CompletableFuture<Void> skipHole(long start, long limit) {
     return findData
         .apply(start)
-        .thenAccept(
-            found -> {
-              Optional<DataRange> data = found.filter(run -> run.start() < limit);
-              left.remove(Range.lessThan(data.map(DataRange::start).orElse(limit)));
-              data.ifPresent(run -> dataEnd = Math.max(run.end(), run.start() + MIN_RUN_BYTES));
-            });
+        .thenAccept(found -> {
+          Optional<DataRange> data = found.filter(run -> run.start() < limit);
+          left.remove(Range.lessThan(data.map(DataRange::start).orElse(limit)));
+          data.ifPresent(run -> dataEnd = Math.max(run.end(), run.start() + MIN_RUN_BYTES));
+        });
   }
 }

@@ -94,11 +94,10 @@ final class RangeCopy {
   CompletableFuture<Boolean> run(RangeSet<Long> changed) {
     return resume(changed)
         .thenCompose(_ -> target.sealedChunks(copy.path()))
-        .thenCompose(
-            has ->
-                wanted.hasChecksumOf(has)
-                    ? syncBefore(lengthBytes).thenApply(_ -> true)
-                    : completedFuture(false));
+        .thenCompose(has ->
+            wanted.hasChecksumOf(has)
+                ? syncBefore(lengthBytes).thenApply(_ -> true)
+                : completedFuture(false));
   }
 
   /** Like {@link #run}, but the caller verifies the copy once it is complete. */
@@ -109,11 +108,8 @@ final class RangeCopy {
   private CompletableFuture<Void> resume(RangeSet<Long> changed) {
     return savedOffset()
         .thenApply(offset -> changed.subRangeSet(Range.atLeast(offset)))
-        .thenCompose(
-            left ->
-                transfer
-                    .probe(wanted, left)
-                    .thenCompose(_ -> steps.closing(write(left), () -> saved)));
+        .thenCompose(left ->
+            transfer.probe(wanted, left).thenCompose(_ -> steps.closing(write(left), () -> saved)));
   }
 
   private CompletableFuture<ByteBuffer> read(DataRange range) {
@@ -146,12 +142,11 @@ final class RangeCopy {
       long keptBytes, Function<AsyncEditor, CompletableFuture<Void>> edits) {
     return target
         .call(files -> files.openEditor(copy.path()))
-        .thenCompose(
-            editor -> {
-              CompletableFuture<Void> cut =
-                  endsAt(keptBytes) ? done() : steps.call(() -> editor.truncate(keptBytes));
-              return steps.closing(cut.thenCompose(_ -> edits.apply(editor)), editor::close);
-            });
+        .thenCompose(editor -> {
+          CompletableFuture<Void> cut =
+              endsAt(keptBytes) ? done() : steps.call(() -> editor.truncate(keptBytes));
+          return steps.closing(cut.thenCompose(_ -> edits.apply(editor)), editor::close);
+        });
   }
 
   /** Only whole chunks become holes, so what is left of the others is overwritten with zeros. */
@@ -179,23 +174,20 @@ final class RangeCopy {
     }
     return steps
         .call(() -> counted(() -> editor.write(offset, bytes), AsyncEditor.Part::bytes))
-        .thenCompose(
-            part -> {
-              int count = part.bytes();
-              part.place().ifPresent(place -> copySync.overwritten(place, bytes.slice(0, count)));
-              return writeFully(
-                  editor, offset + count, bytes.slice(count, bytes.remaining() - count));
-            });
+        .thenCompose(part -> {
+          int count = part.bytes();
+          part.place().ifPresent(place -> copySync.overwritten(place, bytes.slice(0, count)));
+          return writeFully(editor, offset + count, bytes.slice(count, bytes.remaining() - count));
+        });
   }
 
   private CompletableFuture<Void> append(RangeSet<Long> tail) {
     return target
         .call(files -> files.openAppender(copy.path()))
-        .thenCompose(
-            appender ->
-                steps.closing(
-                    send(tail, TreeRangeSet.create(), (at, bytes) -> appendAt(appender, at, bytes)),
-                    () -> appender.close(seal, false)));
+        .thenCompose(appender ->
+            steps.closing(
+                send(tail, TreeRangeSet.create(), (at, bytes) -> appendAt(appender, at, bytes)),
+                () -> appender.close(seal, false)));
   }
 
   private <T> CompletableFuture<T> counted(
@@ -208,12 +200,11 @@ final class RangeCopy {
     boolean last = offset + length == lengthBytes;
     return steps
         .call(() -> counted(() -> appender.appendCut(bytes, last), _ -> length))
-        .thenAccept(
-            result -> {
-              if (last) {
-                seal = result.seal();
-              }
-            });
+        .thenAccept(result -> {
+          if (last) {
+            seal = result.seal();
+          }
+        });
   }
 
   private interface Writer {
@@ -262,14 +253,13 @@ final class RangeCopy {
   private CompletableFuture<ByteBuffer> readNearest(DataRange piece, AtomicLong sentBytes) {
     return donors
         .read(piece)
-        .thenCompose(
-            bytes -> {
-              if (bytes.isPresent()) {
-                return completedFuture(bytes.get());
-              }
-              sentBytes.set(piece.end() - piece.start());
-              return read(piece);
-            });
+        .thenCompose(bytes -> {
+          if (bytes.isPresent()) {
+            return completedFuture(bytes.get());
+          }
+          sentBytes.set(piece.end() - piece.start());
+          return read(piece);
+        });
   }
 
   /** One save runs at a time, and the next one takes the newest offset. */

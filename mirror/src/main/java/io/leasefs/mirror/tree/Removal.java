@@ -29,11 +29,10 @@ final class Removal {
   /** Completes with whether the entry existed. */
   CompletableFuture<Boolean> remove(FilePath path) {
     return tolerate(target.delete(path), ErrorCode.NOT_EMPTY)
-        .thenCompose(
-            existed ->
-                existed.isPresent()
-                    ? completedFuture(existed.get())
-                    : empty(path).thenCompose(_ -> putAside(path)));
+        .thenCompose(existed ->
+            existed.isPresent()
+                ? completedFuture(existed.get())
+                : empty(path).thenCompose(_ -> putAside(path)));
   }
 
   /** Files that stayed would use space, and count as hard links of files in the target. */

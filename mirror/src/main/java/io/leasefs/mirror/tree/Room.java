@@ -87,14 +87,13 @@ final class Room {
       }
       TreeTransfer.Job job = transfer.job();
       return budgetsOf(job.target().child(Transfer.relative(job.newRoot(), wanted.path())).parent())
-          .thenCompose(
-              limits ->
-                  limits.isEmpty()
-                      ? done()
-                      : transfer
-                          .target()
-                          .find(transfer.staging().part(wanted))
-                          .thenAccept(part -> take(limits, part, inPlace)));
+          .thenCompose(limits ->
+              limits.isEmpty()
+                  ? done()
+                  : transfer
+                      .target()
+                      .find(transfer.staging().part(wanted))
+                      .thenAccept(part -> take(limits, part, inPlace)));
     }
 
     void release() {
@@ -124,11 +123,10 @@ final class Room {
       budget.require("files", budget.quota.maxFiles(), budget.files, files);
       budget.bytes += bytes;
       budget.files += files;
-      refunds.add(
-          () -> {
-            budget.bytes -= bytes;
-            budget.files -= files;
-          });
+      refunds.add(() -> {
+        budget.bytes -= bytes;
+        budget.files -= files;
+      });
     }
   }
 
@@ -155,15 +153,13 @@ final class Room {
     CompletableFuture<QuotaUsage> usage =
         transfer
             .target()
-            .call(
-                files ->
-                    files.router().ask("quota of " + directory, master -> master.quota(directory)));
+            .call(files ->
+                files.router().ask("quota of " + directory, master -> master.quota(directory)));
     return tolerate(usage, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
-        .thenApply(
-            found ->
-                found
-                    .filter(it -> !it.quota().equals(Quota.NONE))
-                    .map(it -> new Budget(directory, it)));
+        .thenApply(found ->
+            found
+                .filter(it -> !it.quota().equals(Quota.NONE))
+                .map(it -> new Budget(directory, it)));
   }
 
   private static List<Budget> joined(List<Budget> above, Optional<Budget> own) {

@@ -48,14 +48,13 @@ final class SkippedFiles {
     }
     return source
         .chunks(file.path())
-        .thenCompose(
-            map ->
-                map.unreachable().intersects(Range.closedOpen(failed.start(), failed.end()))
-                    ? completedFuture(true)
-                    : source
-                        .read(transfer.reader(map), failed)
-                        .thenApply(_ -> false)
-                        .exceptionallyCompose(_ -> source.stat(file.path()).thenApply(_ -> true)));
+        .thenCompose(map ->
+            map.unreachable().intersects(Range.closedOpen(failed.start(), failed.end()))
+                ? completedFuture(true)
+                : source
+                    .read(transfer.reader(map), failed)
+                    .thenApply(_ -> false)
+                    .exceptionallyCompose(_ -> source.stat(file.path()).thenApply(_ -> true)));
   }
 
   /** Whether the file has been left out under another of its names. */
@@ -90,11 +89,10 @@ final class SkippedFiles {
         .orElseGet(() -> completedFuture(false))
         .thenApply(same -> same ? Narrowing.common(copy, entry.status()) : Narrowing.closed(copy))
         .thenCompose(mode -> Narrowing.apply(target, copy.path(), copy, mode))
-        .thenCompose(
-            _ ->
-                entry.counterpart().isPresent() && job.base().isPresent()
-                    ? undoWrites(job.inBase(entry.counterpart().get().path()), copy)
-                    : done());
+        .thenCompose(_ ->
+            entry.counterpart().isPresent() && job.base().isPresent()
+                ? undoWrites(job.inBase(entry.counterpart().get().path()), copy)
+                : done());
   }
 
   private CompletableFuture<Boolean> hasSameAncestors(FilePath old, FilePath now) {
@@ -114,21 +112,18 @@ final class SkippedFiles {
   private CompletableFuture<Void> undoWrites(FilePath saved, FileStatus copy) {
     return target
         .findFile(saved)
-        .thenCompose(
-            found ->
-                found.isEmpty()
-                    ? done()
-                    : Steps.afterBoth(
-                        target.chunks(saved),
-                        target.chunks(copy.path()),
-                        (before, now) ->
-                            (now.hasChunksOf(before) ? done() : refill(copy, found.get()))
-                                .thenCompose(_ -> target.stat(copy.path()))
-                                .thenCompose(
-                                    present ->
-                                        target.applyAll(
-                                            Attributes.changesExceptAccess(
-                                                found.get(), present)))));
+        .thenCompose(found ->
+            found.isEmpty()
+                ? done()
+                : Steps.afterBoth(
+                    target.chunks(saved),
+                    target.chunks(copy.path()),
+                    (before, now) ->
+                        (now.hasChunksOf(before) ? done() : refill(copy, found.get()))
+                            .thenCompose(_ -> target.stat(copy.path()))
+                            .thenCompose(present ->
+                                target.applyAll(
+                                    Attributes.changesExceptAccess(found.get(), present)))));
   }
 
   /** An earlier run may have finished the copy, which then admits the new version's readers. */

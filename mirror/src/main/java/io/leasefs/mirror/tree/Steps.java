@@ -42,11 +42,10 @@ final class Steps {
       CompletableFuture<T> request, ErrorCode... codes) {
     return request
         .thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                List.of(codes).contains(Futures.failureOf(failure).code())
-                    ? completedFuture(Optional.empty())
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            List.of(codes).contains(Futures.failureOf(failure).code())
+                ? completedFuture(Optional.empty())
+                : failedFuture(failure));
   }
 
   /** Continues when two requests that run at the same time have both succeeded. */
@@ -94,11 +93,10 @@ final class Steps {
     pauseCancellers.add(cancel);
     Scheduler.Cancellable timer = edges.scheduler().after(nanos, () -> over.complete(null));
     return call(() -> over)
-        .whenComplete(
-            (_, _) -> {
-              pauseCancellers.remove(cancel);
-              timer.cancel();
-            });
+        .whenComplete((_, _) -> {
+          pauseCancellers.remove(cancel);
+          timer.cancel();
+        });
   }
 
   long nowNanos() {

@@ -90,15 +90,14 @@ final class Suspects {
     ClusterCalls target = transfer.target();
     return target
         .findFile(job.inBase(entry.counterpart().get().path()))
-        .thenCompose(
-            old ->
-                old.isEmpty()
-                    ? completedFuture(true)
-                    : Steps.afterBoth(
-                        target.chunks(old.get().path()),
-                        target.chunks(copy.path()),
-                        (before, now) ->
-                            completedFuture(now.shiftsTo(before).asMapOfRanges().isEmpty())));
+        .thenCompose(old ->
+            old.isEmpty()
+                ? completedFuture(true)
+                : Steps.afterBoth(
+                    target.chunks(old.get().path()),
+                    target.chunks(copy.path()),
+                    (before, now) ->
+                        completedFuture(now.shiftsTo(before).asMapOfRanges().isEmpty())));
   }
 
   /** Call it before a copy is changed. Every run visits a new or emptied file anyway. */
@@ -132,11 +131,10 @@ final class Suspects {
     return transfer
         .source()
         .stat(root.child(Notes.pathIn(staged).orElseThrow()))
-        .thenAccept(
-            file -> {
-              noted.add(file.id());
-              add(root, file);
-            });
+        .thenAccept(file -> {
+          noted.add(file.id());
+          add(root, file);
+        });
   }
 
   private CompletableFuture<Void> findUnusable() {

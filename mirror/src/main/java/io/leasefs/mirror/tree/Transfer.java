@@ -43,18 +43,17 @@ record Transfer(
         isKnownUnreadable(file) || counters.failedReads.containsKey(file.status().id())
             ? source.damagedChunks(file.status().path())
             : completedFuture(Set.of());
-    return damaged.thenCompose(
-        chunks -> {
-          RangeSet<Long> doubtful = TreeRangeSet.create(file.unreachable());
-          doubtful.addAll(file.rangesOf(chunks));
-          doubtful.removeAll(ranges.complement());
-          if (doubtful.isEmpty()) {
-            return Steps.done();
-          }
-          long start = doubtful.span().lowerEndpoint();
-          var first = new DataRange(start, start + 1);
-          return reading(file, first, source.read(reader(file), first)).thenAccept(_ -> {});
-        });
+    return damaged.thenCompose(chunks -> {
+      RangeSet<Long> doubtful = TreeRangeSet.create(file.unreachable());
+      doubtful.addAll(file.rangesOf(chunks));
+      doubtful.removeAll(ranges.complement());
+      if (doubtful.isEmpty()) {
+        return Steps.done();
+      }
+      long start = doubtful.span().lowerEndpoint();
+      var first = new DataRange(start, start + 1);
+      return reading(file, first, source.read(reader(file), first)).thenAccept(_ -> {});
+    });
   }
 
   private boolean isKnownUnreadable(ChunkMap file) {
@@ -63,12 +62,11 @@ record Transfer(
 
   /** Notes the failure of a read at the source, for {@link SkippedFiles}. */
   <T> CompletableFuture<T> reading(ChunkMap file, DataRange range, CompletableFuture<T> read) {
-    return read.whenComplete(
-        (_, failure) -> {
-          if (failure != null) {
-            counters.failedReads.putIfAbsent(file.status().id(), range);
-          }
-        });
+    return read.whenComplete((_, failure) -> {
+      if (failure != null) {
+        counters.failedReads.putIfAbsent(file.status().id(), range);
+      }
+    });
   }
 
   /** Gives an entry of the target the attributes of its original. */

@@ -259,17 +259,15 @@ public final class TreeComparison {
     return cluster
         .read(file, piece)
         .thenApply(Optional::of)
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL
-                    ? failedFuture(failure)
-                    : cluster
-                        .stat(file.path())
-                        .thenApply(
-                            _ -> {
-                              kinds.add(ifUnreadable);
-                              return Optional.empty();
-                            }));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL
+                ? failedFuture(failure)
+                : cluster
+                    .stat(file.path())
+                    .thenApply(_ -> {
+                      kinds.add(ifUnreadable);
+                      return Optional.empty();
+                    }));
   }
 
   private void expect(String path, Kind kind, boolean same) {

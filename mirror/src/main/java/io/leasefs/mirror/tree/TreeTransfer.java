@@ -226,16 +226,15 @@ public final class TreeTransfer {
   private CompletableFuture<Void> copy(
       FileStatus root, Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
     return unusedName(root.id(), 0)
-        .thenCompose(
-            name -> {
-              var staging = new Staging(job.target().child(name));
-              var walk = new TreeWalk(steps);
-              var transfer =
-                  new Transfer(job, sameCluster, steps, walk, source, target, staging, counters);
-              return Suspects.of(transfer, resumeAt)
-                  .thenCompose(suspects -> runPhases(transfer, root, suspects, resumeAt, save))
-                  .thenCompose(_ -> transfer.copyAttributes(root, job.target()));
-            })
+        .thenCompose(name -> {
+          var staging = new Staging(job.target().child(name));
+          var walk = new TreeWalk(steps);
+          var transfer =
+              new Transfer(job, sameCluster, steps, walk, source, target, staging, counters);
+          return Suspects.of(transfer, resumeAt)
+              .thenCompose(suspects -> runPhases(transfer, root, suspects, resumeAt, save))
+              .thenCompose(_ -> transfer.copyAttributes(root, job.target()));
+        })
         .thenRun(() -> counters.bytesLeft.set(0));
   }
 
@@ -259,31 +258,29 @@ public final class TreeTransfer {
     Phase build = resumeAt.isByPath() ? Phase.BUILD_BY_PATH : Phase.BUILD;
     return new Survey(transfer, changes)
         .run()
-        .thenCompose(
-            entries -> {
-              if (entries == 0) {
-                return deleteLeftovers(transfer.staging().directory());
-              }
-              CompletableFuture<Void> detached =
-                  resumeAt.isDetach()
-                      ? new DetachPhase(transfer, changes)
-                          .run(root)
-                          .thenCompose(_ -> steps.call(() -> save.apply(build).thenAccept(_ -> {})))
-                      : transfer.createStaging();
-              return detached
-                  .thenCompose(_ -> placer(transfer, suspects, build))
-                  .thenCompose(
-                      files ->
-                          new BuildPhase(
-                                  transfer,
-                                  changes,
-                                  TreeWalk.over(steps, entries),
-                                  files,
-                                  mayLeaveOut(build))
-                              .run())
-                  .thenCompose(_ -> target.delete(transfer.staging().directory()))
-                  .thenAccept(_ -> {});
-            });
+        .thenCompose(entries -> {
+          if (entries == 0) {
+            return deleteLeftovers(transfer.staging().directory());
+          }
+          CompletableFuture<Void> detached =
+              resumeAt.isDetach()
+                  ? new DetachPhase(transfer, changes)
+                      .run(root)
+                      .thenCompose(_ -> steps.call(() -> save.apply(build).thenAccept(_ -> {})))
+                  : transfer.createStaging();
+          return detached
+              .thenCompose(_ -> placer(transfer, suspects, build))
+              .thenCompose(files ->
+                  new BuildPhase(
+                          transfer,
+                          changes,
+                          TreeWalk.over(steps, entries),
+                          files,
+                          mayLeaveOut(build))
+                      .run())
+              .thenCompose(_ -> target.delete(transfer.staging().directory()))
+              .thenAccept(_ -> {});
+        });
   }
 
   /** An earlier run may have had files to send again that no longer count as lost. */
@@ -296,17 +293,13 @@ public final class TreeTransfer {
 
   private CompletableFuture<FilePlacer> placer(Transfer transfer, Suspects suspects, Phase phase) {
     return replicationRule()
-        .thenApply(
-            rule -> {
-              var sender = new FileSender(transfer, throttle, rule);
-              var room = new Room(transfer, mayLeaveOut(phase));
-              var donors = new Donors(transfer, suspects, phase);
-              return new FilePlacer(
-                  transfer,
-                  new FileContents(transfer, sender, donors, suspects, room),
-                  suspects,
-                  rule);
-            });
+        .thenApply(rule -> {
+          var sender = new FileSender(transfer, throttle, rule);
+          var room = new Room(transfer, mayLeaveOut(phase));
+          var donors = new Donors(transfer, suspects, phase);
+          return new FilePlacer(
+              transfer, new FileContents(transfer, sender, donors, suspects, room), suspects, rule);
+        });
   }
 
   /** A rollback must be complete, and a cluster that cannot pair by path cannot log gaps. */

@@ -60,11 +60,10 @@ final class TreeWalk {
   }
 
   private <T> CompletableFuture<T> stopOnFailure(CompletableFuture<T> work) {
-    return work.whenComplete(
-        (_, failure) -> {
-          if (failure != null) {
-            steps.stop(Futures.failureOf(failure));
-          }
-        });
+    return work.whenComplete((_, failure) -> {
+      if (failure != null) {
+        steps.stop(Futures.failureOf(failure));
+      }
+    });
   }
 }

@@ -189,10 +189,9 @@ public final class Authorizer {
     }
     return buckets.values().stream()
         .map(BucketView::settings)
-        .noneMatch(
-            settings ->
-                settings.policy().restricts(accessKey())
-                    || (invitesCaller(settings) && !hasFullAccess(accessKey())));
+        .noneMatch(settings ->
+            settings.policy().restricts(accessKey())
+                || (invitesCaller(settings) && !hasFullAccess(accessKey())));
   }
 
   /** Whether the caller may be told about a directory, such as how much of its quota is used. */

@@ -127,18 +127,16 @@ public record KeyLimits(List<Scope> scopes, boolean followsPolicies) {
   boolean writeBelow(ObjectKey key) {
     return key.isDirectory()
         && scopes.stream()
-            .anyMatch(
-                scope ->
-                    scope.writable
-                        && scope.isIn(key.bucket().name())
-                        && scope.prefix.startsWith(key.text()));
+            .anyMatch(scope ->
+                scope.writable
+                    && scope.isIn(key.bucket().name())
+                    && scope.prefix.startsWith(key.text()));
   }
 
   boolean cover(Bucket bucket, boolean bucketExists, PolicyRequest request) {
     return scopes.stream()
-        .anyMatch(
-            scope ->
-                scope.isIn(bucket.name())
-                    && scope.covers(request.action(), request.path(), bucketExists));
+        .anyMatch(scope ->
+            scope.isIn(bucket.name())
+                && scope.covers(request.action(), request.path(), bucketExists));
   }
 }

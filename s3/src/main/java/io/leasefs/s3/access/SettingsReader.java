@@ -146,17 +146,15 @@ public final class SettingsReader {
     Optional<Account> setter =
         stored.get().bindings().stream()
             .filter(binding -> binding.isFor(bucket))
-            .flatMap(
-                binding ->
-                    account(binding.accessKey())
-                        .filter(it -> it.signer().hasSigned(setting, stored.get(), binding))
-                        .stream())
+            .flatMap(binding ->
+                account(binding.accessKey())
+                    .filter(it -> it.signer().hasSigned(setting, stored.get(), binding))
+                    .stream())
             .findFirst()
-            .or(
-                () ->
-                    accounts.values().stream()
-                        .filter(it -> it.user().identity().isEmpty())
-                        .findFirst());
+            .or(() ->
+                accounts.values().stream()
+                    .filter(it -> it.user().identity().isEmpty())
+                    .findFirst());
     if (setter.isEmpty()) {
       LOG.warn(
           "this gateway does not act for a setting, as it lacks the key or the bucket was restored or mirrored; run 'leasefs s3 --adopt' bucket={} setting={} key={}",

@@ -45,14 +45,13 @@ final class BucketOperations {
             .begin("Buckets");
     found.stream()
         .limit(limit)
-        .forEach(
-            bucket ->
-                result
-                    .begin("Bucket")
-                    .add("Name", bucket.path().name())
-                    .add("CreationDate", Timestamps.xml(bucket.createdMillis()))
-                    .add("BucketRegion", Buckets.region(bucket))
-                    .end());
+        .forEach(bucket ->
+            result
+                .begin("Bucket")
+                .add("Name", bucket.path().name())
+                .add("CreationDate", Timestamps.xml(bucket.createdMillis()))
+                .add("BucketRegion", Buckets.region(bucket))
+                .end());
     result.end().addIfSet("Prefix", request.text("prefix"));
     if (found.size() > limit) {
       result.add("ContinuationToken", found.get(limit - 1).path().name());

@@ -60,12 +60,8 @@ final class ChecksumHeaders {
 
   static Optional<Checksum> in(XmlElement element) {
     return Arrays.stream(ChecksumAlgorithm.values())
-        .flatMap(
-            algorithm ->
-                element
-                    .find(algorithm.xmlName())
-                    .map(value -> new Checksum(algorithm, value))
-                    .stream())
+        .flatMap(algorithm ->
+            element.find(algorithm.xmlName()).map(value -> new Checksum(algorithm, value)).stream())
         .findFirst();
   }
 
@@ -73,11 +69,10 @@ final class ChecksumHeaders {
     object
         .metadata()
         .checksum()
-        .ifPresent(
-            checksum ->
-                response
-                    .header(checksum.algorithm().header(), checksum.value())
-                    .header(TYPE, checksum.type()));
+        .ifPresent(checksum ->
+            response
+                .header(checksum.algorithm().header(), checksum.value())
+                .header(TYPE, checksum.type()));
     return response;
   }
 
@@ -86,11 +81,10 @@ final class ChecksumHeaders {
     ObjectMetadata metadata = object.metadata();
     metadata
         .partChecksum(number)
-        .ifPresent(
-            part ->
-                response
-                    .header(part.algorithm().header(), part.value())
-                    .header(TYPE, metadata.checksum().orElseThrow().type()));
+        .ifPresent(part ->
+            response
+                .header(part.algorithm().header(), part.value())
+                .header(TYPE, metadata.checksum().orElseThrow().type()));
   }
 
   static XmlWriter addWithType(XmlWriter xml, StoredObject object) {

@@ -64,22 +64,20 @@ final class DeleteOperations {
       // After an outage each remaining key would wait for the same timeout, so they share its
       // error.
       Optional<S3Exception> failure =
-          outage.or(
-              () ->
-                  tryDelete(
-                      call,
-                      object,
-                      done -> {
-                        if (!quiet) {
-                          addDeleted(result, object, done);
-                        }
-                      }));
-      failure.ifPresent(
-          error ->
-              begin(result, "Error", object)
-                  .add("Code", error.error().code())
-                  .add("Message", error.description())
-                  .end());
+          outage.or(() ->
+              tryDelete(
+                  call,
+                  object,
+                  done -> {
+                    if (!quiet) {
+                      addDeleted(result, object, done);
+                    }
+                  }));
+      failure.ifPresent(error ->
+          begin(result, "Error", object)
+              .add("Code", error.error().code())
+              .add("Message", error.description())
+              .end());
       outage = failure.filter(error -> error.error() == S3Error.SERVICE_UNAVAILABLE);
     }
     return S3Response.of(result);

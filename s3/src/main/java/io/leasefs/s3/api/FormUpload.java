@@ -89,23 +89,22 @@ public final class FormUpload {
   /** Takes nothing that is stored from the headers of the POST, which its policy does not cover. */
   private SortedMap<String, String> headers(S3Request post) {
     SortedMap<String, String> headers = new TreeMap<>(post.headersUnder(S3Call.EXPECTED_OWNER));
-    fields.forEach(
-        (name, value) -> {
-          if (name.equals("tagging")) {
-            headers.put(
-                Tags.HEADER, Tags.ofDocument(value.getBytes(UTF_8), Tags.MAX_OF_OBJECT).toHeader());
-          } else if (name.equals("acl")) {
-            headers.put("x-amz-acl", value);
-          } else if (name.startsWith(S3Request.AMZ)
-              || name.equals("content-md5")
-              || ObjectHeaders.CONTENT.contains(name)) {
-            if (!HEADER_NAME.matcher(name).matches()) {
-              throw S3Error.INVALID_ARGUMENT.exception(
-                  "'" + PercentEncoding.printable(name) + "' is not a valid header name.");
-            }
-            headers.put(name, S3Request.headerValue(name, value));
-          }
-        });
+    fields.forEach((name, value) -> {
+      if (name.equals("tagging")) {
+        headers.put(
+            Tags.HEADER, Tags.ofDocument(value.getBytes(UTF_8), Tags.MAX_OF_OBJECT).toHeader());
+      } else if (name.equals("acl")) {
+        headers.put("x-amz-acl", value);
+      } else if (name.startsWith(S3Request.AMZ)
+          || name.equals("content-md5")
+          || ObjectHeaders.CONTENT.contains(name)) {
+        if (!HEADER_NAME.matcher(name).matches()) {
+          throw S3Error.INVALID_ARGUMENT.exception(
+              "'" + PercentEncoding.printable(name) + "' is not a valid header name.");
+        }
+        headers.put(name, S3Request.headerValue(name, value));
+      }
+    });
     headers.put("transfer-encoding", "chunked");
     return headers;
   }

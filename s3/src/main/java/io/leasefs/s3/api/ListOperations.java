@@ -179,10 +179,9 @@ final class ListOperations {
     object
         .metadata()
         .checksum()
-        .ifPresent(
-            checksum ->
-                xml.add("ChecksumAlgorithm", checksum.algorithm())
-                    .add("ChecksumType", checksum.type()));
+        .ifPresent(checksum ->
+            xml.add("ChecksumAlgorithm", checksum.algorithm())
+                .add("ChecksumType", checksum.type()));
     if (withOwner) {
       Owners.add(xml, "Owner", object.status().owner());
     }

@@ -65,11 +65,10 @@ final class LockHeaders {
   static void add(S3Response response, S3Call call, ObjectLock lock) {
     lock.retention()
         .filter(_ -> call.access().allows(Action.GET_OBJECT_RETENTION, call.key(), call.store()))
-        .ifPresent(
-            retention ->
-                response
-                    .header(MODE, retention.mode())
-                    .header(UNTIL, Timestamps.exactXml(retention.until())));
+        .ifPresent(retention ->
+            response
+                .header(MODE, retention.mode())
+                .header(UNTIL, Timestamps.exactXml(retention.until())));
     if (lock.legalHold()
         && call.access().allows(Action.GET_OBJECT_LEGAL_HOLD, call.key(), call.store())) {
       response.header(HOLD, "ON");

@@ -78,10 +78,9 @@ final class LockOperations {
     Retention retention =
         lockOf(call)
             .retention()
-            .orElseThrow(
-                () ->
-                    S3Error.NO_SUCH_OBJECT_LOCK_CONFIGURATION.exception(
-                        "The object has no retention."));
+            .orElseThrow(() ->
+                S3Error.NO_SUCH_OBJECT_LOCK_CONFIGURATION.exception(
+                    "The object has no retention."));
     return S3Response.of(
         new XmlWriter("Retention")
             .add("Mode", retention.mode())
@@ -103,11 +102,10 @@ final class LockOperations {
     ObjectKey key = call.key();
     return call.access()
         .onObject(Action.PUT_OBJECT_RETENTION, key)
-        .attempt(
-            store -> {
-              store.locks().setRetention(key, retention, LockHeaders.bypasses(call, key, store));
-              return S3Response.ok();
-            });
+        .attempt(store -> {
+          store.locks().setRetention(key, retention, LockHeaders.bypasses(call, key, store));
+          return S3Response.ok();
+        });
   }
 
   static S3Response getLegalHold(S3Call call) {

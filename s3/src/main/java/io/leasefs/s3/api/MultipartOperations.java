@@ -47,11 +47,10 @@ final class MultipartOperations {
                 isFullObject(request, algorithm));
     S3Response response =
         S3Response.of(begin("InitiateMultipartUploadResult", call).add("UploadId", upload.id()));
-    algorithm.ifPresent(
-        used ->
-            response
-                .header(ChecksumHeaders.ALGORITHM, used)
-                .header(ChecksumHeaders.TYPE, upload.checksumType()));
+    algorithm.ifPresent(used ->
+        response
+            .header(ChecksumHeaders.ALGORITHM, used)
+            .header(ChecksumHeaders.TYPE, upload.checksumType()));
     return response;
   }
 

@@ -35,10 +35,9 @@ record ReadConditions(S3Request request, String prefix, StoredObject object) {
   boolean allowsRange() {
     return request
         .header("if-range")
-        .map(
-            value ->
-                value.equals(object.quotedEtag())
-                    || value.equals(Timestamps.http(object.lastModifiedMillis())))
+        .map(value ->
+            value.equals(object.quotedEtag())
+                || value.equals(Timestamps.http(object.lastModifiedMillis())))
         .orElse(true);
   }
 

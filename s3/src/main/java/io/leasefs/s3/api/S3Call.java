@@ -154,14 +154,13 @@ public record S3Call(
     settings()
         .lifecycle()
         .ofObject(object.key(), object.size(), object.metadata().tags(), object.arrivedMillis())
-        .ifPresent(
-            expiry ->
-                response.header(
-                    "x-amz-expiration",
-                    "expiry-date=\"%s\", rule-id=\"%s\""
-                        .formatted(
-                            Timestamps.http(expiry.millis()),
-                            PercentEncoding.encode(expiry.ruleId()))));
+        .ifPresent(expiry ->
+            response.header(
+                "x-amz-expiration",
+                "expiry-date=\"%s\", rule-id=\"%s\""
+                    .formatted(
+                        Timestamps.http(expiry.millis()),
+                        PercentEncoding.encode(expiry.ruleId()))));
     return response;
   }
 

@@ -44,15 +44,14 @@ final class UnsupportedHeaders {
     }
     request
         .headersUnder(S3Request.AMZ)
-        .forEach(
-            (name, value) -> {
-              Set<String> defaults = DEFAULTS.get(name);
-              if (defaults == null
-                  ? PREFIXES.stream().anyMatch(name::startsWith)
-                  : !defaults.contains(value)) {
-                throw S3Error.NOT_IMPLEMENTED.exception(
-                    "The header " + name + " asks for a feature that is not implemented.");
-              }
-            });
+        .forEach((name, value) -> {
+          Set<String> defaults = DEFAULTS.get(name);
+          if (defaults == null
+              ? PREFIXES.stream().anyMatch(name::startsWith)
+              : !defaults.contains(value)) {
+            throw S3Error.NOT_IMPLEMENTED.exception(
+                "The header " + name + " asks for a feature that is not implemented.");
+          }
+        });
   }
 }

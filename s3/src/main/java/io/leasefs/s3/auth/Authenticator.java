@@ -45,10 +45,8 @@ public final class Authenticator {
           fields,
           request
               .header(PAYLOAD_HASH)
-              .orElseThrow(
-                  () ->
-                      S3Error.INVALID_REQUEST.exception(
-                          "The header " + PAYLOAD_HASH + " is missing.")),
+              .orElseThrow(() ->
+                  S3Error.INVALID_REQUEST.exception("The header " + PAYLOAD_HASH + " is missing.")),
           now);
     }
     if (SignatureKind.of(request).equals(SignatureKind.URL)) {

@@ -45,10 +45,9 @@ record SignatureFields(
             .header("x-amz-date")
             .or(() -> request.header("date"))
             .flatMap(text -> Timestamps.parseSignature(text).or(() -> Timestamps.parseHttp(text)))
-            .orElseThrow(
-                () ->
-                    S3Error.ACCESS_DENIED.exception(
-                        "The request has no valid x-amz-date or Date header."));
+            .orElseThrow(() ->
+                S3Error.ACCESS_DENIED.exception(
+                    "The request has no valid x-amz-date or Date header."));
     return of(fields, "", time, Optional.empty(), S3Error.AUTHORIZATION_HEADER_MALFORMED);
   }
 

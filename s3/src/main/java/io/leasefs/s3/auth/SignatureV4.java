@@ -65,13 +65,12 @@ public final class SignatureV4 {
         .append('\n')
         .append(canonicalQuery(query))
         .append('\n');
-    headers.forEach(
-        (name, value) ->
-            canonical
-                .append(name)
-                .append(':')
-                .append(CharMatcher.anyOf(" \t").trimAndCollapseFrom(value, ' '))
-                .append('\n'));
+    headers.forEach((name, value) ->
+        canonical
+            .append(name)
+            .append(':')
+            .append(CharMatcher.anyOf(" \t").trimAndCollapseFrom(value, ' '))
+            .append('\n'));
     canonical
         .append('\n')
         .append(String.join(";", headers.keySet()))

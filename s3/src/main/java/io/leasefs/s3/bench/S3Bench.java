@@ -140,14 +140,13 @@ final class S3Bench {
       for (int from = first; from < end; from += FILL_BATCH) {
         IntStream.range(from, Math.min(end, from + FILL_BATCH))
             .map(key)
-            .mapToObj(
-                i ->
-                    bulk.put(
-                        path(i),
-                        ByteBuffer.allocate(0),
-                        CreateOptions.DEFAULT,
-                        versioned,
-                        Optional.empty()))
+            .mapToObj(i ->
+                bulk.put(
+                    path(i),
+                    ByteBuffer.allocate(0),
+                    CreateOptions.DEFAULT,
+                    versioned,
+                    Optional.empty()))
             .toList()
             .forEach(LeaseFs::join);
       }

@@ -103,11 +103,10 @@ public final class S3BenchCommand extends BaseCommand {
       measure(
           endpoint,
           AccessKeys.fromEnvironment(streams().environment())
-              .orElseThrow(
-                  () ->
-                      invalid(
-                          "--endpoint needs a key",
-                          "set LEASEFS_S3_ACCESS_KEY and LEASEFS_S3_SECRET_KEY")),
+              .orElseThrow(() ->
+                  invalid(
+                      "--endpoint needs a key",
+                      "set LEASEFS_S3_ACCESS_KEY and LEASEFS_S3_SECRET_KEY")),
           largeBytes,
           null);
     }

@@ -23,7 +23,8 @@ final class AbsentActions {
       PutIntelligentTieringConfiguration PutInventoryConfiguration PutJobTagging
       PutMetricsConfiguration PutObjectFanOut PutObjectVersionAcl PutReplicationConfiguration
       ReplicateDelete ReplicateObject ReplicateTags ResetBucketReplicationState RestoreObject
-      TagResource UntagResource UpdateJobPriority UpdateJobStatus UpdateObjectEncryption""";
+      TagResource UntagResource UpdateJobPriority UpdateJobStatus UpdateObjectEncryption\
+      """;
 
   /** Features with many actions each. */
   private static final Pattern FAMILIES =

@@ -12,7 +12,8 @@ public final class BucketPolicy {
   public static final BucketPolicy DENY_ALL =
       parse(
           """
-          {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "*", "Resource": "*"}}""",
+          {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "*", "Resource": "*"}}\
+          """,
           "");
 
   /** What a policy says about a request. */
@@ -98,11 +99,10 @@ public final class BucketPolicy {
   /** Whether it allows something to anyone, from anywhere. */
   public boolean isPublic() {
     return statements.stream()
-        .anyMatch(
-            it ->
-                it.allows()
-                    && it.isForEveryone()
-                    && it.conditions().stream().noneMatch(Condition::excludesThePublic));
+        .anyMatch(it ->
+            it.allows()
+                && it.isForEveryone()
+                && it.conditions().stream().noneMatch(Condition::excludesThePublic));
   }
 
   /** Returns this policy's document with only its denials, or empty if it only allows. */

@@ -30,12 +30,11 @@ record Condition(
         Arrays.stream(Operator.values())
             .filter(known -> known.toString().equals(known == Operator.NULL ? operatorName : plain))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    PolicyParser.unsupported(
-                        "condition operator",
-                        operatorName,
-                        "one of " + Arrays.toString(Operator.values())));
+            .orElseThrow(() ->
+                PolicyParser.unsupported(
+                    "condition operator",
+                    operatorName,
+                    "one of " + Arrays.toString(Operator.values())));
     ConditionKey key = ConditionKey.parse(keyName);
     for (String value : values) {
       if (!operator.accepts(key, value)) {

@@ -55,10 +55,8 @@ public enum ConditionKey {
     return Arrays.stream(values())
         .filter(key -> Ascii.equalsIgnoreCase(key.text, stem))
         .findFirst()
-        .orElseThrow(
-            () ->
-                PolicyParser.unsupported(
-                    "condition key", name, "one of " + Arrays.toString(values())));
+        .orElseThrow(() ->
+            PolicyParser.unsupported("condition key", name, "one of " + Arrays.toString(values())));
   }
 
   boolean isOfListing() {

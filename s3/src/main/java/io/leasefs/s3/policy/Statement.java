@@ -31,12 +31,11 @@ record Statement(
   boolean mayApplyTo(PolicyRequest request) {
     return concerns(request)
         && conditions.stream()
-            .allMatch(
-                condition ->
-                    condition.key().isOfListing()
-                        || condition.key() == ConditionKey.EXISTING_TAG
-                        || condition.key() == ConditionKey.VERSION_ID
-                        || holds(condition, request));
+            .allMatch(condition ->
+                condition.key().isOfListing()
+                    || condition.key() == ConditionKey.EXISTING_TAG
+                    || condition.key() == ConditionKey.VERSION_ID
+                    || holds(condition, request));
   }
 
   private boolean concerns(PolicyRequest request) {

@@ -47,17 +47,15 @@ public record S3Request(
   /** Returns a copy in which x-amz- parameters are headers, as presigned URLs intend. */
   public S3Request withQueryHeaders() {
     SortedMap<String, String> merged = new TreeMap<>(headers);
-    query.forEach(
-        (name, value) -> {
-          String lower = name.toLowerCase(Locale.ROOT);
-          if (lower.startsWith(AMZ)) {
-            if (!lower.matches("[\\w.-]+")) {
-              throw S3Error.INVALID_ARGUMENT.exception(
-                  "'" + name + "' is not a valid header name.");
-            }
-            merged.putIfAbsent(lower, headerValue(name, value));
-          }
-        });
+    query.forEach((name, value) -> {
+      String lower = name.toLowerCase(Locale.ROOT);
+      if (lower.startsWith(AMZ)) {
+        if (!lower.matches("[\\w.-]+")) {
+          throw S3Error.INVALID_ARGUMENT.exception("'" + name + "' is not a valid header name.");
+        }
+        merged.putIfAbsent(lower, headerValue(name, value));
+      }
+    });
     return new S3Request(method, rawPath, query, merged, hostBucket, body);
   }
 

@@ -87,9 +87,8 @@ public record Tags(SortedMap<String, String> values) {
   /** The inverse of {@link #ofHeader}, in ASCII. */
   public String toHeader() {
     return values.entrySet().stream()
-        .map(
-            tag ->
-                PercentEncoding.encode(tag.getKey()) + "=" + PercentEncoding.encode(tag.getValue()))
+        .map(tag ->
+            PercentEncoding.encode(tag.getKey()) + "=" + PercentEncoding.encode(tag.getValue()))
         .collect(Collectors.joining("&"));
   }
 

@@ -116,15 +116,14 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
   /** A child that holds an integer. Fails with InvalidArgument if that is outside a range. */
   public Optional<Long> number(String child, long min, long max) {
     return value(child)
-        .map(
-            digits -> {
-              Long number = Longs.tryParse(digits.strip());
-              if (number == null || number < min || number > max) {
-                throw S3Error.INVALID_ARGUMENT.exception(
-                    child + " must be an integer from " + min + " to " + max + ".");
-              }
-              return number;
-            });
+        .map(digits -> {
+          Long number = Longs.tryParse(digits.strip());
+          if (number == null || number < min || number > max) {
+            throw S3Error.INVALID_ARGUMENT.exception(
+                child + " must be an integer from " + min + " to " + max + ".");
+          }
+          return number;
+        });
   }
 
   /** A child that holds a boolean; false if it is absent. */

@@ -96,10 +96,9 @@ public final class CorsRules {
     String origin = request.header("origin").orElse("");
     Rule rule =
         find(origin, request.header(REQUEST_METHOD).orElse(""), headers)
-            .orElseThrow(
-                () ->
-                    S3Error.ACCESS_FORBIDDEN.exception(
-                        "No CORS rule of the bucket allows this origin, method and headers."));
+            .orElseThrow(() ->
+                S3Error.ACCESS_FORBIDDEN.exception(
+                    "No CORS rule of the bucket allows this origin, method and headers."));
     S3Response response = allow(vary(S3Response.ok()), rule, origin);
     return headers.isEmpty()
         ? response
@@ -113,21 +112,19 @@ public final class CorsRules {
       vary(response);
       request
           .header("origin")
-          .ifPresent(
-              origin ->
-                  find(origin, request.method(), List.of())
-                      .ifPresent(rule -> allow(response, rule, origin)));
+          .ifPresent(origin ->
+              find(origin, request.method(), List.of())
+                  .ifPresent(rule -> allow(response, rule, origin)));
     }
     return response;
   }
 
   private Optional<Rule> find(String origin, String method, List<String> headers) {
     return rules.stream()
-        .filter(
-            rule ->
-                rule.methods.contains(method)
-                    && matches(rule.origins, origin)
-                    && headers.stream().allMatch(header -> matches(rule.headers, header)))
+        .filter(rule ->
+            rule.methods.contains(method)
+                && matches(rule.origins, origin)
+                && headers.stream().allMatch(header -> matches(rule.headers, header)))
         .findFirst();
   }
 

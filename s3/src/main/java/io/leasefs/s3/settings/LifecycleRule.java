@@ -118,10 +118,9 @@ record LifecycleRule(
   private static Instant midnight(String text) {
     return Timestamps.parseXml(text.strip())
         .filter(time -> time.equals(time.truncatedTo(ChronoUnit.DAYS)))
-        .orElseThrow(
-            () ->
-                S3Error.INVALID_ARGUMENT.exception(
-                    "A Date must be midnight UTC, such as 2030-01-31T00:00:00Z."));
+        .orElseThrow(() ->
+            S3Error.INVALID_ARGUMENT.exception(
+                "A Date must be midnight UTC, such as 2030-01-31T00:00:00Z."));
   }
 
   boolean expiresVersions() {

@@ -88,12 +88,8 @@ public final class LifecycleRules {
         rule ->
             rule.noncurrent()
                 .filter(action -> newer >= action.kept())
-                .map(
-                    action ->
-                        action
-                            .days()
-                            .map(days -> after(replacedMillis, days))
-                            .orElse(replacedMillis)));
+                .map(action ->
+                    action.days().map(days -> after(replacedMillis, days)).orElse(replacedMillis)));
   }
 
   /** The fewest newer old versions with which the same rules apply as with {@code newer}. */

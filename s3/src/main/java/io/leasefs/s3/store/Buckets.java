@@ -131,11 +131,10 @@ public final class Buckets {
       LeaseFs fs, FileStatus bucket, Map<Setting, StoredSetting> settings) {
     List<PathChange.At> changes = new ArrayList<>();
     changes.add(GuardedChanges.unchanged(bucket, bucket.path()));
-    settings.forEach(
-        (setting, value) -> {
-          Xattrs attribute = Xattrs.NONE.with(setting.attribute(), value.encode());
-          changes.add(new PathChange.SetXattr(attribute, true, true).at(bucket.path()));
-        });
+    settings.forEach((setting, value) -> {
+      Xattrs attribute = Xattrs.NONE.with(setting.attribute(), value.encode());
+      changes.add(new PathChange.SetXattr(attribute, true, true).at(bucket.path()));
+    });
     return GuardedChanges.apply(fs, changes);
   }
 

@@ -51,12 +51,11 @@ final class ContentEtags {
     while (checksums.size() < files.size()) {
       var request = new Checksums.Request(files.subList(checksums.size(), files.size()));
       Optional<Checksums.Page> page =
-          Tolerated.ifSupported(
-              () ->
-                  LeaseFs.join(
-                      InternalAccess.files(fs)
-                          .router()
-                          .ask("the checksums of files", master -> master.checksums(request))));
+          Tolerated.ifSupported(() ->
+              LeaseFs.join(
+                  InternalAccess.files(fs)
+                      .router()
+                      .ask("the checksums of files", master -> master.checksums(request))));
       if (page.isEmpty() || !checksums.addAll(page.get().checksums())) {
         break;
       }

@@ -45,14 +45,13 @@ final class GuardedChanges {
 
   /** Returns false, having changed nothing, if a precondition fails or its path is gone. */
   static boolean apply(LeaseFs fs, List<PathChange.At> changes) {
-    return ifPreconditionsHold(
-        () -> {
-          if (fs.tryAtomically(changes).isEmpty()) {
-            throw S3Error.NOT_IMPLEMENTED.exception(
-                "The masters are too old for this request. Upgrade them.");
-          }
-          return true;
-        });
+    return ifPreconditionsHold(() -> {
+      if (fs.tryAtomically(changes).isEmpty()) {
+        throw S3Error.NOT_IMPLEMENTED.exception(
+            "The masters are too old for this request. Upgrade them.");
+      }
+      return true;
+    });
   }
 
   private static boolean ifPreconditionsHold(BooleanSupplier change) {

@@ -142,11 +142,10 @@ public final class MultipartUploads {
 
   private Optional<StoredObject> published(ObjectKey key, String id, PartList parts) {
     return Lookups.findObject(fs, key)
-        .filter(
-            object ->
-                !id.isEmpty()
-                    && object.metadata().uploadId().equals(id)
-                    && object.metadata().etag().equals(parts.etag()));
+        .filter(object ->
+            !id.isEmpty()
+                && object.metadata().uploadId().equals(id)
+                && object.metadata().etag().equals(parts.etag()));
   }
 
   public void abort(Upload upload) {

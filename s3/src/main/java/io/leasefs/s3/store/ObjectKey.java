@@ -70,11 +70,10 @@ public record ObjectKey(Bucket bucket, String text, Optional<VersionId> version)
 
   public S3Exception missing() {
     return version
-        .map(
-            id ->
-                S3Error.NO_SUCH_VERSION
-                    .exception("The version does not exist.")
-                    .with("VersionId", id.text()))
+        .map(id ->
+            S3Error.NO_SUCH_VERSION
+                .exception("The version does not exist.")
+                .with("VersionId", id.text()))
         .orElseGet(() -> S3Error.NO_SUCH_KEY.exception("The key does not exist."))
         .with("Key", text);
   }

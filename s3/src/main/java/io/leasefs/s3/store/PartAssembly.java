@@ -47,10 +47,9 @@ final class PartAssembly {
   private Optional<StoredObject> joined() {
     return Lookups.find(fs, path)
         .filter(file -> file.lengthBytes() > 0)
-        .flatMap(
-            file ->
-                S3Attributes.plannedMetadata(file)
-                    .map(metadata -> new StoredObject(upload.key().text(), file, metadata)));
+        .flatMap(file ->
+            S3Attributes.plannedMetadata(file)
+                .map(metadata -> new StoredObject(upload.key().text(), file, metadata)));
   }
 
   private StoredObject concat() {

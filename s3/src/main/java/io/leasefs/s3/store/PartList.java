@@ -86,15 +86,14 @@ public record PartList(List<Part> parts, Optional<Checksum> checksum, OptionalLo
       combined = combineUndeclared(selected, checksum.get().algorithm());
     }
     Optional<Checksum> actual = combined;
-    checksum.ifPresent(
-        expected -> {
-          if (actual
-              .filter(it -> it.algorithm() == expected.algorithm() && it.matches(expected.value()))
-              .isEmpty()) {
-            throw S3Error.BAD_DIGEST.exception(
-                "The " + expected.algorithm() + " of the object does not match its parts.");
-          }
-        });
+    checksum.ifPresent(expected -> {
+      if (actual
+          .filter(it -> it.algorithm() == expected.algorithm() && it.matches(expected.value()))
+          .isEmpty()) {
+        throw S3Error.BAD_DIGEST.exception(
+            "The " + expected.algorithm() + " of the object does not match its parts.");
+      }
+    });
     List<String> partChecksums =
         actual.isEmpty()
             ? List.of()
@@ -117,12 +116,11 @@ public record PartList(List<Part> parts, Optional<Checksum> checksum, OptionalLo
     boolean known =
         algorithm.isCombinable()
             && selected.stream()
-                .allMatch(
-                    part ->
-                        part.metadata()
-                            .checksum()
-                            .filter(it -> it.algorithm() == algorithm)
-                            .isPresent());
+                .allMatch(part ->
+                    part.metadata()
+                        .checksum()
+                        .filter(it -> it.algorithm() == algorithm)
+                        .isPresent());
     return known ? Optional.of(combine(selected, true)) : Optional.empty();
   }
 

@@ -186,11 +186,10 @@ final class S3Attributes {
             .details()
             .xattrs()
             .get(IMPLICIT)
-            .filter(
-                mark ->
-                    directory.owner().isEmpty()
-                        ? new String(mark, ISO_8859_1).startsWith(CREATOR)
-                        : Arrays.equals(mark, createdBy(directory.owner())))
+            .filter(mark ->
+                directory.owner().isEmpty()
+                    ? new String(mark, ISO_8859_1).startsWith(CREATOR)
+                    : Arrays.equals(mark, createdBy(directory.owner())))
             .isPresent();
   }
 

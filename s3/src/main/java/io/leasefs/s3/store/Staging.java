@@ -106,11 +106,10 @@ final class Staging {
   /** The highest writable directory inside a prefix, or else the key's nearest directory. */
   private static FilePath home(LeaseFs fs, ObjectKey key, String prefix, FileStatus nearest) {
     return key.directories().stream()
-        .filter(
-            path ->
-                path.equals(nearest.path())
-                    || (isInside(path, key, prefix)
-                        && Lookups.permits(fs, path.text(), FileMode.WRITE)))
+        .filter(path ->
+            path.equals(nearest.path())
+                || (isInside(path, key, prefix)
+                    && Lookups.permits(fs, path.text(), FileMode.WRITE)))
         .findFirst()
         .orElseThrow();
   }

@@ -41,10 +41,8 @@ public record StoredObject(
         key,
         status,
         S3Attributes.metadata(status)
-            .orElseGet(
-                () ->
-                    new ObjectMetadata(
-                        derivedEtag(status), Optional.empty(), derivedHeaders(status)))
+            .orElseGet(() ->
+                new ObjectMetadata(derivedEtag(status), Optional.empty(), derivedHeaders(status)))
             .withTags(S3Attributes.tags(status)));
   }
 

@@ -36,28 +36,26 @@ public record Upload(
   static Optional<Upload> of(Bucket bucket, FileStatus directory) {
     return S3Attributes.upload(directory)
         .filter(_ -> StagingName.isId(StagingName.idOf(directory)))
-        .map(
-            fields ->
-                new Upload(
-                    new ObjectKey(bucket, PercentEncoding.decode(fields.get("key"))),
-                    directory,
-                    fields.headers(),
-                    S3Attributes.parseTags(fields.get("tags")),
-                    lockIn(fields),
-                    Optional.of(fields.get("algorithm"))
-                        .filter(name -> !name.isEmpty())
-                        .map(ChecksumAlgorithm::parse),
-                    fields.get("type").equals(Checksum.FULL_OBJECT)));
+        .map(fields ->
+            new Upload(
+                new ObjectKey(bucket, PercentEncoding.decode(fields.get("key"))),
+                directory,
+                fields.headers(),
+                S3Attributes.parseTags(fields.get("tags")),
+                lockIn(fields),
+                Optional.of(fields.get("algorithm"))
+                    .filter(name -> !name.isEmpty())
+                    .map(ChecksumAlgorithm::parse),
+                fields.get("type").equals(Checksum.FULL_OBJECT)));
   }
 
   private static ObjectLock lockIn(Fields fields) {
     Optional<Retention> retention =
         Enums.getIfPresent(RetentionMode.class, fields.get("lock-mode"))
             .toJavaUtil()
-            .flatMap(
-                mode ->
-                    Timestamps.parseXml(fields.get("lock-until"))
-                        .map(until -> new Retention(mode, until)));
+            .flatMap(mode ->
+                Timestamps.parseXml(fields.get("lock-until"))
+                    .map(until -> new Retention(mode, until)));
     return new ObjectLock(retention, fields.get("legal-hold").equals("ON"));
   }
 
@@ -67,11 +65,10 @@ public record Upload(
    */
   static Optional<Durability> durabilityOfParts(FileStatus directory) {
     return S3Attributes.upload(directory)
-        .map(
-            fields ->
-                fields.get("durability").equals(Durability.SYNCED.name())
-                    ? Durability.SYNCED
-                    : Durability.REPLICATED);
+        .map(fields ->
+            fields.get("durability").equals(Durability.SYNCED.name())
+                ? Durability.SYNCED
+                : Durability.REPLICATED);
   }
 
   static Fields toFields(

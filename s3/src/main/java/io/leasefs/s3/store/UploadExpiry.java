@@ -21,16 +21,15 @@ public final class UploadExpiry {
   public static void run(LeaseFs fs, Instant unchangedSince) {
     for (FileStatus directory : Buckets.matching(fs, _ -> true)) {
       Bucket bucket = new Bucket(directory.path().name());
-      unlessForeign(
-          () -> {
-            Iterator<FileStatus> entries = Staging.search(fs, bucket, "").entries(fs);
-            while (entries.hasNext()) {
-              FileStatus entry = entries.next();
-              if (isIdle(entry, unchangedSince)) {
-                unlessForeign(() -> expire(fs, bucket, entry, unchangedSince));
-              }
-            }
-          });
+      unlessForeign(() -> {
+        Iterator<FileStatus> entries = Staging.search(fs, bucket, "").entries(fs);
+        while (entries.hasNext()) {
+          FileStatus entry = entries.next();
+          if (isIdle(entry, unchangedSince)) {
+            unlessForeign(() -> expire(fs, bucket, entry, unchangedSince));
+          }
+        }
+      });
     }
   }
 

@@ -52,14 +52,13 @@ public record UploadListing(
     }
     List<Upload> uploads = new ArrayList<>();
     List<String> prefixes = new ArrayList<>();
-    page.forEach(
-        (item, upload) -> {
-          if (item.id.isEmpty()) {
-            prefixes.add(item.key);
-          } else {
-            uploads.add(upload);
-          }
-        });
+    page.forEach((item, upload) -> {
+      if (item.id.isEmpty()) {
+        prefixes.add(item.key);
+      } else {
+        uploads.add(upload);
+      }
+    });
     return new UploadListing(uploads, prefixes, next.key, next.id);
   }
 }

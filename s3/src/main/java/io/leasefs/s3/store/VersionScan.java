@@ -92,9 +92,8 @@ final class VersionScan {
                 fs,
                 page.versions().stream()
                     .filter(version -> !version.marker())
-                    .map(
-                        version ->
-                            StoredObject.withoutChecksum(fs, keyOf(version), version.status()))
+                    .map(version ->
+                        StoredObject.withoutChecksum(fs, keyOf(version), version.status()))
                     .toList())
             .iterator();
     List<Item> items = new ArrayList<>();

@@ -33,13 +33,11 @@ public record WriteCondition(
     if (ifMatch.isPresent() && current.isEmpty()) {
       throw S3Error.NO_SUCH_KEY.exception("If-Match requires an existing object.");
     }
-    current.ifPresent(
-        object -> {
-          if (!object.matches(ifMatch.orElse("*"))
-              || ifNoneMatch.filter(object::matches).isPresent()) {
-            throw S3Error.PRECONDITION_FAILED.exception(
-                "The condition does not hold for the current object.");
-          }
-        });
+    current.ifPresent(object -> {
+      if (!object.matches(ifMatch.orElse("*")) || ifNoneMatch.filter(object::matches).isPresent()) {
+        throw S3Error.PRECONDITION_FAILED.exception(
+            "The condition does not hold for the current object.");
+      }
+    });
   }
 }

@@ -49,7 +49,8 @@ class BucketPolicyTest {
     String document =
         """
         {"Statement": {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObjectRetention",
-          "Resource": "arn:aws:s3:::data"}}""";
+          "Resource": "arn:aws:s3:::data"}}\
+        """;
 
     assertThatThrownBy(() -> BucketPolicy.parse(document, "data")).isInstanceOf(S3Exception.class);
     assertThat(

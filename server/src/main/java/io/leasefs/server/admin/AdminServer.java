@@ -235,15 +235,14 @@ public final class AdminServer implements AutoCloseable {
 
   /** In secure mode, adds the routes by which a user or admin logs a browser in and out. */
   public void enableLogin() {
-    guard.ifPresent(
-        secure -> {
-          route("/auth/code", Audience.CLIENT, exchange -> post(_ -> secure.newCode(exchange)));
-          route(
-              "/auth/login",
-              Audience.ANYONE,
-              exchange -> post(request -> secure.logIn(exchange, request.body())));
-          route("/auth/logout", Audience.ANYONE, exchange -> post(_ -> secure.logOut(exchange)));
-        });
+    guard.ifPresent(secure -> {
+      route("/auth/code", Audience.CLIENT, exchange -> post(_ -> secure.newCode(exchange)));
+      route(
+          "/auth/login",
+          Audience.ANYONE,
+          exchange -> post(request -> secure.logIn(exchange, request.body())));
+      route("/auth/logout", Audience.ANYONE, exchange -> post(_ -> secure.logOut(exchange)));
+    });
   }
 
   private static AdminPage post(AdminPage page) {
@@ -380,11 +379,10 @@ public final class AdminServer implements AutoCloseable {
     String name = host.replaceFirst("\\.?(:\\d+)?$", "").toLowerCase(Locale.ROOT);
     return OWN_HOST.matcher(host).matches()
         || allowedHosts.stream()
-            .anyMatch(
-                allowed ->
-                    allowed.startsWith("*")
-                        ? name.endsWith(allowed.substring(1))
-                        : name.equals(allowed));
+            .anyMatch(allowed ->
+                allowed.startsWith("*")
+                    ? name.endsWith(allowed.substring(1))
+                    : name.equals(allowed));
   }
 
   private static Map<String, String> query(@Nullable String raw) {

@@ -50,15 +50,14 @@ public abstract class HostDiagnostics implements DiagnosticsApi {
 
   @Override
   public CompletableFuture<HostReport> describeHost() {
-    return inBackground(
-        () ->
-            new HostReport(
-                exposedAdminPort(),
-                process.tls().map(tls -> tls.expiry().toEpochMilli()).orElse(0L),
-                process.tls().flatMap(Tls::reloadProblem).orElse(""),
-                limits(),
-                mounts.inspect(directories.get()),
-                clientExpiryMillis()));
+    return inBackground(() ->
+        new HostReport(
+            exposedAdminPort(),
+            process.tls().map(tls -> tls.expiry().toEpochMilli()).orElse(0L),
+            process.tls().flatMap(Tls::reloadProblem).orElse(""),
+            limits(),
+            mounts.inspect(directories.get()),
+            clientExpiryMillis()));
   }
 
   /** Only masters report these, because every client connects to one. */
@@ -107,12 +106,11 @@ public abstract class HostDiagnostics implements DiagnosticsApi {
     if (targets > MAX_TARGETS) {
       throw LeaseFsException.invalid("one call can check at most " + MAX_TARGETS + " servers");
     }
-    return inBackground(
-        () -> {
-          try (DiagnosticsClient client = new DiagnosticsClient(process.tls())) {
-            return work.apply(client);
-          }
-        });
+    return inBackground(() -> {
+      try (DiagnosticsClient client = new DiagnosticsClient(process.tls())) {
+        return work.apply(client);
+      }
+    });
   }
 
   private <T> CompletableFuture<T> inBackground(Supplier<T> work) {

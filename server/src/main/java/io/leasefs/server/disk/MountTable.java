@@ -104,8 +104,7 @@ public final class MountTable {
   private static String unescape(String field) {
     return OCTAL_ESCAPE
         .matcher(field)
-        .replaceAll(
-            code ->
-                Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
+        .replaceAll(code ->
+            Matcher.quoteReplacement(Character.toString(Integer.parseInt(code.group(1), 8))));
   }
 }

@@ -24,11 +24,10 @@ public final class EventQueue implements Consumer<ClusterEvent> {
   @Override
   public void accept(ClusterEvent event) {
     if (room.tryAcquire()) {
-      executor.execute(
-          () -> {
-            room.release();
-            listener.accept(event);
-          });
+      executor.execute(() -> {
+        room.release();
+        listener.accept(event);
+      });
     }
   }
 }

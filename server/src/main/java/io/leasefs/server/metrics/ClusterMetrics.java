@@ -131,15 +131,11 @@ public final class ClusterMetrics {
         "highest feature level that the server supports; 0 if unknown",
         now ->
             now.nodes.stream()
-                .map(
-                    node ->
-                        MultiGauge.Row.of(
-                            Tags.of(
-                                "server",
-                                node.server().name(),
-                                "version",
-                                node.release().version()),
-                            node.release().maxLevel().number())));
+                .map(node ->
+                    MultiGauge.Row.of(
+                        Tags.of(
+                            "server", node.server().name(), "version", node.release().version()),
+                        node.release().maxLevel().number())));
     family(
         "cluster.tolerable.losses",
         "disks, servers or racks that can be lost without losing data",
@@ -161,10 +157,9 @@ public final class ClusterMetrics {
         now ->
             now.masters.stream()
                 .filter(master -> master.vitals().totalBytes() > 0)
-                .map(
-                    master ->
-                        MultiGauge.Row.of(
-                            Tags.of("master", master.id().name()), master.vitals().freeBytes())));
+                .map(master ->
+                    MultiGauge.Row.of(
+                        Tags.of("master", master.id().name()), master.vitals().freeBytes())));
     family(
         "cluster.racks",
         "racks that have a chunkserver",
@@ -177,11 +172,10 @@ public final class ClusterMetrics {
         "chunkservers by state",
         now ->
             Stream.of(NodeState.values())
-                .map(
-                    state ->
-                        MultiGauge.Row.of(
-                            Tags.of("state", state.name().toLowerCase(Locale.ROOT)),
-                            now.nodes.stream().filter(node -> node.state() == state).count())));
+                .map(state ->
+                    MultiGauge.Row.of(
+                        Tags.of("state", state.name().toLowerCase(Locale.ROOT)),
+                        now.nodes.stream().filter(node -> node.state() == state).count())));
   }
 
   /** Fetches current values from the master, and removes the series if it does not answer. */
@@ -222,10 +216,8 @@ public final class ClusterMetrics {
     List<Problem.Kind> found =
         ClusterHealth.of(now.status, now.masters).problems().stream().map(Problem::kind).toList();
     return Stream.of(Problem.Kind.values())
-        .map(
-            kind ->
-                MultiGauge.Row.of(
-                    Tags.of("kind", kind.text()), Collections.frequency(found, kind)));
+        .map(kind ->
+            MultiGauge.Row.of(Tags.of("kind", kind.text()), Collections.frequency(found, kind)));
   }
 
   private void total(String name, String description, Function<ClusterStatus, Number> value) {
@@ -252,10 +244,8 @@ public final class ClusterMetrics {
         description,
         now ->
             now.nodes.stream()
-                .map(
-                    node ->
-                        MultiGauge.Row.of(
-                            Tags.of("server", node.server().name()), value.apply(node))));
+                .map(node ->
+                    MultiGauge.Row.of(Tags.of("server", node.server().name()), value.apply(node))));
   }
 
   private void addMirrorGauges() {

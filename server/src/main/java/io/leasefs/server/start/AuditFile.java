@@ -44,13 +44,12 @@ final class AuditFile implements Consumer<AuditEvent>, AutoCloseable {
     context.setMDCAdapter(new LogbackMDCAdapter());
     context
         .getStatusManager()
-        .add(
-            status -> {
-              if (status.getThrowable() != null) {
-                logger.error(
-                    "cannot write the audit log reason=\"{}\"", status.getThrowable().toString());
-              }
-            });
+        .add(status -> {
+          if (status.getThrowable() != null) {
+            logger.error(
+                "cannot write the audit log reason=\"{}\"", status.getThrowable().toString());
+          }
+        });
     var encoder = new PatternLayoutEncoder();
     encoder.setContext(context);
     encoder.setPattern("%msg%n");
@@ -71,12 +70,11 @@ final class AuditFile implements Consumer<AuditEvent>, AutoCloseable {
       dropped.incrementAndGet();
       return;
     }
-    writer.execute(
-        () -> {
-          write(line);
-          room.release(line.length());
-          reportDropped();
-        });
+    writer.execute(() -> {
+      write(line);
+      room.release(line.length());
+      reportDropped();
+    });
   }
 
   long dropped() {
@@ -104,11 +102,10 @@ final class AuditFile implements Consumer<AuditEvent>, AutoCloseable {
     line.put("time", Instant.now().truncatedTo(ChronoUnit.MILLIS));
     event
         .caller()
-        .ifPresent(
-            caller -> {
-              line.put("name", caller.name());
-              line.put("role", caller.role());
-            });
+        .ifPresent(caller -> {
+          line.put("name", caller.name());
+          line.put("role", caller.role());
+        });
     line.put("address", event.address());
     line.put("action", event.action());
     line.put("request", event.request());

@@ -24,13 +24,12 @@ public final class Reachability {
     check(listen, config.get(listen), config.find(ServerKeys.ADVERTISE), masters);
     config
         .find(ServerKeys.LISTEN_EXTERNAL)
-        .ifPresent(
-            external ->
-                check(
-                    ServerKeys.LISTEN_EXTERNAL,
-                    external,
-                    config.find(ServerKeys.ADVERTISE_EXTERNAL),
-                    List.of()));
+        .ifPresent(external ->
+            check(
+                ServerKeys.LISTEN_EXTERNAL,
+                external,
+                config.find(ServerKeys.ADVERTISE_EXTERNAL),
+                List.of()));
     check(ServerKeys.ADMIN, config.get(ServerKeys.ADMIN), Optional.empty(), List.of());
   }
 
@@ -42,13 +41,12 @@ public final class Reachability {
       Collection<ServerAddress> masters) {
     try {
       problem(listen, InetAddress.getByName(listen.host()), advertised.orElse(listen), masters)
-          .ifPresent(
-              problem ->
-                  logger.warn(
-                      "other hosts cannot reach this server: {}; set {} to 0.0.0.0:{} and advertise no loopback address",
-                      problem,
-                      key.name(),
-                      listen.port()));
+          .ifPresent(problem ->
+              logger.warn(
+                  "other hosts cannot reach this server: {}; set {} to 0.0.0.0:{} and advertise no loopback address",
+                  problem,
+                  key.name(),
+                  listen.port()));
     } catch (UnknownHostException e) {
       // Binding reports this.
     }

@@ -20,19 +20,17 @@ class IoDeadlinesTest {
   private final List<Timer> timers = new ArrayList<>();
   private long now;
   private final IoDeadlines deadlines =
-      new IoDeadlines(
-          (delay, task) -> {
-            timers.add(new Timer(now + delay, task));
-            return () -> {}; // as if each were cancelled too late
-          });
+      new IoDeadlines((delay, task) -> {
+        timers.add(new Timer(now + delay, task));
+        return () -> {}; // as if each were cancelled too late
+      });
 
   @Test
   void aStalledRequestIsInterrupted() {
-    deadlines.serve(
-        () -> {
-          assertThat(interruptedAfter(IoDeadlines.REQUEST_NANOS - 1)).isFalse();
-          assertThat(interruptedAfter(1)).isTrue();
-        });
+    deadlines.serve(() -> {
+      assertThat(interruptedAfter(IoDeadlines.REQUEST_NANOS - 1)).isFalse();
+      assertThat(interruptedAfter(1)).isTrue();
+    });
     assertThat(Thread.interrupted()).isFalse();
   }
 

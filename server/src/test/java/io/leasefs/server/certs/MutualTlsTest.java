@@ -372,13 +372,10 @@ class MutualTlsTest {
             "is encrypted",
             "cut.key",
             "has no end")
-        .forEach(
-            (file, reason) ->
-                assertThatThrownBy(
-                        () ->
-                            Tls.load(
-                                new Credentials(good.cert(), directory.resolve(file), good.ca())))
-                    .hasMessageContainingAll(file, reason));
+        .forEach((file, reason) ->
+            assertThatThrownBy(() ->
+                    Tls.load(new Credentials(good.cert(), directory.resolve(file), good.ca())))
+                .hasMessageContainingAll(file, reason));
   }
 
   private void openssl(String arguments) throws Exception {

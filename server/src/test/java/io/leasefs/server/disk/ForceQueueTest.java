@@ -40,13 +40,12 @@ class ForceQueueTest {
 
   @Test
   void whoAsksWhileAForceRunsGetsTheNextOne() {
-    disk.setHook(
-        (operation, name) -> {
-          if (operation == SimulatedDisk.Operation.FORCE && answers.isEmpty() && tasks.isEmpty()) {
-            answers.add("asked");
-            ask(first, "late");
-          }
-        });
+    disk.setHook((operation, name) -> {
+      if (operation == SimulatedDisk.Operation.FORCE && answers.isEmpty() && tasks.isEmpty()) {
+        answers.add("asked");
+        ask(first, "late");
+      }
+    });
     ask(first, "early");
     runAll();
     assertThat(answers).containsExactly("asked", "early ok", "late ok");

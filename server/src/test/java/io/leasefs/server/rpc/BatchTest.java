@@ -135,18 +135,17 @@ class BatchTest {
       for (int i = 0; i < Methods.MAX_BATCHED_CALLS + 50; i++) {
         calls.put("/" + i, master.stat(new FilePath("/" + i)));
       }
-      calls.forEach(
-          (path, call) -> {
-            if (path.endsWith("7")) {
-              assertFails(call, ErrorCode.NOT_FOUND);
-              assertThatThrownBy(call::get)
-                  .cause()
-                  .hasMessage(path)
-                  .hasFieldOrPropertyWithValue("hint", "a hint");
-            } else {
-              assertThat(call.join().path().text()).isEqualTo(path);
-            }
-          });
+      calls.forEach((path, call) -> {
+        if (path.endsWith("7")) {
+          assertFails(call, ErrorCode.NOT_FOUND);
+          assertThatThrownBy(call::get)
+              .cause()
+              .hasMessage(path)
+              .hasFieldOrPropertyWithValue("hint", "a hint");
+        } else {
+          assertThat(call.join().path().text()).isEqualTo(path);
+        }
+      });
     }
     assertThat(waiting).isNotDone();
   }
@@ -194,12 +193,11 @@ class BatchTest {
   void aGracefulStopWaitsForUnansweredCalls() throws Exception {
     CompletableFuture<?> call = hold(connect(100));
     FutureTask<Void> stop =
-        new FutureTask<>(
-            () -> {
-              servers.closeGracefully(TimeUnit.HOURS.toNanos(1));
-              killMaster();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          servers.closeGracefully(TimeUnit.HOURS.toNanos(1));
+          killMaster();
+          return null;
+        });
     Thread.ofPlatform().daemon().start(stop);
     assertThatThrownBy(() -> stop.get(500, TimeUnit.MILLISECONDS))
         .isInstanceOf(TimeoutException.class);

@@ -69,11 +69,10 @@ class DirectBatchTest extends BatchTest {
     serverLoops
         .threads()
         .getFirst()
-        .execute(
-            () -> {
-              blocked.complete(null);
-              testEnded.join();
-            });
+        .execute(() -> {
+          blocked.complete(null);
+          testEnded.join();
+        });
     blocked.get();
 
     held.take().completeExceptionally(new LeaseFsException(ErrorCode.NOT_FOUND, "gone"));

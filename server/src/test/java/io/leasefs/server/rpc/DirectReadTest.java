@@ -324,11 +324,10 @@ class DirectReadTest {
       int from = random.nextInt(LENGTH) & -(1 << random.nextInt(22));
       ByteBuffer target = ByteBuffer.allocate(Math.min(LENGTH - from, 1 << random.nextInt(15, 21)));
       CompletableFuture<Boolean> read = readInBackground(from, target);
-      checks.add(
-          () -> {
-            assertThat(read.join()).isTrue();
-            assertThat(target.flip()).isEqualTo(ByteBuffer.wrap(content, from, target.capacity()));
-          });
+      checks.add(() -> {
+        assertThat(read.join()).isTrue();
+        assertThat(target.flip()).isEqualTo(ByteBuffer.wrap(content, from, target.capacity()));
+      });
     }
     checks.forEach(Runnable::run);
     assertReads(5, 100_000, 1_000, 0);

@@ -91,10 +91,9 @@ class LoopbackErrorsTest {
   @EnumSource
   void everyCodeArrivesWithMessageAndHint(ErrorCode code) throws Exception {
     ServerAddress at =
-        master(
-            () ->
-                CompletableFuture.failedFuture(
-                    new LeaseFsException(code, "/a: what is wrong", "do this")));
+        master(() ->
+            CompletableFuture.failedFuture(
+                new LeaseFsException(code, "/a: what is wrong", "do this")));
     LeaseFsException e =
         failure(new RemoteMaster(channels, at, 10 * SECOND).stat(new FilePath("/a")));
     assertThat(e.code()).isEqualTo(code);
@@ -121,10 +120,9 @@ class LoopbackErrorsTest {
   @Test
   void aNameOfTwoLinesArrivesWhole() throws Exception {
     ServerAddress at =
-        master(
-            () -> {
-              throw new LeaseFsException(ErrorCode.NOT_FOUND, "/a\nb: not there");
-            });
+        master(() -> {
+          throw new LeaseFsException(ErrorCode.NOT_FOUND, "/a\nb: not there");
+        });
     LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).trash());
     assertThat(e).hasMessage("/a\nb: not there");
   }
@@ -132,10 +130,9 @@ class LoopbackErrorsTest {
   @Test
   void aLeadersAddressIsTheHint() throws Exception {
     ServerAddress at =
-        master(
-            () -> {
-              throw new LeaseFsException(ErrorCode.NOT_LEADER, "m1 does not lead", "m2:7000");
-            });
+        master(() -> {
+          throw new LeaseFsException(ErrorCode.NOT_LEADER, "m1 does not lead", "m2:7000");
+        });
     LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).trash());
     assertThat(e.code()).isEqualTo(ErrorCode.NOT_LEADER);
     assertThat(e.hint()).isEqualTo("m2:7000");
@@ -144,10 +141,9 @@ class LoopbackErrorsTest {
   @Test
   void aBugIsToldByItsRequestIdOnly() throws Exception {
     ServerAddress at =
-        master(
-            () -> {
-              throw new IllegalStateException("secret detail");
-            });
+        master(() -> {
+          throw new IllegalStateException("secret detail");
+        });
     LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).stat(FilePath.ROOT));
     assertThat(e.code()).isEqualTo(ErrorCode.INTERNAL);
     assertThat(e.getMessage()).matches("internal error in Stat, request [0-9a-f]{16}");
@@ -195,18 +191,16 @@ class LoopbackErrorsTest {
     // The first call starts on the only network thread, so it cannot fail before it has a callback.
     channels
         .timers()
-        .execute(
-            () -> {
-              var _ =
-                  remote
-                      .trash()
-                      .exceptionallyCompose(
-                          refused -> {
-                            startMasterWithEmptyTrash(at);
-                            return remote.trash();
-                          })
-                      .whenComplete((trash, e) -> second.complete(e == null ? trash : e));
-            });
+        .execute(() -> {
+          var _ =
+              remote
+                  .trash()
+                  .exceptionallyCompose(refused -> {
+                    startMasterWithEmptyTrash(at);
+                    return remote.trash();
+                  })
+                  .whenComplete((trash, e) -> second.complete(e == null ? trash : e));
+        });
     assertThat(second.get(30, TimeUnit.SECONDS)).isEqualTo(List.of());
   }
 
@@ -347,11 +341,10 @@ class LoopbackErrorsTest {
     CompletableFuture<Object> work = new CompletableFuture<>();
     CompletableFuture<Boolean> arrived = new CompletableFuture<>();
     ServerAddress at =
-        master(
-            () -> {
-              arrived.complete(true);
-              return work;
-            });
+        master(() -> {
+          arrived.complete(true);
+          return work;
+        });
     var _ = new RemoteMaster(channels, at, 60 * SECOND).stat(new FilePath("/a"));
     arrived.get(30, TimeUnit.SECONDS);
     channels.close();

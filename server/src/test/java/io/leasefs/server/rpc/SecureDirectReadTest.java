@@ -230,14 +230,13 @@ class SecureDirectReadTest {
     assertThat(server.bytesSent()).isEqualTo(1);
     assertThat(audit)
         .hasSameSizeAs(invalid)
-        .allSatisfy(
-            event -> {
-              assertThat(event.caller()).contains(ANALYST);
-              assertThat(List.of(event.address(), event.action(), event.result()))
-                  .containsExactly("127.0.0.1", "DirectRead", "PERMISSION");
-              assertThat(event.request())
-                  .isEqualTo(Map.of("chunk", 1L, "offset", 0L, "lengthBytes", 1L));
-            });
+        .allSatisfy(event -> {
+          assertThat(event.caller()).contains(ANALYST);
+          assertThat(List.of(event.address(), event.action(), event.result()))
+              .containsExactly("127.0.0.1", "DirectRead", "PERMISSION");
+          assertThat(event.request())
+              .isEqualTo(Map.of("chunk", 1L, "offset", 0L, "lengthBytes", 1L));
+        });
     assertThatThrownBy(() -> read(socket, "x".repeat(DirectReadFormat.MAX_ACCESS_TOKEN_BYTES + 1)))
         .hasMessageContaining("too long");
   }

@@ -242,9 +242,8 @@ class StreamsTest {
     Scheduler ticks =
         (nanos, task) -> {
           var _ =
-              arrived.thenRun(
-                  () ->
-                      CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(task));
+              arrived.thenRun(() ->
+                  CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(task));
           return () -> {};
         };
     assertThat(remote.probe(Optional.empty()).join()).isEqualTo(ProbeAnswer.DISK_STALLED);

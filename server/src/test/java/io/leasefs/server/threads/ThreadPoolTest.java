@@ -36,11 +36,10 @@ class ThreadPoolTest {
     try (ThreadPool pool = new ThreadPool("test", 3)) {
       for (int i = 0; i < 5_000; i++) {
         room.acquire();
-        pool.execute(
-            () -> {
-              used.add(Thread.currentThread());
-              room.release();
-            });
+        pool.execute(() -> {
+          used.add(Thread.currentThread());
+          room.release();
+        });
       }
       room.acquire(5);
     }
@@ -51,11 +50,10 @@ class ThreadPoolTest {
   void neitherAnErrorNorAnInterruptAffectsTheNextTask() {
     CompletableFuture<Throwable> reported = new CompletableFuture<>();
     try (ThreadPool pool = new ThreadPool("test", 1)) {
-      pool.execute(
-          () -> {
-            Thread.currentThread().setUncaughtExceptionHandler((_, e) -> reported.complete(e));
-            throw new LinkageError("expected");
-          });
+      pool.execute(() -> {
+        Thread.currentThread().setUncaughtExceptionHandler((_, e) -> reported.complete(e));
+        throw new LinkageError("expected");
+      });
       pool.execute(() -> Thread.currentThread().interrupt());
       assertThat(CompletableFuture.supplyAsync(Thread::interrupted, pool).join()).isFalse();
     }
@@ -81,11 +79,10 @@ class ThreadPoolTest {
     CompletableFuture<Thread> blocked = new CompletableFuture<>();
     CompletableFuture<Thread> next = new CompletableFuture<>();
     try (ThreadPool pool = new ThreadPool("test", 1)) {
-      pool.execute(
-          () -> {
-            blocked.complete(Thread.currentThread());
-            next.join();
-          });
+      pool.execute(() -> {
+        blocked.complete(Thread.currentThread());
+        next.join();
+      });
       pool.execute(() -> next.complete(Thread.currentThread()));
       blocked.join();
       pool.replaceBlockedThreads();

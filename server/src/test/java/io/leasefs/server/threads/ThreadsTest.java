@@ -18,10 +18,9 @@ class ThreadsTest {
     CountDownLatch done = new CountDownLatch(1);
     try (SerialThread serial = new SerialThread("test")) {
       serial.execute(() -> seen.add(1));
-      serial.execute(
-          () -> {
-            throw new IllegalStateException("on purpose");
-          });
+      serial.execute(() -> {
+        throw new IllegalStateException("on purpose");
+      });
       serial.execute(() -> seen.add(2));
       serial.execute(done::countDown);
       assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
@@ -34,14 +33,13 @@ class ThreadsTest {
     List<String> runners = new CopyOnWriteArrayList<>();
     CountDownLatch done = new CountDownLatch(1);
     try (SerialThread serial = new SerialThread("serial")) {
-      serial.executeHereIfIdle(
-          () -> {
-            for (int i = 0; i < SerialThread.MAX_CALLER_TASKS; i++) {
-              serial.executeHereIfIdle(() -> runners.add(Thread.currentThread().getName()));
-            }
-            serial.execute(done::countDown);
-            runners.add("first");
-          });
+      serial.executeHereIfIdle(() -> {
+        for (int i = 0; i < SerialThread.MAX_CALLER_TASKS; i++) {
+          serial.executeHereIfIdle(() -> runners.add(Thread.currentThread().getName()));
+        }
+        serial.execute(done::countDown);
+        runners.add("first");
+      });
       assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
     }
     String caller = Thread.currentThread().getName();
@@ -63,12 +61,11 @@ class ThreadsTest {
             () -> {
               for (int i = 0; i < each; i++) {
                 int number = i;
-                way.execute(
-                    () -> {
-                      next[caller] += next[caller] == number ? 1 : 0;
-                      total[0]++;
-                      done.countDown();
-                    });
+                way.execute(() -> {
+                  next[caller] += next[caller] == number ? 1 : 0;
+                  total[0]++;
+                  done.countDown();
+                });
               }
             };
         Thread.ofPlatform().start(submit);

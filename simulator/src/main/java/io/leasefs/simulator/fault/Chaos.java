@@ -171,18 +171,16 @@ public final class Chaos {
   private void hangDisk(ChunkNode node, SimulatedProcess process) {
     loop.note("HANG of the disk of " + node.host());
     process.hangDisk();
-    schedule.undo(
-        () -> {
-          if (process.isAlive() && swarm.losesAcknowledged()) {
-            world.disks().timeOut(node);
-          }
-          schedule.undo(
-              () -> {
-                if (process.isAlive()) {
-                  processes.kill(node);
-                }
-              });
-        });
+    schedule.undo(() -> {
+      if (process.isAlive() && swarm.losesAcknowledged()) {
+        world.disks().timeOut(node);
+      }
+      schedule.undo(() -> {
+        if (process.isAlive()) {
+          processes.kill(node);
+        }
+      });
+    });
   }
 
   private void fillAnyDisk() {
@@ -216,16 +214,13 @@ public final class Chaos {
         disks
             .change(node, DiskChange.ADD, SecondDisk.PATH)
             .thenCompose(_ -> drainDirectory(node, ChunkNode.FIRST_DISK, SecondDisk.PATH));
-    schedule.undo(
-        () ->
-            schedule.undo(
-                () -> {
-                  var _ = drainDirectory(node, SecondDisk.PATH, ChunkNode.FIRST_DISK);
-                  schedule.undo(
-                      () -> {
-                        var _ = disks.change(node, DiskChange.REMOVE, SecondDisk.PATH);
-                      });
-                }));
+    schedule.undo(() ->
+        schedule.undo(() -> {
+          var _ = drainDirectory(node, SecondDisk.PATH, ChunkNode.FIRST_DISK);
+          schedule.undo(() -> {
+            var _ = disks.change(node, DiskChange.REMOVE, SecondDisk.PATH);
+          });
+        }));
   }
 
   private CompletableFuture<Void> drainDirectory(ChunkNode node, String from, String to) {

@@ -49,14 +49,13 @@ final class NetworkFaults {
     if (both) {
       world.network().cut(other, one);
     }
-    schedule.undo(
-        () -> {
-          loop.note("HEAL " + one + " " + other);
-          world.network().heal(one, other);
-          if (both) {
-            world.network().heal(other, one);
-          }
-        });
+    schedule.undo(() -> {
+      loop.note("HEAL " + one + " " + other);
+      world.network().heal(one, other);
+      if (both) {
+        world.network().heal(other, one);
+      }
+    });
   }
 
   void reset(Host one, Host other) {
@@ -74,11 +73,10 @@ final class NetworkFaults {
     boolean shuffled = loop.random().nextBoolean();
     loop.note("CLOG " + from + " to " + to);
     world.network().clog(from, to);
-    schedule.undo(
-        () -> {
-          loop.note("UNCLOG " + from + " to " + to + (shuffled ? " in any order" : ""));
-          world.network().unclog(from, to, shuffled);
-        });
+    schedule.undo(() -> {
+      loop.note("UNCLOG " + from + " to " + to + (shuffled ? " in any order" : ""));
+      world.network().unclog(from, to, shuffled);
+    });
   }
 
   /**

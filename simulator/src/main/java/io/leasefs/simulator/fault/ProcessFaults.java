@@ -78,12 +78,11 @@ final class ProcessFaults {
   void killMaster() {
     Host host = world.masters().any();
     world.kill(host);
-    schedule.undo(
-        () -> {
-          if (host.process() == null) {
-            world.masters().start(host);
-          }
-        });
+    schedule.undo(() -> {
+      if (host.process() == null) {
+        world.masters().start(host);
+      }
+    });
   }
 
   void stepDown() {
@@ -142,11 +141,10 @@ final class ProcessFaults {
   }
 
   private void thawLater(Host host, String note) {
-    schedule.undo(
-        () -> {
-          loop.note(note + host);
-          host.thaw();
-        });
+    schedule.undo(() -> {
+      loop.note(note + host);
+      host.thaw();
+    });
   }
 
   void stepWallClock(Host host) {

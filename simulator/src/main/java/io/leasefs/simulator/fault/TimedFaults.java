@@ -60,11 +60,10 @@ final class TimedFaults {
     world
         .checks()
         .leases
-        .onGrant(
-            (leader, to, termNanos) -> {
-              holdGrant(leader, to, termNanos);
-              fillUnderGrant(leader, to);
-            });
+        .onGrant((leader, to, termNanos) -> {
+          holdGrant(leader, to, termNanos);
+          fillUnderGrant(leader, to);
+        });
     world.checks().seals.onOverwrite(this::overwrites);
     world.masters().onStray(this::strayed);
     world.masters().onProposal(this::proposed);
@@ -96,11 +95,10 @@ final class TimedFaults {
     Host server = world.chunkServers().node(to).host();
     loop.note("GRANT HELD from " + from + " to " + server);
     world.network().clog(from, server);
-    schedule.undo(
-        () -> {
-          loop.note("GRANT LET GO from " + from + " to " + server);
-          world.network().unclog(from, server, false);
-        });
+    schedule.undo(() -> {
+      loop.note("GRANT LET GO from " + from + " to " + server);
+      world.network().unclog(from, server, false);
+    });
   }
 
   /**

@@ -204,11 +204,10 @@ public final class EditHistory {
         .filter(one -> punch.start < one.time && one.time < punch.end)
         .map(Layout::boundaries)
         .filter(ends -> ends.size() < 2 || ends.getLast() <= state.cells.size())
-        .map(
-            ends ->
-                ends.size() < 2
-                    ? state
-                    : written(state, ends.getFirst(), ends.getLast() - ends.getFirst(), 0))
+        .map(ends ->
+            ends.size() < 2
+                ? state
+                : written(state, ends.getFirst(), ends.getLast() - ends.getFirst(), 0))
         .toList();
   }
 

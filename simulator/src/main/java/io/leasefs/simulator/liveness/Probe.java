@@ -22,10 +22,9 @@ record Probe(Optional<String> writeFailure, Map<StoredFiles.Entry, String> readF
             "writing a new file",
             files.writeNewFile(client).thenCompose(file -> files.moveToTrash(client, file)));
     Map<StoredFiles.Entry, String> readFailures = new LinkedHashMap<>();
-    reads.forEach(
-        (file, read) ->
-            describe(driver, "reading " + file.path(), read)
-                .ifPresent(why -> readFailures.put(file, why)));
+    reads.forEach((file, read) ->
+        describe(driver, "reading " + file.path(), read)
+            .ifPresent(why -> readFailures.put(file, why)));
     Probe probe = new Probe(writeFailure, readFailures);
     driver.loop.note("PROBE " + probe.anyFailure().orElse("succeeds"));
     return probe;

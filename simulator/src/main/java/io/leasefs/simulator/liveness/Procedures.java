@@ -88,17 +88,15 @@ final class Procedures {
         || !survivors.includeAllFiles()) {
       return;
     }
-    recovery.resolveDrain(
-        () ->
-            driver.world.state().read(view -> view.chunkCountAt(server)) == 0
-                ? Optional.empty()
-                : Optional.of("'" + command + "' does not end"));
+    recovery.resolveDrain(() ->
+        driver.world.state().read(view -> view.chunkCountAt(server)) == 0
+            ? Optional.empty()
+            : Optional.of("'" + command + "' does not end"));
     operator.stop(node);
-    recovery.resolve(
-        () ->
-            !survivors.registered().contains(node) || remove(server)
-                ? Optional.empty()
-                : Optional.of("the drained " + server + " cannot be removed"));
+    recovery.resolve(() ->
+        !survivors.registered().contains(node) || remove(server)
+            ? Optional.empty()
+            : Optional.of("the drained " + server + " cannot be removed"));
   }
 
   private boolean drainWarns() {

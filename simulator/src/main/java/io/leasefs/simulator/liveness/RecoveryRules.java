@@ -47,14 +47,13 @@ final class RecoveryRules {
   /** Requires that another client can write to the files that were open, and that all is intact. */
   void finish() {
     for (StoredFiles.Entry file : files.leftOpen()) {
-      resolve(
-          () ->
-              survivors.files().contains(file)
-                  ? Probe.describe(
-                      driver,
-                      "overwriting " + file.path(),
-                      files.edit(driver.newClient(Driver.User.NEWCOMER), file))
-                  : Optional.empty());
+      resolve(() ->
+          survivors.files().contains(file)
+              ? Probe.describe(
+                  driver,
+                  "overwriting " + file.path(),
+                  files.edit(driver.newClient(Driver.User.NEWCOMER), file))
+              : Optional.empty());
     }
     resolve(this::serviceFailure);
   }

@@ -168,14 +168,12 @@ final class SituationRecorder implements Checks.LogObserver {
     Set<Certainty> found = EnumSet.noneOf(Certainty.class);
     process(id)
         .map(process -> process.service(ChunkServer.class))
-        .ifPresent(
-            server ->
-                server.eachCore(
-                    core -> {
-                      if (core.report().spec().handle().equals(entry.handle())) {
-                        found.add(core.certainty());
-                      }
-                    }));
+        .ifPresent(server ->
+            server.eachCore(core -> {
+              if (core.report().spec().handle().equals(entry.handle())) {
+                found.add(core.certainty());
+              }
+            }));
     return found.contains(Certainty.UNCERTAIN);
   }
 

@@ -91,9 +91,8 @@ final class TruthRules {
         problems.stream()
             .filter(problem -> problem.subject().equals(node.id().name()))
             .map(Problem::kind)
-            .anyMatch(
-                kind ->
-                    kind == Problem.Kind.SERVER_DOWN || kind == Problem.Kind.SERVER_UNREACHABLE);
+            .anyMatch(kind ->
+                kind == Problem.Kind.SERVER_DOWN || kind == Problem.Kind.SERVER_UNREACHABLE);
     // A server without a working disk cannot register again, so it may also count as down.
     return (survivors.isReachable(node) ? !named || !node.hasWorkingDisk() : named)
         ? Optional.empty()

@@ -45,11 +45,10 @@ public final class WatchedLog implements OperationLog {
 
   @Override
   public void onRole(RoleListener listener) {
-    log.onRole(
-        role -> {
-          roles.changed(role);
-          listener.changed(role);
-        });
+    log.onRole(role -> {
+      roles.changed(role);
+      listener.changed(role);
+    });
   }
 
   @Override

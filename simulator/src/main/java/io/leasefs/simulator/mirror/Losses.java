@@ -131,12 +131,11 @@ final class Losses {
 
   /** Those of them of which the side's master could know at this time. */
   List<String> knownToBeLost(MirroredDirectory side, StoredTree tree, long nanos) {
-    return tree.filesWith(
-        chunk ->
-            wasDestroyed(side, chunk)
-                && knownNanos.getOrDefault(new Chunk(side, chunk), Epoch.NEVER) <= nanos
-                && servers(side).stream()
-                    .noneMatch(server -> ReplicaProbe.hasFirstBlock(server, chunk)));
+    return tree.filesWith(chunk ->
+        wasDestroyed(side, chunk)
+            && knownNanos.getOrDefault(new Chunk(side, chunk), Epoch.NEVER) <= nanos
+            && servers(side).stream()
+                .noneMatch(server -> ReplicaProbe.hasFirstBlock(server, chunk)));
   }
 
   private void destroyed(MirroredDirectory side, List<ChunkHandle> chunks) {
@@ -154,9 +153,8 @@ final class Losses {
             .toList();
     chunks.stream()
         .filter(chunk -> !left.contains(chunk))
-        .forEach(
-            chunk ->
-                knownNanos.merge(new Chunk(side, chunk), loop.now() + REPORT_NANOS, Math::min));
+        .forEach(chunk ->
+            knownNanos.merge(new Chunk(side, chunk), loop.now() + REPORT_NANOS, Math::min));
     if (!left.isEmpty()) {
       loop.post(POLL_NANOS, "losses", () -> awaitNotice(side, left));
     }
@@ -186,11 +184,10 @@ final class Losses {
 
   private static List<ChunkServer> servers(MirroredDirectory side) {
     return side.world().chunkServers().nodes().stream()
-        .flatMap(
-            node ->
-                Optional.ofNullable(node.host().process())
-                    .map(process -> process.service(ChunkServer.class))
-                    .stream())
+        .flatMap(node ->
+            Optional.ofNullable(node.host().process())
+                .map(process -> process.service(ChunkServer.class))
+                .stream())
         .toList();
   }
 }

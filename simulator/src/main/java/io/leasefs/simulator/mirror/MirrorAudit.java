@@ -51,13 +51,11 @@ final class MirrorAudit {
         .state()
         .read(view -> TreeImage.of(view, round))
         .entries()
-        .forEach(
-            (name, entry) -> {
-              if (entry.isFile()) {
-                checks.add(
-                    read(standby, round, name).thenAccept(bytes -> compare(name, bytes, entry)));
-              }
-            });
+        .forEach((name, entry) -> {
+          if (entry.isFile()) {
+            checks.add(read(standby, round, name).thenAccept(bytes -> compare(name, bytes, entry)));
+          }
+        });
     for (WriteRules.Write write : rules.writes()) {
       if (!loop.exempts(Exemption.MIRROR_WIPED, mayBeWiped(write))) {
         checks.add(find(write, standby, round));
@@ -100,13 +98,12 @@ final class MirrorAudit {
         }
       }
     }
-    return found.thenAccept(
-        present -> {
-          loop.evaluated(WRITES);
-          if (!present) {
-            loop.violated(WRITES, write + " was acknowledged, and is lost");
-          }
-        });
+    return found.thenAccept(present -> {
+      loop.evaluated(WRITES);
+      if (!present) {
+        loop.violated(WRITES, write + " was acknowledged, and is lost");
+      }
+    });
   }
 
   private CompletableFuture<Boolean> has(

@@ -75,15 +75,12 @@ final class MirrorOperator {
     Epoch first = rounds.epochs().getFirst();
     for (MirrorProcess service : services) {
       var _ =
-          service.run(
-              (events, process) ->
-                  new Mirror(options, events)
-                      .run(first.source.connect(process), first.standby.connect(process))
-                      .whenComplete(
-                          (_, failure) ->
-                              loop.violated(
-                                  MirrorScenario.PROGRESS,
-                                  service.host + " gives up: " + failure)));
+          service.run((events, process) ->
+              new Mirror(options, events)
+                  .run(first.source.connect(process), first.standby.connect(process))
+                  .whenComplete((_, failure) ->
+                      loop.violated(
+                          MirrorScenario.PROGRESS, service.host + " gives up: " + failure)));
     }
   }
 
@@ -108,22 +105,17 @@ final class MirrorOperator {
   /** Tries once to repair the source's lost files from the standby. */
   CompletableFuture<?> repairSource(MirrorProcess host) {
     Epoch epoch = rounds.epoch();
-    return host.run(
-        (events, process) ->
-            new Mirror(options, events)
-                .repair(
-                    epoch.source.connect(process),
-                    epoch.standby.connect(process),
-                    random.nextBoolean())
-                .handle(
-                    (result, failure) -> {
-                      loop.note("MIRROR REPAIR " + (failure == null ? result.files() : failure));
-                      if (failure != null
-                          && Futures.failureOf(failure).code() == ErrorCode.INTERNAL) {
-                        loop.violated("BUG", "a repair fails with " + failure);
-                      }
-                      return true;
-                    }));
+    return host.run((events, process) ->
+        new Mirror(options, events)
+            .repair(
+                epoch.source.connect(process), epoch.standby.connect(process), random.nextBoolean())
+            .handle((result, failure) -> {
+              loop.note("MIRROR REPAIR " + (failure == null ? result.files() : failure));
+              if (failure != null && Futures.failureOf(failure).code() == ErrorCode.INTERNAL) {
+                loop.violated("BUG", "a repair fails with " + failure);
+              }
+              return true;
+            }));
   }
 
   /** The files that the standby's last round has lost. */
@@ -179,11 +171,10 @@ final class MirrorOperator {
   /** Only a master that has applied its whole log can tell which chunks are lost. */
   private CompletableFuture<Boolean> wipe(MirroredDirectory side) {
     return until(side.world().checks().cluster::isNewest)
-        .thenApply(
-            _ -> {
-              losses.wipe(side);
-              return true;
-            });
+        .thenApply(_ -> {
+          losses.wipe(side);
+          return true;
+        });
   }
 
   /** The switch is repeated until it succeeds, which it must not while files are missing. */
@@ -223,14 +214,13 @@ final class MirrorOperator {
   private CompletableFuture<Boolean> end(Epoch epoch, MirrorProcess.Command command) {
     return terminal
         .run(command)
-        .whenComplete(
-            (_, _) -> {
-              if (!rounds.epoch().source.equals(epoch.standby)) {
-                loop.violated(
-                    MirrorScenario.PROGRESS,
-                    "a command succeeds without changing the roles: " + rounds);
-              }
-            });
+        .whenComplete((_, _) -> {
+          if (!rounds.epoch().source.equals(epoch.standby)) {
+            loop.violated(
+                MirrorScenario.PROGRESS,
+                "a command succeeds without changing the roles: " + rounds);
+          }
+        });
   }
 
   private CompletableFuture<Boolean> pause(long maxNanos) {

@@ -158,12 +158,11 @@ final class OpennessRules implements RoundRules.Observer {
 
   private Map<String, Access> allow(StoredTree tree) {
     Map<String, Access> access = access(tree);
-    access.forEach(
-        (path, one) -> {
-          allow(new Found(path), one.finds);
-          allow(new Listed(path), one.lists);
-          one.entry.bytes().ifPresent(bytes -> allow(new Content(bytes), one.reads));
-        });
+    access.forEach((path, one) -> {
+      allow(new Found(path), one.finds);
+      allow(new Listed(path), one.lists);
+      one.entry.bytes().ifPresent(bytes -> allow(new Content(bytes), one.reads));
+    });
     return access;
   }
 
@@ -181,19 +180,18 @@ final class OpennessRules implements RoundRules.Observer {
   private Map<String, Access> access(StoredTree tree) {
     Map<String, Access> all = new LinkedHashMap<>();
     tree.entries()
-        .forEach(
-            (path, entry) -> {
-              Users finds = Users.ALL;
-              Users lists = Users.ALL;
-              Access parent = all.get(path.substring(0, Math.max(0, path.lastIndexOf('/'))));
-              if (parent != null) {
-                FileStatus directory = parent.entry.status();
-                finds = parent.finds.and(modes.granted(directory, FileMode.EXECUTE));
-                lists = finds.and(parent.reads);
-              }
-              Users reads = finds.and(modes.granted(entry.status(), FileMode.READ));
-              all.put(path, new Access(entry, finds, lists, reads));
-            });
+        .forEach((path, entry) -> {
+          Users finds = Users.ALL;
+          Users lists = Users.ALL;
+          Access parent = all.get(path.substring(0, Math.max(0, path.lastIndexOf('/'))));
+          if (parent != null) {
+            FileStatus directory = parent.entry.status();
+            finds = parent.finds.and(modes.granted(directory, FileMode.EXECUTE));
+            lists = finds.and(parent.reads);
+          }
+          Users reads = finds.and(modes.granted(entry.status(), FileMode.READ));
+          all.put(path, new Access(entry, finds, lists, reads));
+        });
     return all;
   }
 

@@ -131,10 +131,9 @@ final class RestoreChurn {
     return client
         .deleteTree(SnapshotApi.path(directory, name))
         .handle((_, _) -> true)
-        .thenCompose(
-            _ ->
-                client.stack.router.change(
-                    "snapshot", (master, id) -> master.createSnapshot(id, directory, name)));
+        .thenCompose(_ ->
+            client.stack.router.change(
+                "snapshot", (master, id) -> master.createSnapshot(id, directory, name)));
   }
 
   private CompletableFuture<?> restore(String name) {

@@ -197,9 +197,8 @@ final class RoundRules {
     List<String> gaps =
         Stream.concat(losses.lost(epoch.source, sent.stored()).stream(), refused)
             .distinct()
-            .filter(
-                path ->
-                    !Objects.equals(received.entries().get(path), sent.tree().entries().get(path)))
+            .filter(path ->
+                !Objects.equals(received.entries().get(path), sent.tree().entries().get(path)))
             .toList();
     for (String path : gaps) {
       loop.reached("MIRROR_ROUND_HAS_GAPS");

@@ -60,15 +60,14 @@ final class TrafficRules implements RoundRules.Observer {
   void watch(MirroredDirectory side, List<MirrorProcess> processes) {
     side.world()
         .checks()
-        .observeFetches(
-            (host, chunk, offset, bytes) -> {
-              for (MirrorProcess process : processes) {
-                if (process.host == host && side.equals(rounds.epoch().source) && bytes > 0) {
-                  var attempt = new Attempt(process, process.attempts());
-                  sent(attempt, chunk, Range.closedOpen(offset, offset + bytes));
-                }
-              }
-            });
+        .observeFetches((host, chunk, offset, bytes) -> {
+          for (MirrorProcess process : processes) {
+            if (process.host == host && side.equals(rounds.epoch().source) && bytes > 0) {
+              var attempt = new Attempt(process, process.attempts());
+              sent(attempt, chunk, Range.closedOpen(offset, offset + bytes));
+            }
+          }
+        });
   }
 
   /** Call it at the end of the run. */
@@ -124,13 +123,11 @@ final class TrafficRules implements RoundRules.Observer {
   private void recordCopies(StoredTree original, StoredTree standby) {
     original
         .entries()
-        .forEach(
-            (path, file) ->
-                standby.find(path).filter(copy -> isWhole(copy, file)).stream()
-                    .flatMap(copy -> copy.chunks().stream())
-                    .forEach(
-                        part ->
-                            file.chunks().forEach(it -> copies.put(it.handle(), part.handle()))));
+        .forEach((path, file) ->
+            standby.find(path).filter(copy -> isWhole(copy, file)).stream()
+                .flatMap(copy -> copy.chunks().stream())
+                .forEach(
+                    part -> file.chunks().forEach(it -> copies.put(it.handle(), part.handle()))));
   }
 
   private static boolean isWhole(StoredTree.Entry copy, StoredTree.Entry original) {

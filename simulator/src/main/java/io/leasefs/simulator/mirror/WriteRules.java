@@ -54,9 +54,8 @@ final class WriteRules {
   void delegated(MirroredDirectory side) {
     if (loop.evaluates("MIRROR.delegated", swarm.clocksInBound())) {
       brokenRule(side, loop.now())
-          .ifPresent(
-              rule ->
-                  loop.violated(rule, "a mount has a delegation in " + side + " under " + rounds));
+          .ifPresent(rule ->
+              loop.violated(rule, "a mount has a delegation in " + side + " under " + rounds));
     }
   }
 

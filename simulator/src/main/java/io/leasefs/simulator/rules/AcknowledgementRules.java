@@ -186,10 +186,8 @@ public final class AcknowledgementRules {
     // still has all sealed data.
     if (loop.evaluates("I11", applied.version() == at)
         && chain.stream()
-            .noneMatch(
-                member ->
-                    cluster.report(member, answer.chunk()) != null
-                        && member.server().equals(server))
+            .noneMatch(member ->
+                cluster.report(member, answer.chunk()) != null && member.server().equals(server))
         && !loop.exempts(Exemption.I11_SEALED, holdsWhatIsSealed(server, answer.chunk()))) {
       loop.violated(
           "I11",

@@ -112,11 +112,10 @@ public final class ClusterView {
   void inspect(Consumer<StateView> check) {
     var _ =
         newestLog()
-            .read(
-                view -> {
-                  check.accept(view);
-                  return true;
-                });
+            .read(view -> {
+              check.accept(view);
+              return true;
+            });
   }
 
   long newestOrdinal() {

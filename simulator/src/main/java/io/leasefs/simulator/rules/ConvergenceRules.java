@@ -124,9 +124,8 @@ public final class ConvergenceRules {
     return coded.rows().stream()
         .map(row -> row.session())
         .filter(session -> rebuilt.rows().stream().noneMatch(row -> row.session().equals(session)))
-        .allMatch(
-            session ->
-                loop.exempts(Exemption.I10_REBUILT, session.value() < rebuilt.forgottenBelow()));
+        .allMatch(session ->
+            loop.exempts(Exemption.I10_REBUILT, session.value() < rebuilt.forgottenBelow()));
   }
 
   /** Parity covers neither results nor earlier versions. */

@@ -117,13 +117,12 @@ final class CopyOnWriteRules {
   /** A server that has given up the source during the copy, or is drained, may be left out. */
   private List<ServerId> mustCount(Operation.ReplaceChunk operation, StateView view) {
     return operation.servers().stream()
-        .filter(
-            server ->
-                view.chunk(operation.source())
-                        .flatMap(source -> source.active().memberAt(server))
-                        .isPresent()
-                    || (!holders.containsEntry(operation.source(), server)
-                        && view.server(server).filter(one -> !one.draining()).isPresent()))
+        .filter(server ->
+            view.chunk(operation.source())
+                    .flatMap(source -> source.active().memberAt(server))
+                    .isPresent()
+                || (!holders.containsEntry(operation.source(), server)
+                    && view.server(server).filter(one -> !one.draining()).isPresent()))
         .toList();
   }
 }

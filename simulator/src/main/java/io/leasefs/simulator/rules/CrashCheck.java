@@ -379,12 +379,11 @@ public final class CrashCheck {
     if (recovered.committedSerial() < serial) {
       recovered
           .queue()
-          .tell(
-              event -> {
-                if (event instanceof ReplicaEvent.DiskFailed failed) {
-                  loop.violated("I6", what + " and could not go on: " + failed.why());
-                }
-              });
+          .tell(event -> {
+            if (event instanceof ReplicaEvent.DiskFailed failed) {
+              loop.violated("I6", what + " and could not go on: " + failed.why());
+            }
+          });
       recovered.queue().submit(List.of(new Commit(1, serial, live.committedLength())));
       runTasks();
     }

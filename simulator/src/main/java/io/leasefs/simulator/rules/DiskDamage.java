@@ -105,12 +105,11 @@ public final class DiskDamage {
       lostChunks.addAll(
           cluster
               .newestLog()
-              .read(
-                  view ->
-                      view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
-                          .filter(entry -> isBeyondRepair(view, entry))
-                          .map(ChunkEntry::handle)
-                          .toList()));
+              .read(view ->
+                  view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
+                      .filter(entry -> isBeyondRepair(view, entry))
+                      .map(ChunkEntry::handle)
+                      .toList()));
     }
   }
 
@@ -152,10 +151,9 @@ public final class DiskDamage {
   boolean mayFailReads(ServerId id, ChunkHandle chunk) {
     return isHit(id, chunk)
         || cluster.newestLog().read(view -> view.stripes().members(chunk)).stream()
-            .anyMatch(
-                entry ->
-                    entry.active().members().stream()
-                        .anyMatch(member -> isHit(member.server(), entry.handle())));
+            .anyMatch(entry ->
+                entry.active().members().stream()
+                    .anyMatch(member -> isHit(member.server(), entry.handle())));
   }
 
   boolean isHit(ServerId id, ChunkHandle chunk) {

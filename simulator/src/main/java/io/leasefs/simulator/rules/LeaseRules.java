@@ -213,12 +213,11 @@ public final class LeaseRules {
       reads.held(lease.chunk(), lease.version(), hold.end);
       valid.put(lease.chunk(), hold);
     }
-    known.forEach(
-        (chunk, hold) -> {
-          if (!valid.containsKey(chunk)) {
-            hold.stop(loop.now());
-          }
-        });
+    known.forEach((chunk, hold) -> {
+      if (!valid.containsKey(chunk)) {
+        hold.stop(loop.now());
+      }
+    });
     known.putAll(valid);
   }
 
@@ -390,23 +389,20 @@ public final class LeaseRules {
     }
     return cluster
         .newestLog()
-        .read(
-            view -> {
-              Set<ChunkHandle> given = new HashSet<>();
-              view.server(to)
-                  .flatMap(ServerEntry::session)
-                  .ifPresent(
-                      session -> {
-                        for (ChunkHandle chunk :
-                            Iterables.concat(view.leasesOf(session), view.spares())) {
-                          view.chunkOrSpare(chunk)
-                              .flatMap(ChunkEntry::lease)
-                              .filter(lease -> lease.session().equals(session) && !lease.revoked())
-                              .ifPresent(lease -> given.add(chunk));
-                        }
-                      });
-              return given;
-            });
+        .read(view -> {
+          Set<ChunkHandle> given = new HashSet<>();
+          view.server(to)
+              .flatMap(ServerEntry::session)
+              .ifPresent(session -> {
+                for (ChunkHandle chunk : Iterables.concat(view.leasesOf(session), view.spares())) {
+                  view.chunkOrSpare(chunk)
+                      .flatMap(ChunkEntry::lease)
+                      .filter(lease -> lease.session().equals(session) && !lease.revoked())
+                      .ifPresent(lease -> given.add(chunk));
+                }
+              });
+          return given;
+        });
   }
 
   /** Records a response at its chunkserver. One from a stale term grants nothing (section 2). */

@@ -95,17 +95,16 @@ final class LocalDeletionRules {
     Inventory before = Objects.requireNonNull(inventories.put(server, now));
     before
         .replicas()
-        .forEach(
-            (chunk, earlier) -> {
-              List<Held> left = now.replicas().getOrDefault(chunk, List.of());
-              for (Held old : earlier) {
-                if (stores.contains(old.store())
-                    && !old.store().isUnreadable(chunk)
-                    && left.stream().noneMatch(one -> isSame(one, old))) {
-                  judge(server, old, before.faults() == now.faults() ? earlier : List.of(), left);
-                }
-              }
-            });
+        .forEach((chunk, earlier) -> {
+          List<Held> left = now.replicas().getOrDefault(chunk, List.of());
+          for (Held old : earlier) {
+            if (stores.contains(old.store())
+                && !old.store().isUnreadable(chunk)
+                && left.stream().noneMatch(one -> isSame(one, old))) {
+              judge(server, old, before.faults() == now.faults() ? earlier : List.of(), left);
+            }
+          }
+        });
   }
 
   /**
@@ -132,10 +131,8 @@ final class LocalDeletionRules {
           && other.intactBlocks() < old.intactBlocks()
           && left.stream()
               .filter(one -> isSame(one, other))
-              .anyMatch(
-                  one ->
-                      ReplicaProbe.intactBlocks(one.content()).cardinality()
-                          < old.intactBlocks())) {
+              .anyMatch(one ->
+                  ReplicaProbe.intactBlocks(one.content()).cardinality() < old.intactBlocks())) {
         loop.violated(NAME, name + " is deleted by its server for one with fewer intact blocks");
       }
     }
@@ -144,11 +141,10 @@ final class LocalDeletionRules {
   /** A replacement leaves the number of replicas as it is, so it may be seen only much later. */
   private boolean isSuccessorReleased(ReplicaName name) {
     return cluster.released.stream()
-        .anyMatch(
-            one ->
-                one.server().equals(name.server())
-                    && one.chunk().equals(name.chunk())
-                    && one.replica().value() > name.replica().value());
+        .anyMatch(one ->
+            one.server().equals(name.server())
+                && one.chunk().equals(name.chunk())
+                && one.replica().value() > name.replica().value());
   }
 
   /** Without the seal, neither its server nor the master can tell that a replica is complete. */
@@ -177,12 +173,11 @@ final class LocalDeletionRules {
     }
     for (List<Held> ofChunk : replicas.values()) {
       if (ofChunk.size() > 1) {
-        ofChunk.replaceAll(
-            one ->
-                new Held(
-                    one.store(),
-                    one.content(),
-                    ReplicaProbe.intactBlocks(one.content()).cardinality()));
+        ofChunk.replaceAll(one ->
+            new Held(
+                one.store(),
+                one.content(),
+                ReplicaProbe.intactBlocks(one.content()).cardinality()));
       }
     }
     return new Inventory(replicas, size(stores), damage.faults(server));

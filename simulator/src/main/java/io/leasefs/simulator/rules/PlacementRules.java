@@ -26,12 +26,11 @@ public final class PlacementRules {
   public Optional<String> misplaced() {
     return cluster
         .newestLog()
-        .read(
-            view ->
-                view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
-                    .filter(entry -> entry.seal().isPresent() && isMisplaced(view, entry))
-                    .findFirst()
-                    .map(entry -> "depends on one rack: " + entry));
+        .read(view ->
+            view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
+                .filter(entry -> entry.seal().isPresent() && isMisplaced(view, entry))
+                .findFirst()
+                .map(entry -> "depends on one rack: " + entry));
   }
 
   private static boolean isMisplaced(StateView view, ChunkEntry entry) {

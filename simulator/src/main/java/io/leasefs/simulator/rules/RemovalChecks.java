@@ -81,13 +81,12 @@ public final class RemovalChecks implements Checks.LogObserver {
 
   /** A restart counts as a change, because the new process opens its directories anew. */
   private void noticeDisks() {
-    cluster.volumes.forEach(
-        (server, volumes) -> {
-          List<ChunkStore> now = volumes.working();
-          if (!now.equals(working.put(server, now))) {
-            redundancy.disksChanged(server);
-          }
-        });
+    cluster.volumes.forEach((server, volumes) -> {
+      List<ChunkStore> now = volumes.working();
+      if (!now.equals(working.put(server, now))) {
+        redundancy.disksChanged(server);
+      }
+    });
   }
 
   void sent(Heartbeat.Request request) {

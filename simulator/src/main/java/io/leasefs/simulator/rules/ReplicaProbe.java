@@ -104,13 +104,12 @@ public final class ReplicaProbe {
     return packedIn(disk.fork(0))
         .filter(entry -> entry.handle().equals(chunk))
         .findFirst()
-        .map(
-            entry -> {
-              String pack = "%s/%08x.pack".formatted(PackStore.DIRECTORY, entry.pack());
-              int from = entry.offset() + entry.stateBytes();
-              byte[] rest = disk.peek(pack, from, (int) disk.length(pack) - from).array();
-              return new Position(pack, from + Bytes.indexOf(rest, content));
-            });
+        .map(entry -> {
+          String pack = "%s/%08x.pack".formatted(PackStore.DIRECTORY, entry.pack());
+          int from = entry.offset() + entry.stateBytes();
+          byte[] rest = disk.peek(pack, from, (int) disk.length(pack) - from).array();
+          return new Position(pack, from + Bytes.indexOf(rest, content));
+        });
   }
 
   /** The chunks that a restart would find in the packs of this disk. */

@@ -154,19 +154,18 @@ public final class ReplicaRules {
       loop.mix(answer.lastSerial());
       seals.answers(request.server(), answer);
       seeds.answers(request.server(), answer);
-      loop.remember(
-          () ->
-              request.server()
-                  + " answers the seal of chunk "
-                  + answer.chunk()
-                  + " version "
-                  + answer.version()
-                  + ": promised "
-                  + answer.promised()
-                  + " serial "
-                  + answer.lastSerial()
-                  + " "
-                  + answer.certainty());
+      loop.remember(() ->
+          request.server()
+              + " answers the seal of chunk "
+              + answer.chunk()
+              + " version "
+              + answer.version()
+              + ": promised "
+              + answer.promised()
+              + " serial "
+              + answer.lastSerial()
+              + " "
+              + answer.certainty());
       if (answer.certainty() == Heartbeat.Certainty.DAMAGED) {
         continue; // no decision relies on a corrupt replica's promise
       }
@@ -227,9 +226,8 @@ public final class ReplicaRules {
         .filter(deleted.self()::isSameReplica)
         // A command to free space may arrive after its learner was abandoned.
         .filter(_ -> !loop.exempts(Exemption.I19_CONDEMNED, deleted.report().condemned()))
-        .ifPresent(
-            member ->
-                loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));
+        .ifPresent(member ->
+            loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));
   }
 
   private void recordPromise(ReplicaName copy, long promised, long accepted) {
@@ -242,21 +240,20 @@ public final class ReplicaRules {
   public void coresStepped(ServerId id) {
     ChunkServer server = cluster.servers.get(id);
     if (server != null) {
-      server.eachCore(
-          core -> {
-            Seen before = seen.get(core);
-            if (before == null || before.steps() != core.steps()) {
-              if (before == null) {
-                isNew(id, core);
-                creations.appears(id, core);
-              }
-              Seen now = look(core.steps(), check(id, core));
-              if (before != null && before.turnedTo(now)) {
-                turned = id;
-              }
-              seen.put(core, now);
-            }
-          });
+      server.eachCore(core -> {
+        Seen before = seen.get(core);
+        if (before == null || before.steps() != core.steps()) {
+          if (before == null) {
+            isNew(id, core);
+            creations.appears(id, core);
+          }
+          Seen now = look(core.steps(), check(id, core));
+          if (before != null && before.turnedTo(now)) {
+            turned = id;
+          }
+          seen.put(core, now);
+        }
+      });
     }
   }
 

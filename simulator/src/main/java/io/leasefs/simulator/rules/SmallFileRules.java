@@ -79,11 +79,9 @@ public final class SmallFileRules implements Network {
         .content()
         .map(SmallFiles.Content::chunk)
         .filter(chunk -> servers(chunk).isEmpty() || servers(chunk).containsValue(false))
-        .ifPresent(
-            chunk ->
-                loop.violated(
-                    "I6",
-                    "chunk " + chunk + " is committed with acknowledgements " + servers(chunk)));
+        .ifPresent(chunk ->
+            loop.violated(
+                "I6", "chunk " + chunk + " is committed with acknowledgements " + servers(chunk)));
   }
 
   private Map<ServerAddress, Boolean> servers(ChunkHandle chunk) {

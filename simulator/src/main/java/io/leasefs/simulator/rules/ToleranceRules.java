@@ -46,24 +46,21 @@ public final class ToleranceRules {
   public Optional<String> counterexample(Tolerance claim) {
     return cluster
         .newestLog()
-        .read(
-            view -> {
-              Function<Member, String> rack = at -> view.server(at.server()).orElseThrow().rack();
-              return view.chunksAfter(new ChunkHandle(0), 10_000).stream()
-                  .filter(
-                      chunk ->
-                          view.stripes().liveFile(chunk).isPresent() && chunk.seal().isPresent())
-                  .flatMap(
-                      chunk -> {
-                        Group group = group(view, chunk);
-                        return loss(chunk, group, claim.disks(), at -> at.disk().text())
-                            .or(() -> loss(chunk, group, claim.servers(), at -> at.server().name()))
-                            .or(() -> loss(chunk, group, claim.racks(), rack))
-                            .stream();
-                      })
-                  .findFirst()
-                  .map(loss -> "the status claims " + claim + ", but " + loss);
-            });
+        .read(view -> {
+          Function<Member, String> rack = at -> view.server(at.server()).orElseThrow().rack();
+          return view.chunksAfter(new ChunkHandle(0), 10_000).stream()
+              .filter(
+                  chunk -> view.stripes().liveFile(chunk).isPresent() && chunk.seal().isPresent())
+              .flatMap(chunk -> {
+                Group group = group(view, chunk);
+                return loss(chunk, group, claim.disks(), at -> at.disk().text())
+                    .or(() -> loss(chunk, group, claim.servers(), at -> at.server().name()))
+                    .or(() -> loss(chunk, group, claim.racks(), rack))
+                    .stream();
+              })
+              .findFirst()
+              .map(loss -> "the status claims " + claim + ", but " + loss);
+        });
   }
 
   private Group group(StateView view, ChunkEntry chunk) {
@@ -119,9 +116,8 @@ public final class ToleranceRules {
   private static List<ChunkHandle> missing(List<ChunkEntry> members, List<Stored> left, int block) {
     return IntStream.range(0, members.size())
         .filter(index -> block < blocks(members.get(index)))
-        .filter(
-            index ->
-                left.stream().noneMatch(one -> one.index() == index && one.intact().get(block)))
+        .filter(index ->
+            left.stream().noneMatch(one -> one.index() == index && one.intact().get(block)))
         .mapToObj(index -> members.get(index).handle())
         .toList();
   }

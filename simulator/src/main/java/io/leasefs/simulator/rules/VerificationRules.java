@@ -95,11 +95,10 @@ final class VerificationRules {
     Optional.ofNullable(cluster.servers.get(name.server()))
         .flatMap(server -> ReplicaProbe.find(server, name.chunk()))
         .filter(held -> held.stored().replica().equals(name.replica()))
-        .ifPresent(
-            held -> {
-              corrupt.set(0, (int) Math.ceilDiv(held.stored().committedLength(), Frame.PIECE));
-              corrupt.andNot(ReplicaProbe.intactBlocks(held));
-            });
+        .ifPresent(held -> {
+          corrupt.set(0, (int) Math.ceilDiv(held.stored().committedLength(), Frame.PIECE));
+          corrupt.andNot(ReplicaProbe.intactBlocks(held));
+        });
     return corrupt;
   }
 }

@@ -85,14 +85,13 @@ public final class ExemptionTally {
     return using.elementSet().stream()
         .filter(
             exemption -> using.count(exemption) > limit(runs, maxShare.applyAsDouble(exemption)))
-        .map(
-            exemption ->
-                "the exemption %s is used by %s of %s schedules, and its limit is %s"
-                    .formatted(
-                        exemption.label(),
-                        using.count(exemption),
-                        runs,
-                        limit(runs, maxShare.applyAsDouble(exemption))))
+        .map(exemption ->
+            "the exemption %s is used by %s of %s schedules, and its limit is %s"
+                .formatted(
+                    exemption.label(),
+                    using.count(exemption),
+                    runs,
+                    limit(runs, maxShare.applyAsDouble(exemption))))
         .toList();
   }
 

@@ -453,18 +453,17 @@ public final class SimulatedNetwork {
       return;
     }
     var _ =
-        result.whenComplete(
-            (value, failure) -> {
-              if (loop.isEnding()) {
-                return;
-              }
-              if (failure == null) {
-                back(to, from, what, () -> answer.complete(value));
-              } else {
-                LeaseFsException error = wireError(to, what, failure);
-                back(to, from, what, () -> answer.completeExceptionally(error));
-              }
-            });
+        result.whenComplete((value, failure) -> {
+          if (loop.isEnding()) {
+            return;
+          }
+          if (failure == null) {
+            back(to, from, what, () -> answer.complete(value));
+          } else {
+            LeaseFsException error = wireError(to, what, failure);
+            back(to, from, what, () -> answer.completeExceptionally(error));
+          }
+        });
   }
 
   /** Converts a failure to what the client receives. An internal or foreign exception is a bug. */

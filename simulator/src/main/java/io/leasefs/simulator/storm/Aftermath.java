@@ -148,10 +148,9 @@ final class Aftermath {
     }
     return new RestRules(world, survivors)
         .miscount(status)
-        .or(
-            () ->
-                new ToleranceRules(driver.loop, world.checks().cluster)
-                    .counterexample(status.tolerance().get()));
+        .or(() ->
+            new ToleranceRules(driver.loop, world.checks().cluster)
+                .counterexample(status.tolerance().get()));
   }
 
   private ClusterStatus status() {

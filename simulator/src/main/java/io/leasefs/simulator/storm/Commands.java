@@ -69,12 +69,11 @@ final class Commands {
     return Inventory.chunks(world).stream()
         .filter(chunk -> chunk.pending().isPresent())
         .filter(chunk -> chunk.active().memberAt(node.id()).isPresent())
-        .anyMatch(
-            chunk ->
-                world.chunkServers().nodes().stream()
-                    .filter(other -> other != node)
-                    .flatMap(other -> StoredReplica.inMemory(other, chunk.handle()).stream())
-                    .anyMatch(copy -> copy.core().certainty() == Certainty.UNCERTAIN));
+        .anyMatch(chunk ->
+            world.chunkServers().nodes().stream()
+                .filter(other -> other != node)
+                .flatMap(other -> StoredReplica.inMemory(other, chunk.handle()).stream())
+                .anyMatch(copy -> copy.core().certainty() == Certainty.UNCERTAIN));
   }
 
   boolean drainDisk(ChunkNode node) {
@@ -180,12 +179,11 @@ final class Commands {
             "clone",
             (master, id) ->
                 master.cloneTree(id, source.path(), target, SnapshotApi.CloneMode.CREATE))
-        .thenApply(
-            _ -> {
-              StormFile clone = copy.get();
-              files.add(clone);
-              return clone;
-            });
+        .thenApply(_ -> {
+          StormFile clone = copy.get();
+          files.add(clone);
+          return clone;
+        });
   }
 
   boolean deleteFile() {

@@ -58,11 +58,10 @@ final class DurabilityRules implements Checks.LogObserver {
         .flatMap(server -> ReplicaProbe.find(server, join.chunk()))
         .filter(copy -> copy.core().report().state() == ReplicaState.SEALED)
         .map(ChunkServer.Copy::stored)
-        .filter(
-            stored ->
-                stored.replica().equals(join.replica())
-                    && stored.committedLength() == join.lengthBytes()
-                    && stored.checksum() != join.checksum())
+        .filter(stored ->
+            stored.replica().equals(join.replica())
+                && stored.committedLength() == join.lengthBytes()
+                && stored.checksum() != join.checksum())
         .ifPresent(_ -> driver.loop.violated("I10", "the copy has other bytes than " + join));
   }
 

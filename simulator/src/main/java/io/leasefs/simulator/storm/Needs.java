@@ -60,13 +60,12 @@ final class Needs {
 
   private void add(StateView view, FileId id, boolean inCoded, boolean writable) {
     view.file(id)
-        .ifPresent(
-            file -> {
-              Need need = new Need(file.replication(), inCoded, writable);
-              file.chunks().stream()
-                  .filter(chunk -> !chunk.isHole())
-                  .forEach(chunk -> byChunk.merge(chunk, need, Need::and));
-            });
+        .ifPresent(file -> {
+          Need need = new Need(file.replication(), inCoded, writable);
+          file.chunks().stream()
+              .filter(chunk -> !chunk.isHole())
+              .forEach(chunk -> byChunk.merge(chunk, need, Need::and));
+        });
   }
 
   /** Empty if no file has the chunk. */

@@ -55,11 +55,10 @@ final class RestRules {
       world
           .state()
           .read(view -> view.stripes().of(chunk.handle()))
-          .ifPresent(
-              stripe -> {
-                stripeOf.put(chunk.handle(), stripe);
-                stripes.add(stripe);
-              });
+          .ifPresent(stripe -> {
+            stripeOf.put(chunk.handle(), stripe);
+            stripes.add(stripe);
+          });
     }
   }
 
@@ -76,9 +75,8 @@ final class RestRules {
         .or(world.checks().placement::misplaced)
         .or(() -> Optional.ofNullable(rules.ownerless()))
         .or(() -> first(servers, this::strayFile))
-        .or(
-            () ->
-                first(chunks, chunk -> rules.difference(chunk.handle(), chunk.active().members())))
+        .or(() ->
+            first(chunks, chunk -> rules.difference(chunk.handle(), chunk.active().members())))
         .or(() -> first(chunks, rules::otherContent))
         .or(() -> first(chunks, chunk -> rules.damage(chunk.handle(), chunk.active().members())));
   }
@@ -145,9 +143,8 @@ final class RestRules {
                 .flatMap(chunk -> needs.of(chunk).stream())
                 .allMatch(need -> need.inCoded() || !need.writable());
     long neededBytes =
-        bytes(
-            chunk ->
-                stripe.data().contains(chunk.handle()) && needs.of(chunk.handle()).isPresent());
+        bytes(chunk ->
+            stripe.data().contains(chunk.handle()) && needs.of(chunk.handle()).isPresent());
     return covered
             && !stripe.dissolving()
             && 2 * neededBytes > bytes(chunk -> stripe.data().contains(chunk.handle()))

@@ -42,17 +42,12 @@ final class StormFiles {
     return driver
         .world
         .state()
-        .read(
-            view ->
-                live().stream()
-                    .filter(file -> view.exists(file.path()))
-                    .filter(
-                        file ->
-                            view.file(view.lookUp(file.path()))
-                                .orElseThrow()
-                                .chunks()
-                                .contains(chunk))
-                    .toList());
+        .read(view ->
+            live().stream()
+                .filter(file -> view.exists(file.path()))
+                .filter(file ->
+                    view.file(view.lookUp(file.path())).orElseThrow().chunks().contains(chunk))
+                .toList());
   }
 
   /** Call it before a request to delete this file or snapshot. */
@@ -70,11 +65,10 @@ final class StormFiles {
             file, file.beginCopy(snapshot.child(file.path().name()), /* toSnapshot= */ true));
       }
     }
-    return request.thenRun(
-        () -> {
-          copies.keySet().retainAll(files);
-          copies.values().forEach(copy -> files.add(copy.get()));
-        });
+    return request.thenRun(() -> {
+      copies.keySet().retainAll(files);
+      copies.values().forEach(copy -> files.add(copy.get()));
+    });
   }
 
   void addToTrash(StormFile file) {
@@ -91,14 +85,12 @@ final class StormFiles {
     Futures.ignore(
         newReader()
             .read(file.path())
-            .thenAccept(
-                content -> {
-                  if (driver.loop.evaluates(
-                          "I8", files.contains(file) && file.attempts() == attempts)
-                      && !file.mayHold(content)) {
-                    driver.loop.violated("I8", file.path() + " is read with wrong content");
-                  }
-                }));
+            .thenAccept(content -> {
+              if (driver.loop.evaluates("I8", files.contains(file) && file.attempts() == attempts)
+                  && !file.mayHold(content)) {
+                driver.loop.violated("I8", file.path() + " is read with wrong content");
+              }
+            }));
     return true;
   }
 

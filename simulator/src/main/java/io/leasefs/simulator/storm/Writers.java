@@ -78,12 +78,11 @@ final class Writers {
     StormFile file = new StormFile(path, content);
     return client
         .create(path)
-        .thenCompose(
-            appender ->
-                appender
-                    .appendCut(content.duplicate(), /* endsChunk= */ !staysOpen)
-                    .thenRun(() -> stored(file))
-                    .thenCompose(_ -> staysOpen ? keep(file, appender) : close(appender)))
+        .thenCompose(appender ->
+            appender
+                .appendCut(content.duplicate(), /* endsChunk= */ !staysOpen)
+                .thenRun(() -> stored(file))
+                .thenCompose(_ -> staysOpen ? keep(file, appender) : close(appender)))
         .thenApply(_ -> file);
   }
 
@@ -184,12 +183,11 @@ final class Writers {
     if (closes) {
       editors.remove(file);
     }
-    return opened.thenCompose(
-        editor ->
-            change
-                .apply(editor)
-                .thenRun(() -> acknowledge(file))
-                .thenCompose(_ -> closes ? editor.close() : CompletableFuture.allOf()));
+    return opened.thenCompose(editor ->
+        change
+            .apply(editor)
+            .thenRun(() -> acknowledge(file))
+            .thenCompose(_ -> closes ? editor.close() : CompletableFuture.allOf()));
   }
 
   private void acknowledge(StormFile file) {

@@ -86,16 +86,14 @@ public final class AclWorkload extends SteppedWorkload {
     FilePath top = ROOT.child(newName());
     return client
         .mkdirs(top)
-        .thenCompose(
-            _ ->
-                client.router.change(
-                    "chgrp",
-                    (master, id) -> master.setOwner(id, top, Optional.empty(), Optional.of(GROUP))))
-        .thenAccept(
-            made -> {
-              entries.add(new Entry(made, AclModel.of(made)));
-              uncertain = false;
-            });
+        .thenCompose(_ ->
+            client.router.change(
+                "chgrp",
+                (master, id) -> master.setOwner(id, top, Optional.empty(), Optional.of(GROUP))))
+        .thenAccept(made -> {
+          entries.add(new Entry(made, AclModel.of(made)));
+          uncertain = false;
+        });
   }
 
   @Override
@@ -105,10 +103,9 @@ public final class AclWorkload extends SteppedWorkload {
       done = done.thenCompose(_ -> change());
     }
     return done.thenCompose(_ -> mount.sync(entries.getFirst().status))
-        .thenCompose(
-            _ ->
-                CompletableFuture.allOf(
-                    entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
+        .thenCompose(_ ->
+            CompletableFuture.allOf(
+                entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
         .exceptionallyCompose(this::abandon)
         .thenCompose(_ -> changeCachedPath());
   }
@@ -173,14 +170,13 @@ public final class AclWorkload extends SteppedWorkload {
                 .createFile(
                     parent.status, newName(), NewEntry.openFile(both, client.swarm.durability()))
                 .thenCompose(file -> file.descriptor().release().thenApply(_ -> file.status()));
-    return made.thenAccept(
-        seen -> {
-          if (!parent.expected.defaults().isEmpty()) {
-            loop.reached(mount.delegated().isEmpty() ? "ACL_INHERITED" : "ACL_INHERITED_BY_HOLDER");
-          }
-          entries.add(new Entry(seen, parent.expected.child(mode, umask, directory)));
-          check(mount, entries.getLast(), seen);
-        });
+    return made.thenAccept(seen -> {
+      if (!parent.expected.defaults().isEmpty()) {
+        loop.reached(mount.delegated().isEmpty() ? "ACL_INHERITED" : "ACL_INHERITED_BY_HOLDER");
+      }
+      entries.add(new Entry(seen, parent.expected.child(mode, umask, directory)));
+      check(mount, entries.getLast(), seen);
+    });
   }
 
   private CompletableFuture<?> observe(Entry entry) {

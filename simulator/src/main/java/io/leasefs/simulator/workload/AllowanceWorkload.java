@@ -81,11 +81,10 @@ public final class AllowanceWorkload extends SteppedWorkload {
   protected CompletableFuture<?> step() {
     return leaveRoom(OUTER, 4 * FILES)
         .thenCompose(_ -> rival.mkdirs((nested ? INNER : OUTER).child(newName())))
-        .thenCompose(
-            home ->
-                nested
-                    ? leaveRoom(INNER, 4 * FILES).thenApply(_ -> home)
-                    : CompletableFuture.completedFuture(home))
+        .thenCompose(home ->
+            nested
+                ? leaveRoom(INNER, 4 * FILES).thenApply(_ -> home)
+                : CompletableFuture.completedFuture(home))
         .thenCompose(home -> fill(home, FILES));
   }
 
@@ -101,16 +100,13 @@ public final class AllowanceWorkload extends SteppedWorkload {
     String name = newName();
     return mount
         .createFile(home, name)
-        .thenCompose(
-            file ->
-                ClientStack.andFinally(
-                    append(file).thenCompose(_ -> changeAgain(home, name, file)),
-                    _ -> file.release()))
-        .thenCompose(
-            _ ->
-                random.nextInt(6) == 0
-                    ? mount.namespace.remove(home, name).thenRun(() -> {})
-                    : interfere().thenRun(() -> {}))
+        .thenCompose(file ->
+            ClientStack.andFinally(
+                append(file).thenCompose(_ -> changeAgain(home, name, file)), _ -> file.release()))
+        .thenCompose(_ ->
+            random.nextInt(6) == 0
+                ? mount.namespace.remove(home, name).thenRun(() -> {})
+                : interfere().thenRun(() -> {}))
         .thenCompose(_ -> fill(home, left - 1));
   }
 

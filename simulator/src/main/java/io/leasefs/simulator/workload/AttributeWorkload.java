@@ -69,12 +69,11 @@ public final class AttributeWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> replace(FileStatus seen) {
     return put(true, PublishOptions.NONE.ifUnchanged(seen).withSkipTrash(true))
-        .thenRun(
-            () -> {
-              if (!replaced.add(seen.id())) {
-                client.violated(NAME, "two conditional puts replace " + seen);
-              }
-            });
+        .thenRun(() -> {
+          if (!replaced.add(seen.id())) {
+            client.violated(NAME, "two conditional puts replace " + seen);
+          }
+        });
   }
 
   /** Creates a directory and tags it, in a group that fails if either file has changed or gone. */

@@ -49,15 +49,14 @@ public final class BucketAudit {
             client
                 .router
                 .change("empty the trash", (master, id) -> master.emptyTrash(id, 0))
-                .thenCompose(
-                    _ ->
-                        CompletableFuture.allOf(
-                            forAll(
-                                buckets.modeled,
-                                bucket -> bucket.check(requests, KeyVersions.MAX_PAGE, true)),
-                            forAll(
-                                buckets.locks.inForce(),
-                                lock -> ObjectLockWorkload.read(requests, lock)))),
+                .thenCompose(_ ->
+                    CompletableFuture.allOf(
+                        forAll(
+                            buckets.modeled,
+                            bucket -> bucket.check(requests, KeyVersions.MAX_PAGE, true)),
+                        forAll(
+                            buckets.locks.inForce(),
+                            lock -> ObjectLockWorkload.read(requests, lock)))),
         done);
   }
 
@@ -151,14 +150,13 @@ public final class BucketAudit {
     return Copies.unlessRefused(
             requests.delete(path, VersionId.of(version.status().id()), false),
             ErrorReason.OBJECT_LOCKED)
-        .thenCompose(
-            deleted -> {
-              if (!deleted && late) {
-                loop.violated(ObjectLockRules.NAME, path + " is locked long after its deadline");
-              }
-              return deleted || late
-                  ? CompletableFuture.allOf()
-                  : Copies.pollPause(client).thenCompose(_ -> delete(version, deadline));
-            });
+        .thenCompose(deleted -> {
+          if (!deleted && late) {
+            loop.violated(ObjectLockRules.NAME, path + " is locked long after its deadline");
+          }
+          return deleted || late
+              ? CompletableFuture.allOf()
+              : Copies.pollPause(client).thenCompose(_ -> delete(version, deadline));
+        });
   }
 }

@@ -61,12 +61,11 @@ final class BucketClient {
     return client
         .router
         .writeFiles(change + " at " + path, batch)
-        .thenApply(
-            result ->
-                switch (result.outcomes().getFirst()) {
-                  case SmallFiles.Succeeded done -> done.status();
-                  case SmallFiles.Failed failure -> throw failure.toException();
-                });
+        .thenApply(result ->
+            switch (result.outcomes().getFirst()) {
+              case SmallFiles.Succeeded done -> done.status();
+              case SmallFiles.Failed failure -> throw failure.toException();
+            });
   }
 
   CompletableFuture<?> setState(FilePath bucket, Versioning.State state) {
@@ -104,13 +103,12 @@ final class BucketClient {
   private CompletableFuture<List<ObjectVersion>> list(
       KeyVersions.Query query, List<ObjectVersion> found) {
     return ask(query)
-        .thenCompose(
-            page -> {
-              found.addAll(page.versions());
-              return page.next()
-                  .map(next -> list(query.continued(next, query.limit()), found))
-                  .orElseGet(() -> CompletableFuture.completedFuture(found));
-            });
+        .thenCompose(page -> {
+          found.addAll(page.versions());
+          return page.next()
+              .map(next -> list(query.continued(next, query.limit()), found))
+              .orElseGet(() -> CompletableFuture.completedFuture(found));
+        });
   }
 
   private CompletableFuture<KeyVersions.Page> ask(KeyVersions.Query query) {
@@ -129,20 +127,16 @@ final class BucketClient {
     return client
         .router
         .ask("history of " + path, master -> master.listVersions(query))
-        .thenCompose(
-            page -> {
-              Optional<Versions.Store> found =
-                  page.items().stream()
-                      .filter(
-                          item ->
-                              item.node()
-                                  .filter(node -> node.status().id().equals(file))
-                                  .isPresent())
-                      .map(Versions.Item::store)
-                      .findFirst();
-              return found.isEmpty() && page.next().isPresent()
-                  ? historyEntry(path, file, page.next().get())
-                  : CompletableFuture.completedFuture(found);
-            });
+        .thenCompose(page -> {
+          Optional<Versions.Store> found =
+              page.items().stream()
+                  .filter(item ->
+                      item.node().filter(node -> node.status().id().equals(file)).isPresent())
+                  .map(Versions.Item::store)
+                  .findFirst();
+          return found.isEmpty() && page.next().isPresent()
+              ? historyEntry(path, file, page.next().get())
+              : CompletableFuture.completedFuture(found);
+        });
   }
 }

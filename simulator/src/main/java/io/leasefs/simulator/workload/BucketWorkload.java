@@ -223,12 +223,11 @@ public final class BucketWorkload extends SteppedWorkload {
         .mkdirs(bucket.path(to))
         .thenCompose(_ -> change("delete tree", to, delete, model -> model.deleteDirectory(to)))
         .thenCompose(_ -> check())
-        .thenCompose(
-            _ ->
-                renames
-                    ? change("rename tree", from, rename, model -> model.renameDirectory(from, to))
-                        .thenRun(() -> {})
-                    : CompletableFuture.allOf());
+        .thenCompose(_ ->
+            renames
+                ? change("rename tree", from, rename, model -> model.renameDirectory(from, to))
+                    .thenRun(() -> {})
+                : CompletableFuture.allOf());
   }
 
   private CompletableFuture<?> deleteVersion(String key) {
@@ -260,11 +259,10 @@ public final class BucketWorkload extends SteppedWorkload {
   private CompletableFuture<?> delete(String key, VersionId id) {
     Supplier<CompletableFuture<?>> delete = () -> requests.delete(bucket.path(key), id, false);
     return Copies.unlessRefused(delete.get(), ErrorReason.NO_PARENT)
-        .thenCompose(
-            done ->
-                done
-                    ? CompletableFuture.allOf()
-                    : makeParent(key).thenCompose(_ -> delete.get()).thenRun(() -> {}));
+        .thenCompose(done ->
+            done
+                ? CompletableFuture.allOf()
+                : makeParent(key).thenCompose(_ -> delete.get()).thenRun(() -> {}));
   }
 
   /** Deletes an old file as a lifecycle pass does, whose listing other changes may outdate. */
@@ -313,13 +311,12 @@ public final class BucketWorkload extends SteppedWorkload {
           model -> model.deleteVersion(key, model.find(key, file).orElseThrow()));
     }
     return Copies.unlessRefused(requests.change(bucket.path(key), delete), refusal.get())
-        .thenAccept(
-            deleted -> {
-              loop.reached(NAME + " outdated expiry");
-              if (deleted) {
-                client.violated(NAME, delete + " at " + key + " must fail with " + refusal.get());
-              }
-            });
+        .thenAccept(deleted -> {
+          loop.reached(NAME + " outdated expiry");
+          if (deleted) {
+            client.violated(NAME, delete + " at " + key + " must fail with " + refusal.get());
+          }
+        });
   }
 
   /** The history must have each old file, and no marker. */
@@ -327,18 +324,16 @@ public final class BucketWorkload extends SteppedWorkload {
     Version version = pick(bucket.model().old(key));
     return requests
         .historyEntry(bucket.path(key), bucket.fileId(version))
-        .thenCompose(
-            entry -> {
-              if (version.isMarker()
-                  ? entry.isPresent()
-                  : entry.filter(Versions.Store::kept).isEmpty()) {
-                client.violated(
-                    NAME, "the history of " + key + " has " + entry + " for " + version);
-              }
-              return entry.isEmpty() || version.isMarker()
-                  ? CompletableFuture.allOf()
-                  : purgeAndCopy(key, version, entry.get().entry()).thenRun(() -> {});
-            });
+        .thenCompose(entry -> {
+          if (version.isMarker()
+              ? entry.isPresent()
+              : entry.filter(Versions.Store::kept).isEmpty()) {
+            client.violated(NAME, "the history of " + key + " has " + entry + " for " + version);
+          }
+          return entry.isEmpty() || version.isMarker()
+              ? CompletableFuture.allOf()
+              : purgeAndCopy(key, version, entry.get().entry()).thenRun(() -> {});
+        });
   }
 
   /** Purging a trash entry must leave an old version alone. */
@@ -348,13 +343,12 @@ public final class BucketWorkload extends SteppedWorkload {
     return ClientStack.tolerate(
             requests.change(path, new PathChange.PurgeEntry(entry)),
             Set.of(ErrorCode.NOT_FOUND, ErrorCode.INVALID_ARGUMENT))
-        .thenCompose(
-            _ ->
-                place(
-                    "restore",
-                    key,
-                    version.content().orElseThrow(),
-                    () -> requests.change(path, copy)));
+        .thenCompose(_ ->
+            place(
+                "restore",
+                key,
+                version.content().orElseThrow(),
+                () -> requests.change(path, copy)));
   }
 
   /** The comparison that follows finds any effect of these requests. */

@@ -80,10 +80,9 @@ final class BulkClient {
     return stack
         .openFiles
         .openForWrite(path, 0)
-        .thenCompose(
-            file ->
-                repeat(count, RECORDS_IN_FLIGHT, i -> write(content(path, i, bytes), file::append))
-                    .thenCompose(_ -> file.close(Optional.empty(), false)));
+        .thenCompose(file ->
+            repeat(count, RECORDS_IN_FLIGHT, i -> write(content(path, i, bytes), file::append))
+                .thenCompose(_ -> file.close(Optional.empty(), false)));
   }
 
   /** Writes the bytes that the file has already, so that its readers know what to expect. */
@@ -111,12 +110,11 @@ final class BulkClient {
     ByteBuffer found = ByteBuffer.allocate(bytes);
     return AsyncReader.open(path, stack.source, stack.safeReadMode())
         .thenCompose(reader -> ClientStack.scan(reader, offset, found))
-        .thenRun(
-            () -> {
-              if (!found.flip().equals(content(path, offset, bytes))) {
-                stack.violated("I8", path + " has wrong content");
-              }
-            });
+        .thenRun(() -> {
+          if (!found.flip().equals(content(path, offset, bytes))) {
+            stack.violated("I8", path + " has wrong content");
+          }
+        });
   }
 
   /** Runs the steps in the order of their numbers, several at a time. */

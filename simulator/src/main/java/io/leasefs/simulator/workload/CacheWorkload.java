@@ -115,11 +115,10 @@ public final class CacheWorkload {
     }
     lookups++;
     Futures.ignore(
-        answer.whenComplete(
-            (_, _) -> {
-              lookups--;
-              verify(path);
-            }));
+        answer.whenComplete((_, _) -> {
+          lookups--;
+          verify(path);
+        }));
   }
 
   private void lookUp(FilePath path) {
@@ -129,16 +128,13 @@ public final class CacheWorkload {
     boolean hit = answer.isDone() && cache.misses() == misses;
     lookups++;
     Futures.ignore(
-        answer.whenComplete(
-            (_, failure) -> {
-              lookups--;
-              verify(path);
-              if (hit
-                  && failure != null
-                  && Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND) {
-                check(path, Optional.empty());
-              }
-            }));
+        answer.whenComplete((_, failure) -> {
+          lookups--;
+          verify(path);
+          if (hit && failure != null && Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND) {
+            check(path, Optional.empty());
+          }
+        }));
   }
 
   private void check(FilePath path, Optional<FileStatus> cached) {
@@ -183,18 +179,17 @@ public final class CacheWorkload {
     var publication = Optional.of(new MasterApi.Publication(target, true, Optional.empty()));
     return router
         .change("create", (master, id) -> master.create(id, create))
-        .thenCompose(
-            open ->
-                router.change(
-                    "publish",
-                    (master, id) ->
-                        master.close(
-                            id,
-                            open.status().id(),
-                            open.openNumber(),
-                            Optional.empty(),
-                            publication,
-                            false)));
+        .thenCompose(open ->
+            router.change(
+                "publish",
+                (master, id) ->
+                    master.close(
+                        id,
+                        open.status().id(),
+                        open.openNumber(),
+                        Optional.empty(),
+                        publication,
+                        false)));
   }
 
   private FilePath pick(List<FilePath> paths) {

@@ -32,11 +32,10 @@ final class CachingReader {
     var router = client.stack.router;
     return router
         .ask("cache session", master -> master.openCacheSession(router.client(), "reader", 2))
-        .thenCompose(
-            session ->
-                ClientStack.andFinally(
-                    readIn(session),
-                    _ -> router.ask("release", master -> master.closeCacheSession(session))));
+        .thenCompose(session ->
+            ClientStack.andFinally(
+                readIn(session),
+                _ -> router.ask("release", master -> master.closeCacheSession(session))));
   }
 
   /** The lookups count only in a live session. A lease that it obtains afterwards proves that. */
@@ -47,12 +46,11 @@ final class CachingReader {
       read = read.thenCompose(_ -> lookUpTogether(session));
     }
     return read.thenCompose(_ -> lookUp(session, NEVER_DELEGATED))
-        .thenAccept(
-            proof -> {
-              if (proof.leased()) {
-                check.run();
-              }
-            });
+        .thenAccept(proof -> {
+          if (proof.leased()) {
+            check.run();
+          }
+        });
   }
 
   private CompletableFuture<?> lookUpTogether(Caching.Session session) {

@@ -65,11 +65,10 @@ final class CellFiles {
                   client.smallFile(path), write.bytes(), deletable, Optional.empty(), options);
         };
     return refusedIf(stored, write, code -> code.reaction() == ErrorCode.Reaction.TELL)
-        .thenApply(
-            _ -> {
-              write.acknowledged();
-              return write;
-            });
+        .thenApply(_ -> {
+          write.acknowledged();
+          return write;
+        });
   }
 
   private CompletableFuture<?> putStream(Write write, Publication publication) {
@@ -84,11 +83,10 @@ final class CellFiles {
         appender ->
             smallFiles
                 .close(appender, write.bytes(), Optional.of(publication), false, () -> {})
-                .thenCompose(
-                    closed ->
-                        closed.isPresent()
-                            ? CompletableFuture.completedFuture(true)
-                            : writeAndClose(appender, write, publication).thenApply(_ -> true)));
+                .thenCompose(closed ->
+                    closed.isPresent()
+                        ? CompletableFuture.completedFuture(true)
+                        : writeAndClose(appender, write, publication).thenApply(_ -> true)));
   }
 
   private CompletableFuture<?> writeAndClose(
@@ -101,40 +99,35 @@ final class CellFiles {
   private CompletableFuture<?> publish(
       CompletableFuture<AsyncAppender> created, Function<AsyncAppender, CompletableFuture<?>> put) {
     return opening(created)
-        .thenCompose(
-            appender ->
-                put.apply(appender)
-                    .whenComplete(
-                        (_, failure) -> {
-                          if (failure != null) {
-                            discard(appender);
-                          }
-                        }));
+        .thenCompose(appender ->
+            put.apply(appender)
+                .whenComplete((_, failure) -> {
+                  if (failure != null) {
+                    discard(appender);
+                  }
+                }));
   }
 
   private void discard(AsyncAppender appender) {
     FilePath path = appender.status().path();
     Futures.ignore(
         opening(appender.close(Optional.empty(), false))
-            .thenCompose(
-                _ ->
-                    client.router.change(
-                        "delete " + path, (master, id) -> master.delete(id, path, false, true))));
+            .thenCompose(_ ->
+                client.router.change(
+                    "delete " + path, (master, id) -> master.delete(id, path, false, true))));
   }
 
   /** Opens a file, appends one or two cells, and closes it. */
   CompletableFuture<?> append(FilePath path, boolean deletable) {
     return opening(client.openFiles.openForWrite(path, 0))
-        .thenCompose(
-            appender -> {
-              CompletableFuture<Written> appended = append(appender, deletable);
-              if (random.nextBoolean()) {
-                appended = appended.thenCompose(_ -> append(appender, deletable));
-              }
-              return ClientStack.andFinally(
-                  appended,
-                  written -> opening(appender.close(written.flatMap(Written::seal), false)));
-            });
+        .thenCompose(appender -> {
+          CompletableFuture<Written> appended = append(appender, deletable);
+          if (random.nextBoolean()) {
+            appended = appended.thenCompose(_ -> append(appender, deletable));
+          }
+          return ClientStack.andFinally(
+              appended, written -> opening(appender.close(written.flatMap(Written::seal), false)));
+        });
   }
 
   private CompletableFuture<Written> append(AsyncAppender appender, boolean deletable) {
@@ -143,11 +136,10 @@ final class CellFiles {
             send(appender, write, random.nextBoolean()),
             write,
             code -> !WriteCore.leavesDoubt(code))
-        .thenApply(
-            written -> {
-              write.acknowledgedAt(written.result().orElseThrow().fileOffset());
-              return written;
-            });
+        .thenApply(written -> {
+          write.acknowledgedAt(written.result().orElseThrow().fileOffset());
+          return written;
+        });
   }
 
   /** Overwrites a cell of a file whose cells never move. */
@@ -201,11 +193,10 @@ final class CellFiles {
 
   private static <T> CompletableFuture<T> refusedIf(
       CompletableFuture<T> request, Write write, Predicate<ErrorCode> definite) {
-    return request.whenComplete(
-        (_, failure) -> {
-          if (failure != null && definite.test(Futures.failureOf(failure).code())) {
-            write.refused();
-          }
-        });
+    return request.whenComplete((_, failure) -> {
+      if (failure != null && definite.test(Futures.failureOf(failure).code())) {
+        write.refused();
+      }
+    });
   }
 }

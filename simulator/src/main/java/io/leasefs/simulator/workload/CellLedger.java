@@ -209,26 +209,25 @@ public final class CellLedger {
     Set<Write> stored = new HashSet<>();
     Set<Write> overwritten = new HashSet<>();
     List<List<Write>> files = new ArrayList<>();
-    contents.forEach(
-        (file, content) -> {
-          List<Write> found = parse(file.path(), content);
-          for (int i = 0; i < found.size(); i++) {
-            Write cell = found.get(i).cell;
-            loop.evaluated(name);
-            if (!stored.add(cell)) {
-              violated(cell + " is stored twice, once in " + file.path());
-            }
-            if (found.get(i) != cell) {
-              overwritten.add(cell);
-            }
-            if (file.id().equals(cell.file)
-                && cell.offset >= 0
-                && cell.offset != (long) i * cellBytes) {
-              violated(cell + " was acknowledged at " + cell.offset + " and is cell " + i);
-            }
-          }
-          files.add(cellsOf(found));
-        });
+    contents.forEach((file, content) -> {
+      List<Write> found = parse(file.path(), content);
+      for (int i = 0; i < found.size(); i++) {
+        Write cell = found.get(i).cell;
+        loop.evaluated(name);
+        if (!stored.add(cell)) {
+          violated(cell + " is stored twice, once in " + file.path());
+        }
+        if (found.get(i) != cell) {
+          overwritten.add(cell);
+        }
+        if (file.id().equals(cell.file)
+            && cell.offset >= 0
+            && cell.offset != (long) i * cellBytes) {
+          violated(cell + " was acknowledged at " + cell.offset + " and is cell " + i);
+        }
+      }
+      files.add(cellsOf(found));
+    });
     for (Write write : writes) {
       Set<Write> expectedIn = write.cell == write ? stored : overwritten;
       if (write.present && !write.deletable && !expectedIn.contains(write.cell)) {

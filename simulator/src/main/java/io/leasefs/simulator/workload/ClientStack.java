@@ -197,11 +197,10 @@ public final class ClientStack {
   static CompletableFuture<ByteBuffer> readAll(AsyncReader reader) {
     return reader
         .length()
-        .thenCompose(
-            length -> {
-              ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(length));
-              return scan(reader, 0, content).thenApply(_ -> content.flip());
-            });
+        .thenCompose(length -> {
+          ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(length));
+          return scan(reader, 0, content).thenApply(_ -> content.flip());
+        });
   }
 
   /**
@@ -272,10 +271,9 @@ public final class ClientStack {
       CompletableFuture<T> request, Set<ErrorCode> codes) {
     return request
         .thenApply(Optional::ofNullable)
-        .exceptionallyCompose(
-            failure ->
-                codes.contains(Futures.failureOf(failure).code())
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            codes.contains(Futures.failureOf(failure).code())
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : CompletableFuture.failedFuture(failure));
   }
 }

@@ -93,13 +93,12 @@ public final class CloneWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> watched(CompletableFuture<?> step) {
     return step.thenCompose(_ -> copies.readWritable(pick(files)))
-        .whenComplete(
-            (_, failure) -> {
-              inDoubt = failure != null;
-              if (failure != null) {
-                openingFailed.accept(Futures.failureOf(failure));
-              }
-            });
+        .whenComplete((_, failure) -> {
+          inDoubt = failure != null;
+          if (failure != null) {
+            openingFailed.accept(Futures.failureOf(failure));
+          }
+        });
   }
 
   private CompletableFuture<?> put() {
@@ -132,17 +131,16 @@ public final class CloneWorkload extends SteppedWorkload {
   private CompletableFuture<?> cloneAndWrite(FileStatus source) {
     return copies
         .writableClone(source.path(), directory.child(newName()))
-        .thenCompose(
-            clone -> {
-              add(clone, cells.content(source.id()));
-              int index = anyIndex(source);
-              List<FileStatus> both = new ArrayList<>(List.of(source, clone));
-              Collections.shuffle(both, random);
-              return client
-                  .edit(both.getFirst().path(), editor -> overwrite(editor, index))
-                  .thenCompose(
-                      _ -> client.edit(both.getLast().path(), editor -> overwrite(editor, index)));
-            });
+        .thenCompose(clone -> {
+          add(clone, cells.content(source.id()));
+          int index = anyIndex(source);
+          List<FileStatus> both = new ArrayList<>(List.of(source, clone));
+          Collections.shuffle(both, random);
+          return client
+              .edit(both.getFirst().path(), editor -> overwrite(editor, index))
+              .thenCompose(
+                  _ -> client.edit(both.getLast().path(), editor -> overwrite(editor, index)));
+        });
   }
 
   /** A snapshot that is not one instant has a write but lacks the previous one. */
@@ -179,11 +177,10 @@ public final class CloneWorkload extends SteppedWorkload {
                   late,
                   CompletableFuture.anyOf(held.arrived(), late)
                       .thenCompose(_ -> copies.snapshot(directory, newName()))
-                      .thenCompose(
-                          snapshot ->
-                              client
-                                  .edit(file.path(), other -> overwrite(other, 1))
-                                  .thenCompose(_ -> copies.delete(snapshot)))
+                      .thenCompose(snapshot ->
+                          client
+                              .edit(file.path(), other -> overwrite(other, 1))
+                              .thenCompose(_ -> copies.delete(snapshot)))
                       .thenCompose(_ -> pause(MAX_STALL_NANOS))
                       .whenComplete((_, _) -> held.release()));
             });
@@ -194,13 +191,12 @@ public final class CloneWorkload extends SteppedWorkload {
     return client
         .openFiles
         .openForWrite(file.path(), 0)
-        .thenCompose(
-            appender ->
-                ClientStack.andFinally(
-                    appendCell(appender)
-                        .thenCompose(_ -> all(snapshot(), appendCell(appender)))
-                        .thenCompose(_ -> appendCell(appender)),
-                    _ -> appender.close(Optional.empty(), false)));
+        .thenCompose(appender ->
+            ClientStack.andFinally(
+                appendCell(appender)
+                    .thenCompose(_ -> all(snapshot(), appendCell(appender)))
+                    .thenCompose(_ -> appendCell(appender)),
+                _ -> appender.close(Optional.empty(), false)));
   }
 
   private CompletableFuture<?> appendCell(AsyncAppender appender) {
@@ -234,10 +230,9 @@ public final class CloneWorkload extends SteppedWorkload {
     String name = snapshot.target.name();
     return copies
         .read(snapshot.files())
-        .thenCompose(
-            _ ->
-                client.router.change(
-                    "restore " + name, (master, id) -> master.restoreSnapshot(id, restored, name)))
+        .thenCompose(_ ->
+            client.router.change(
+                "restore " + name, (master, id) -> master.restoreSnapshot(id, restored, name)))
         .thenCompose(_ -> client.router.ask("list", master -> master.list(restored, "", 1_000)))
         .thenAccept(entries -> adopt(entries, snapshot.files()));
   }

@@ -74,20 +74,18 @@ public final class ConcatWorkload extends SteppedWorkload {
     FilePath own = ownName();
     return files
         .put(own, false)
-        .thenCompose(
-            _ ->
-                CompletableFuture.allOf(
-                    files.rename(own, part, false), files.concat(ALL, List.of(part))));
+        .thenCompose(_ ->
+            CompletableFuture.allOf(
+                files.rename(own, part, false), files.concat(ALL, List.of(part))));
   }
 
   /** Writes to a chunk that has just moved, and that a backup may list under its former file. */
   private CompletableFuture<?> concatAndWrite(FilePath part) {
     return files
         .concat(ALL, List.of(part))
-        .thenCompose(
-            _ ->
-                (random.nextInt(3) == 0 ? files.append(ALL, false) : overwrite(true))
-                    .thenRun(() -> {}));
+        .thenCompose(_ ->
+            (random.nextInt(3) == 0 ? files.append(ALL, false) : overwrite(true))
+                .thenRun(() -> {}));
   }
 
   private CompletableFuture<?> concatOwnFiles() {
@@ -101,14 +99,13 @@ public final class ConcatWorkload extends SteppedWorkload {
   private CompletableFuture<?> overwrite(boolean lastCell) {
     return files
         .read(ALL)
-        .thenCompose(
-            cells -> {
-              if (cells.isEmpty()) {
-                return CompletableFuture.completedFuture(true);
-              }
-              int index = lastCell ? cells.size() - 1 : random.nextInt(cells.size());
-              return files.overwrite(ALL, index, cells.get(index)).thenApply(_ -> true);
-            });
+        .thenCompose(cells -> {
+          if (cells.isEmpty()) {
+            return CompletableFuture.completedFuture(true);
+          }
+          int index = lastCell ? cells.size() - 1 : random.nextInt(cells.size());
+          return files.overwrite(ALL, index, cells.get(index)).thenApply(_ -> true);
+        });
   }
 
   private FilePath ownName() {

@@ -91,22 +91,20 @@ final class Copies {
       CompletableFuture<?> request, ErrorReason reason) {
     return request
         .thenApply(_ -> true)
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).reason() == reason
-                    ? CompletableFuture.completedFuture(false)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).reason() == reason
+                ? CompletableFuture.completedFuture(false)
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** Repeats a request while a lock refuses it. */
   static CompletableFuture<Boolean> whenUnlocked(
       ClientStack client, Supplier<CompletableFuture<?>> request) {
     return unlessLocked(request.get())
-        .thenCompose(
-            done ->
-                done
-                    ? CompletableFuture.completedFuture(true)
-                    : pollPause(client).thenCompose(_ -> whenUnlocked(client, request)));
+        .thenCompose(done ->
+            done
+                ? CompletableFuture.completedFuture(true)
+                : pollPause(client).thenCompose(_ -> whenUnlocked(client, request)));
   }
 
   /** Waits before the next request that a lock may refuse. */

@@ -52,16 +52,14 @@ final class DelegatingClient {
         mode == DelegationWorkload.Mode.PLAIN
             ? Optional.empty()
             : Optional.of(new DelegationClient(settings, context, files));
-    delegations.ifPresent(
-        client -> {
-          namespace.use(client);
-          client.whenDropped(_ -> drops++);
-          client.whenLost(
-              (cause, changes) -> {
-                stack.process.host().loop().note(this + " loses " + changes + " changes: " + cause);
-                onLoss.accept(cause);
-              });
-        });
+    delegations.ifPresent(client -> {
+      namespace.use(client);
+      client.whenDropped(_ -> drops++);
+      client.whenLost((cause, changes) -> {
+        stack.process.host().loop().note(this + " loses " + changes + " changes: " + cause);
+        onLoss.accept(cause);
+      });
+    });
   }
 
   boolean isAlive() {
@@ -101,11 +99,10 @@ final class DelegatingClient {
     return delegations
         .map(client -> client.entry(directory, name))
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
-        .thenCompose(
-            known ->
-                known.isPresent()
-                    ? CompletableFuture.completedFuture(known.get().map(this::borrowName))
-                    : find(FilePath.ofId(directory.id()).child(name)));
+        .thenCompose(known ->
+            known.isPresent()
+                ? CompletableFuture.completedFuture(known.get().map(this::borrowName))
+                : find(FilePath.ofId(directory.id()).child(name)));
   }
 
   private CompletableFuture<Optional<FileStatus>> find(FilePath path) {
@@ -116,11 +113,10 @@ final class DelegatingClient {
   CompletableFuture<Descriptor> createFile(FileStatus directory, String name) {
     return namespace
         .createFile(directory, name, NewEntry.openFile(FILE_MODE, stack.swarm.durability()))
-        .thenApply(
-            file -> {
-              borrowName(file.status());
-              return file.descriptor();
-            });
+        .thenApply(file -> {
+          borrowName(file.status());
+          return file.descriptor();
+        });
   }
 
   CompletableFuture<Descriptor> openForWrite(FileStatus file) {

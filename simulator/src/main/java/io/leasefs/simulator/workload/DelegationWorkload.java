@@ -196,9 +196,8 @@ public final class DelegationWorkload extends SteppedWorkload {
         rules.models.stream()
             .filter(model -> model.directory.id().equals(directory.id()))
             .filter(model -> !model.busy && !model.abandoned)
-            .filter(
-                model ->
-                    model.writer == mount || (rules.leasesHold && model.durable == model.last()))
+            .filter(model ->
+                model.writer == mount || (rules.leasesHold && model.durable == model.last()))
             .toList();
     if (free.isEmpty() || random.nextInt(8) == 0) {
       rules.models.add(new ModeledFiles(directory, rules.models.size() + "-", mount));
@@ -225,14 +224,13 @@ public final class DelegationWorkload extends SteppedWorkload {
     changing = model;
     return abandonOnFailure(model, () -> new ModeledEdits(model, rules, random).makeOne())
         .whenComplete((_, _) -> changing = null)
-        .thenCompose(
-            _ -> {
-              returned(model);
-              interfere(model);
-              return random.nextInt(5) == 0
-                  ? pause(300 * MILLI)
-                  : CompletableFuture.completedFuture(true);
-            })
+        .thenCompose(_ -> {
+          returned(model);
+          interfere(model);
+          return random.nextInt(5) == 0
+              ? pause(300 * MILLI)
+              : CompletableFuture.completedFuture(true);
+        })
         .thenCompose(_ -> changes(model, left - 1));
   }
 
@@ -250,25 +248,23 @@ public final class DelegationWorkload extends SteppedWorkload {
   private CompletableFuture<?> abandonOnFailure(
       ModeledFiles model, Supplier<CompletableFuture<?>> call) {
     return call.get()
-        .exceptionallyCompose(
-            thrown -> {
-              boolean wasLost = model.abandoned;
-              model.abandoned = true;
-              return CompletableFuture.failedFuture(
-                  wasLost && STALE.contains(Futures.failureOf(thrown).code())
-                      ? new LeaseFsException(ErrorCode.FENCED, "an earlier change was lost")
-                      : thrown);
-            });
+        .exceptionallyCompose(thrown -> {
+          boolean wasLost = model.abandoned;
+          model.abandoned = true;
+          return CompletableFuture.failedFuture(
+              wasLost && STALE.contains(Futures.failureOf(thrown).code())
+                  ? new LeaseFsException(ErrorCode.FENCED, "an earlier change was lost")
+                  : thrown);
+        });
   }
 
   private CompletableFuture<Void> sync(ModeledFiles model) {
     return abandonOnFailure(model, () -> mount.sync(model.directory))
-        .thenRun(
-            () -> {
-              if (!model.abandoned && model.writer == mount && model.durable < model.last()) {
-                rules.durable(model);
-              }
-            });
+        .thenRun(() -> {
+          if (!model.abandoned && model.writer == mount && model.durable < model.last()) {
+            rules.durable(model);
+          }
+        });
   }
 
   /**
@@ -330,11 +326,10 @@ public final class DelegationWorkload extends SteppedWorkload {
     DelegationRules.Look look = rules.look(reader, model, path);
     return model
         .lookUp(reader, rules, path)
-        .thenCompose(
-            found ->
-                found.filter(Trees::isFile).isPresent()
-                    ? reader.read(found.get()).thenAccept(look::read)
-                    : CompletableFuture.<Void>completedFuture(null));
+        .thenCompose(found ->
+            found.filter(Trees::isFile).isPresent()
+                ? reader.read(found.get()).thenAccept(look::read)
+                : CompletableFuture.<Void>completedFuture(null));
   }
 
   private CompletableFuture<?> snapshot(FileStatus directory) {
@@ -372,26 +367,22 @@ public final class DelegationWorkload extends SteppedWorkload {
     var mode = unlocks ? LockRange.Mode.UNLOCKED : LockRange.Mode.EXCLUSIVE;
     return mount
         .setLock(session, file, new LockRange(1, 0, mode, 0, 0))
-        .thenCompose(
-            conflict -> {
-              if (!unlocks && conflict.isEmpty()) {
-                loop.note(mount + " has the lock");
-                held = rules.locked(mount);
-              }
-              return confirmLock();
-            });
+        .thenCompose(conflict -> {
+          if (!unlocks && conflict.isEmpty()) {
+            loop.note(mount + " has the lock");
+            held = rules.locked(mount);
+          }
+          return confirmLock();
+        });
   }
 
   private CompletableFuture<?> findLockedFile() {
     return mount
         .entry(directories.get(DIRECTORIES.indexOf(LOCKED.parent())), LOCKED.name())
-        .thenCompose(
-            found -> {
-              lockedFile = found.orElse(null);
-              return found.isPresent()
-                  ? CompletableFuture.completedFuture(found)
-                  : createLockedFile();
-            });
+        .thenCompose(found -> {
+          lockedFile = found.orElse(null);
+          return found.isPresent() ? CompletableFuture.completedFuture(found) : createLockedFile();
+        });
   }
 
   private CompletableFuture<Optional<FileStatus>> createLockedFile() {
@@ -410,11 +401,10 @@ public final class DelegationWorkload extends SteppedWorkload {
     }
     return mount
         .confirmLocks(session)
-        .thenRun(
-            () -> {
-              if (session.isValid() && clock.isReliable()) {
-                rules.stillHeld(lock, start);
-              }
-            });
+        .thenRun(() -> {
+          if (session.isValid() && clock.isReliable()) {
+            rules.stillHeld(lock, start);
+          }
+        });
   }
 }

@@ -172,13 +172,12 @@ public final class EditWorkload {
   private void step() {
     boolean stops = finishing || shared.steps >= MAX_STEPS;
     if (stops || random.nextInt(20) == 0) {
-      close(
-          () -> {
-            done = stops;
-            if (!stops) {
-              next();
-            }
-          });
+      close(() -> {
+        done = stops;
+        if (!stops) {
+          next();
+        }
+      });
     } else if (!shared.exists) {
       next();
     } else if (editor == null) {
@@ -281,13 +280,12 @@ public final class EditWorkload {
     int from = random.nextInt(shared.lengthGuess + 1);
     return AsyncReader.open(PATH, source, ReadMode.STRICT)
         .thenCompose(reader -> reader.findData((long) from * shared.cellBytes))
-        .thenAccept(
-            data -> {
-              long first = data.map(DataRange::start).orElse(0L) / shared.cellBytes;
-              for (int at = from; at < first; at++) {
-                history.end(start, new Call(Kind.READ, at, 1, 0, 0));
-              }
-            });
+        .thenAccept(data -> {
+          long first = data.map(DataRange::start).orElse(0L) / shared.cellBytes;
+          for (int at = from; at < first; at++) {
+            history.end(start, new Call(Kind.READ, at, 1, 0, 0));
+          }
+        });
   }
 
   private void append() {
@@ -340,20 +338,16 @@ public final class EditWorkload {
     ReadMode mode =
         stack.swarm.clocksInBound() && random.nextBoolean() ? ReadMode.DEFAULT : ReadMode.STRICT;
     return AsyncReader.open(PATH, source, mode)
-        .thenCompose(
-            reader ->
-                reader
-                    .length()
-                    .thenCompose(
-                        length -> {
-                          history.end(
-                              start,
-                              new Call(Kind.LENGTH, (int) (length / shared.cellBytes), 0, 0, 0));
-                          long from = history.now();
-                          ByteBuffer content =
-                              ByteBuffer.allocate(length.intValue() + shared.cellBytes);
-                          return reader.read(0, content).thenAccept(_ -> saw(from, content));
-                        }));
+        .thenCompose(reader ->
+            reader
+                .length()
+                .thenCompose(length -> {
+                  history.end(
+                      start, new Call(Kind.LENGTH, (int) (length / shared.cellBytes), 0, 0, 0));
+                  long from = history.now();
+                  ByteBuffer content = ByteBuffer.allocate(length.intValue() + shared.cellBytes);
+                  return reader.read(0, content).thenAccept(_ -> saw(from, content));
+                }));
   }
 
   private void saw(long start, ByteBuffer content) {

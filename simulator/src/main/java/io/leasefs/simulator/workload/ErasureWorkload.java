@@ -78,26 +78,24 @@ public final class ErasureWorkload extends SteppedWorkload {
     FilePath path = ROOT.child(newName());
     return client
         .mkdirs(ROOT)
-        .thenCompose(
-            _ ->
-                smallFiles.put(
-                    client.smallFile(path),
-                    content(path),
-                    false,
-                    Optional.empty(),
-                    PublishOptions.NONE))
+        .thenCompose(_ ->
+            smallFiles.put(
+                client.smallFile(path),
+                content(path),
+                false,
+                Optional.empty(),
+                PublishOptions.NONE))
         .thenRun(() -> files.add(path));
   }
 
   private CompletableFuture<?> read(FilePath path) {
     return AsyncReader.open(path, client.source, client.safeReadMode())
         .thenCompose(ClientStack::readAll)
-        .thenAccept(
-            found -> {
-              if (!found.equals(content(path))) {
-                client.violated(StripeRules.NAME, path + " has wrong content");
-              }
-            });
+        .thenAccept(found -> {
+          if (!found.equals(content(path))) {
+            client.violated(StripeRules.NAME, path + " has wrong content");
+          }
+        });
   }
 
   private static ByteBuffer content(FilePath path) {

@@ -88,16 +88,10 @@ public final class EvictionWorkload implements Checks.LogObserver {
     if (!loop.exempts(Exemption.CLOCKS_DRIFT, !world.swarm().clocksInBound())) {
       watched
           .brokenLease(view)
-          .ifPresent(
-              lease ->
-                  loop.violated(
-                      EvictionRules.NAME,
-                      "client "
-                          + watched.key
-                          + " still relies on "
-                          + lease
-                          + " after "
-                          + operation));
+          .ifPresent(lease ->
+              loop.violated(
+                  EvictionRules.NAME,
+                  "client " + watched.key + " still relies on " + lease + " after " + operation));
     }
   }
 
@@ -111,12 +105,11 @@ public final class EvictionWorkload implements Checks.LogObserver {
       Futures.onDone(
           operator
               .mkdirs(home.child("mounted"))
-              .thenCompose(
-                  mounted ->
-                      operator
-                          .openFiles
-                          .create(operator.streamedFile(home.child("shared"), false, 1 << 20))
-                          .thenAccept(shared -> startVictim(home, shared, mounted))),
+              .thenCompose(mounted ->
+                  operator
+                      .openFiles
+                      .create(operator.streamedFile(home.child("shared"), false, 1 << 20))
+                      .thenAccept(shared -> startVictim(home, shared, mounted))),
           _ -> {},
           _ -> start());
     }

@@ -92,18 +92,15 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
     return client
         .router
         .greeting()
-        .thenCompose(
-            master -> {
-              cluster =
-                  new FileDefaults(
-                      master.replication(), master.chunkBytes(), Durability.REPLICATED);
-              return client.mkdirs(ROOT.child(newName()));
-            })
-        .thenAccept(
-            made -> {
-              entries.add(new Entry(made, FileDefaults.NONE));
-              uncertain = false;
-            });
+        .thenCompose(master -> {
+          cluster =
+              new FileDefaults(master.replication(), master.chunkBytes(), Durability.REPLICATED);
+          return client.mkdirs(ROOT.child(newName()));
+        })
+        .thenAccept(made -> {
+          entries.add(new Entry(made, FileDefaults.NONE));
+          uncertain = false;
+        });
   }
 
   @Override
@@ -114,10 +111,9 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
       done = done.thenCompose(_ -> change());
     }
     return done.thenCompose(_ -> mount.sync(entries.getFirst().status))
-        .thenCompose(
-            _ ->
-                CompletableFuture.allOf(
-                    entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
+        .thenCompose(_ ->
+            CompletableFuture.allOf(
+                entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
         .exceptionallyCompose(this::abandon);
   }
 
@@ -174,16 +170,15 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
     return mount
         .namespace
         .createFile(parent.status, newName(), NewEntry.openFile(0644, chosen.durability()))
-        .thenCompose(
-            file -> {
-              if (!parent.expected.isEmpty() && !mount.delegated().isEmpty()) {
-                loop.reached("FILE_DEFAULTS_APPLIED_BY_HOLDER");
-              }
-              created(file.status(), expected(chosen, parent));
-              return ClientStack.andFinally(
-                  file.descriptor().write(0, ByteBuffer.allocate(10)),
-                  _ -> file.descriptor().release());
-            });
+        .thenCompose(file -> {
+          if (!parent.expected.isEmpty() && !mount.delegated().isEmpty()) {
+            loop.reached("FILE_DEFAULTS_APPLIED_BY_HOLDER");
+          }
+          created(file.status(), expected(chosen, parent));
+          return ClientStack.andFinally(
+              file.descriptor().write(0, ByteBuffer.allocate(10)),
+              _ -> file.descriptor().release());
+        });
   }
 
   private CompletableFuture<?> put(Entry parent) {

@@ -93,10 +93,9 @@ public final class LinkWorkload extends SteppedWorkload {
       done = done.thenCompose(_ -> change());
     }
     return done.thenCompose(_ -> mount.sync(names.getFirst().directory()))
-        .thenCompose(
-            _ ->
-                CompletableFuture.allOf(
-                    names.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
+        .thenCompose(_ ->
+            CompletableFuture.allOf(
+                names.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
         .exceptionallyCompose(this::abandon)
         .thenCompose(_ -> changeCachedPath());
   }
@@ -163,32 +162,29 @@ public final class LinkWorkload extends SteppedWorkload {
       case 2 ->
           mount
               .rename(name.directory(), name.name(), other.directory(), other.name())
-              .thenRun(
-                  () -> {
-                    files.remove(name);
-                    files.put(other, file.id());
-                  });
+              .thenRun(() -> {
+                files.remove(name);
+                files.put(other, file.id());
+              });
       default ->
           lookUp(mount, other)
               .thenApply(found -> found.orElse(file))
               .thenCompose(
                   to -> mount.namespace.exchange(file.id(), file.path(), to.id(), to.path()))
-              .thenRun(
-                  () -> {
-                    files.put(name, otherFile);
-                    files.put(other, file.id());
-                  });
+              .thenRun(() -> {
+                files.put(name, otherFile);
+                files.put(other, file.id());
+              });
     };
   }
 
   private CompletableFuture<?> create(Name name) {
     return mount
         .createFile(name.directory(), name.name())
-        .thenCompose(
-            file -> {
-              files.put(name, file.file().id());
-              return append(file);
-            });
+        .thenCompose(file -> {
+          files.put(name, file.file().id());
+          return append(file);
+        });
   }
 
   private CompletableFuture<?> append(Descriptor file) {
@@ -200,33 +196,30 @@ public final class LinkWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> observe(Name name) {
     return lookUp(observer, name)
-        .thenCompose(
-            found ->
-                found.isEmpty() || isFinishing()
-                    ? nothing()
-                    : observer
-                        .read(found.get())
-                        .thenAccept(
-                            read ->
-                                check(
-                                    observer,
-                                    contents.getOrDefault(found.get().id(), ""),
-                                    UTF_8.decode(read).toString())));
+        .thenCompose(found ->
+            found.isEmpty() || isFinishing()
+                ? nothing()
+                : observer
+                    .read(found.get())
+                    .thenAccept(read ->
+                        check(
+                            observer,
+                            contents.getOrDefault(found.get().id(), ""),
+                            UTF_8.decode(read).toString())));
   }
 
   private CompletableFuture<Optional<FileStatus>> lookUp(DelegatingClient reader, Name name) {
     FilePath path = name.directory().path().child(name.name());
     return reader
         .entry(name.directory(), name.name())
-        .thenApply(
-            found -> {
-              check(
-                  reader,
-                  Optional.ofNullable(files.get(name))
-                      .map(id -> describe(path, id, Collections.frequency(files.values(), id))),
-                  found.map(file -> describe(file.path(), file.id(), file.details().links())));
-              return found;
-            });
+        .thenApply(found -> {
+          check(
+              reader,
+              Optional.ofNullable(files.get(name))
+                  .map(id -> describe(path, id, Collections.frequency(files.values(), id))),
+              found.map(file -> describe(file.path(), file.id(), file.details().links())));
+          return found;
+        });
   }
 
   private static String describe(FilePath path, FileId file, int links) {
@@ -260,9 +253,8 @@ public final class LinkWorkload extends SteppedWorkload {
                 .apply(other, new PathChange.CreateLink(cached))
                 .thenCompose(_ -> pause(client.swarm.ttlNanos() / 4))
                 .thenCompose(_ -> observer.namespace.apply(other, new PathChange.SetTimes(times)))
-                .thenCompose(
-                    _ ->
-                        observer.namespace.apply(other, new PathChange.Delete(false, true, false)));
+                .thenCompose(_ ->
+                    observer.namespace.apply(other, new PathChange.Delete(false, true, false)));
     return ClientStack.tolerate(done, REFUSALS);
   }
 

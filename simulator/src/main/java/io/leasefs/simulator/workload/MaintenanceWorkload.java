@@ -51,12 +51,8 @@ public final class MaintenanceWorkload {
               .clientNetwork(operator)
               .admin(master)
               .setMaintenance(servers, millis)
-              .thenRun(
-                  () ->
-                      operator
-                          .host()
-                          .loop()
-                          .note("MAINTENANCE " + servers + " " + millis + " ms")));
+              .thenRun(() ->
+                  operator.host().loop().note("MAINTENANCE " + servers + " " + millis + " ms")));
     }
   }
 

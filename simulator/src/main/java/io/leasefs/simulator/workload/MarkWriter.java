@@ -50,15 +50,13 @@ public final class MarkWriter {
     LongFunction<CompletableFuture<FilePath>> present = opening;
     opening = null;
     return (present == null ? open(fileOf(mark)) : completedFuture(present))
-        .thenCompose(
-            writer ->
-                writer
-                    .apply(mark)
-                    .thenApply(
-                        file -> {
-                          opening = writer;
-                          return file;
-                        }));
+        .thenCompose(writer ->
+            writer
+                .apply(mark)
+                .thenApply(file -> {
+                  opening = writer;
+                  return file;
+                }));
   }
 
   /** The marks in a file's content. */
@@ -90,14 +88,9 @@ public final class MarkWriter {
         .mkdirs(directory)
         .thenCompose(
             _ -> client.put(file, ByteBuffer.allocate(MARKS_PER_OVERWRITTEN_FILE * Long.BYTES)))
-        .thenCompose(
-            _ ->
-                AsyncEditor.open(
-                    stack.edges,
-                    stack.router.forSpareClient(),
-                    file,
-                    0,
-                    ClientStack.TIMEOUT_NANOS));
+        .thenCompose(_ ->
+            AsyncEditor.open(
+                stack.edges, stack.router.forSpareClient(), file, 0, ClientStack.TIMEOUT_NANOS));
   }
 
   private CompletableFuture<FilePath> overwrite(AsyncEditor editor, long mark) {
@@ -115,10 +108,9 @@ public final class MarkWriter {
     DelegatingClient holder = mount;
     return holder
         .createFile(parent, fileOf(mark).name())
-        .thenCompose(
-            open ->
-                ClientStack.andFinally(
-                    open.write(0, bytes(mark)).thenCompose(_ -> open.close()), _ -> open.release()))
+        .thenCompose(open ->
+            ClientStack.andFinally(
+                open.write(0, bytes(mark)).thenCompose(_ -> open.close()), _ -> open.release()))
         .thenCompose(_ -> holder.sync(parent))
         .thenApply(_ -> fileOf(mark));
   }

@@ -101,11 +101,10 @@ final class ModeledBucket {
     loop.note(NAME + " " + root + " " + model.state() + ": " + what);
     return request
         .get()
-        .thenRun(
-            () -> {
-              model = next;
-              unconfirmed = Optional.empty();
-            });
+        .thenRun(() -> {
+          model = next;
+          unconfirmed = Optional.empty();
+        });
   }
 
   /** Compares all keys with the model, and reads the files that are new, or else all files. */
@@ -113,21 +112,19 @@ final class ModeledBucket {
     return requests
         .listOld(root, pageLimit)
         .thenCompose(listed -> withOtherKeys(requests, listed))
-        .thenCompose(
-            found -> {
-              Map<Integer, FileId> known = Map.copyOf(ids);
-              if (!settle(found)) {
-                return CompletableFuture.allOf();
-              }
-              checkReplacementTimes(found);
-              List<Version> files =
-                  KEYS.stream()
-                      .flatMap(key -> model.versions(key).stream())
-                      .filter(
-                          one -> !one.isMarker() && (readAll || !known.containsKey(one.number())))
-                      .toList();
-              return BucketClient.forAll(files, file -> read(requests, file));
-            });
+        .thenCompose(found -> {
+          Map<Integer, FileId> known = Map.copyOf(ids);
+          if (!settle(found)) {
+            return CompletableFuture.allOf();
+          }
+          checkReplacementTimes(found);
+          List<Version> files =
+              KEYS.stream()
+                  .flatMap(key -> model.versions(key).stream())
+                  .filter(one -> !one.isMarker() && (readAll || !known.containsKey(one.number())))
+                  .toList();
+          return BucketClient.forAll(files, file -> read(requests, file));
+        });
   }
 
   /** A file keeps its time for as long as it is old. The listing must match the model. */
@@ -222,11 +219,10 @@ final class ModeledBucket {
   CompletableFuture<?> read(BucketClient requests, Version file) {
     return requests
         .read(fileId(file))
-        .thenAccept(
-            content -> {
-              if (!file.content().equals(Optional.of(content))) {
-                loop.violated(NAME, file + " in " + root + " reads as " + content);
-              }
-            });
+        .thenAccept(content -> {
+          if (!file.content().equals(Optional.of(content))) {
+            loop.violated(NAME, file + " in " + root + " reads as " + content);
+          }
+        });
   }
 }

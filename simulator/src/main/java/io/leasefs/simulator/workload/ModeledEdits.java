@@ -94,11 +94,10 @@ final class ModeledEdits {
   private CompletableFuture<?> create(
       FilePath path, PathChange creation, EntryType type, int mode) {
     return require(path.parent())
-        .thenCompose(
-            parent -> {
-              put(path, new Entry(type, mode, EMPTY, false));
-              return client.namespace.create(parent, path.name(), NewEntry.of(creation));
-            });
+        .thenCompose(parent -> {
+          put(path, new Entry(type, mode, EMPTY, false));
+          return client.namespace.create(parent, path.name(), NewEntry.of(creation));
+        });
   }
 
   /** A few files are too large for a delegation's memory. */
@@ -108,30 +107,28 @@ final class ModeledEdits {
         random.nextInt(60) == 0 ? SmallFiles.MAX_FILE_BYTES : random.nextInt(MAX_WRITE) + 1;
     ByteBuffer content = randomBytes(first + second);
     return require(path.parent())
-        .thenCompose(
-            parent -> {
-              put(path, new Entry(EntryType.FILE, DelegatingClient.FILE_MODE, content, true));
-              long start = loop.now();
-              return client
-                  .createFile(parent, path.name())
-                  .thenCompose(file -> using(file, _ -> fill(path, file, content, first, start)));
-            });
+        .thenCompose(parent -> {
+          put(path, new Entry(EntryType.FILE, DelegatingClient.FILE_MODE, content, true));
+          long start = loop.now();
+          return client
+              .createFile(parent, path.name())
+              .thenCompose(file -> using(file, _ -> fill(path, file, content, first, start)));
+        });
   }
 
   private CompletableFuture<?> fill(
       FilePath path, Descriptor file, ByteBuffer content, int first, long start) {
     return file.write(0, content.slice(0, first))
         .thenCompose(_ -> file.write(first, content.slice(first, content.limit() - first)))
-        .thenCompose(
-            _ -> {
-              if (loop.now() == start && file.file().readInMemory(0, EMPTY).isPresent()) {
-                model.dropLast(); // Nothing has been sent, so the name must come with all its data.
-              }
-              put(path, new Entry(EntryType.FILE, DelegatingClient.FILE_MODE, content, false));
-              return random.nextInt(10) == 0
-                  ? file.flush().thenCompose(_ -> removeOpen(path, file))
-                  : finish(file);
-            });
+        .thenCompose(_ -> {
+          if (loop.now() == start && file.file().readInMemory(0, EMPTY).isPresent()) {
+            model.dropLast(); // Nothing has been sent, so the name must come with all its data.
+          }
+          put(path, new Entry(EntryType.FILE, DelegatingClient.FILE_MODE, content, false));
+          return random.nextInt(10) == 0
+              ? file.flush().thenCompose(_ -> removeOpen(path, file))
+              : finish(file);
+        });
   }
 
   private CompletableFuture<?> edit(FilePath path, Descriptor file) {
@@ -182,19 +179,17 @@ final class ModeledEdits {
         .hold(id, path)
         .thenCompose(_ -> remove(path))
         .thenRun(() -> holds = true)
-        .thenCompose(
-            _ ->
-                file.write(old.limit(), ByteBuffer.allocate(1))
-                    .thenCompose(_ -> file.flush())
-                    .thenCompose(_ -> client.read(file))
-                    .thenAccept(
-                        content -> {
-                          if (!content.equals(expected) && !model.abandoned) {
-                            rules.violated("the removed " + path + " has " + content);
-                          }
-                        })
-                    .thenCompose(_ -> file.release())
-                    .thenCompose(_ -> client.namespace.setHeld(id, false).thenRun(() -> {})));
+        .thenCompose(_ ->
+            file.write(old.limit(), ByteBuffer.allocate(1))
+                .thenCompose(_ -> file.flush())
+                .thenCompose(_ -> client.read(file))
+                .thenAccept(content -> {
+                  if (!content.equals(expected) && !model.abandoned) {
+                    rules.violated("the removed " + path + " has " + content);
+                  }
+                })
+                .thenCompose(_ -> file.release())
+                .thenCompose(_ -> client.namespace.setHeld(id, false).thenRun(() -> {})));
   }
 
   /** A hold ends with the client's session. */
@@ -211,20 +206,18 @@ final class ModeledEdits {
     var change =
         new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
     return require(path)
-        .thenCompose(
-            status -> {
-              put(path, new Entry(old.type(), mode, old.content(), false));
-              return client.namespace.change(status.id(), status.path(), List.of(change));
-            });
+        .thenCompose(status -> {
+          put(path, new Entry(old.type(), mode, old.content(), false));
+          return client.namespace.change(status.id(), status.path(), List.of(change));
+        });
   }
 
   private CompletableFuture<?> remove(FilePath path) {
     return require(path.parent())
-        .thenCompose(
-            parent -> {
-              change(path, state -> state.remove(path));
-              return client.namespace.remove(parent, path.name());
-            });
+        .thenCompose(parent -> {
+          change(path, state -> state.remove(path));
+          return client.namespace.remove(parent, path.name());
+        });
   }
 
   /** A file may replace another. A directory stays in its parent. */
@@ -237,14 +230,12 @@ final class ModeledEdits {
                 ? pick(others)
                 : newPath();
     return require(path.parent())
-        .thenCompose(
-            from ->
-                require(target.parent())
-                    .thenCompose(
-                        to -> {
-                          change(target, state -> move(state, path, target));
-                          return client.rename(from, path.name(), to, target.name());
-                        }));
+        .thenCompose(from ->
+            require(target.parent())
+                .thenCompose(to -> {
+                  change(target, state -> move(state, path, target));
+                  return client.rename(from, path.name(), to, target.name());
+                }));
   }
 
   private static void move(Map<FilePath, Entry> state, FilePath from, FilePath to) {
@@ -259,10 +250,9 @@ final class ModeledEdits {
   private CompletableFuture<FileStatus> require(FilePath path) {
     return model
         .lookUp(client, rules, path)
-        .thenApply(
-            found ->
-                found.orElseThrow(
-                    () -> new LeaseFsException(ErrorCode.NOT_FOUND, path + " is missing")));
+        .thenApply(found ->
+            found.orElseThrow(
+                () -> new LeaseFsException(ErrorCode.NOT_FOUND, path + " is missing")));
   }
 
   private void put(FilePath path, Entry entry) {

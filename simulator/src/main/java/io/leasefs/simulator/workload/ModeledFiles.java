@@ -126,20 +126,18 @@ final class ModeledFiles {
       return CompletableFuture.completedFuture(Optional.of(directory));
     }
     return lookUp(client, rules, path.parent())
-        .thenCompose(
-            parent -> {
-              if (parent.isEmpty()) {
-                return CompletableFuture.completedFuture(parent);
-              }
-              DelegationRules.Look look = rules.look(client, this, path);
-              return client
-                  .entry(parent.get(), path.name())
-                  .thenApply(
-                      found -> {
-                        look.found(parent.get(), found);
-                        return found;
-                      });
-            });
+        .thenCompose(parent -> {
+          if (parent.isEmpty()) {
+            return CompletableFuture.completedFuture(parent);
+          }
+          DelegationRules.Look look = rules.look(client, this, path);
+          return client
+              .entry(parent.get(), path.name())
+              .thenApply(found -> {
+                look.found(parent.get(), found);
+                return found;
+              });
+        });
   }
 
   /** The first state from this one on that passes the test, or -1. */

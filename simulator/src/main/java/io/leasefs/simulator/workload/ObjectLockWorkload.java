@@ -108,15 +108,14 @@ public final class ObjectLockWorkload extends SteppedWorkload {
   protected CompletableFuture<?> prepare() {
     return requests
         .isSupported()
-        .thenCompose(
-            supported ->
-                supported
-                    ? CompletableFuture.allOf(
-                            client.mkdirs(Buckets.OUTSIDE),
-                            create(PLAIN, Optional.empty()),
-                            create(WITH_DEFAULT, Optional.of(DEFAULT)))
-                        .thenRun(() -> ready = true)
-                    : CompletableFuture.allOf());
+        .thenCompose(supported ->
+            supported
+                ? CompletableFuture.allOf(
+                        client.mkdirs(Buckets.OUTSIDE),
+                        create(PLAIN, Optional.empty()),
+                        create(WITH_DEFAULT, Optional.of(DEFAULT)))
+                    .thenRun(() -> ready = true)
+                : CompletableFuture.allOf());
   }
 
   private CompletableFuture<?> create(FilePath bucket, Optional<DefaultRetention> defaults) {
@@ -125,12 +124,11 @@ public final class ObjectLockWorkload extends SteppedWorkload {
     return client
         .mkdirs(bucket)
         .thenCompose(_ -> requests.change(bucket, enable))
-        .thenCompose(
-            _ ->
-                ClientStack.tolerate(
-                    client.router.change(
-                        "snapshot", (master, id) -> master.createSnapshot(id, bucket, SNAPSHOT)),
-                    Set.of(ErrorCode.ALREADY_EXISTS)));
+        .thenCompose(_ ->
+            ClientStack.tolerate(
+                client.router.change(
+                    "snapshot", (master, id) -> master.createSnapshot(id, bucket, SNAPSHOT)),
+                Set.of(ErrorCode.ALREADY_EXISTS)));
   }
 
   @Override
@@ -199,21 +197,18 @@ public final class ObjectLockWorkload extends SteppedWorkload {
                 requests
                     .smallFiles
                     .create(client.smallFile(path))
-                    .thenCompose(
-                        appender ->
-                            ClientStack.andFinally(
-                                    appender.append(UTF_8.encode(newName())),
-                                    _ -> appender.close(Optional.empty(), false))
-                                .thenApply(_ -> appender.status())));
-    return written.thenCompose(
-        file ->
-            requests
-                .read(file.id())
-                .thenAccept(
-                    content ->
-                        rules
-                            .add(path, file.id(), content, Optional.of(DEFAULT.mode()))
-                            .lasts(start, DEFAULT.duration().toMillis())));
+                    .thenCompose(appender ->
+                        ClientStack.andFinally(
+                                appender.append(UTF_8.encode(newName())),
+                                _ -> appender.close(Optional.empty(), false))
+                            .thenApply(_ -> appender.status())));
+    return written.thenCompose(file ->
+        requests
+            .read(file.id())
+            .thenAccept(content ->
+                rules
+                    .add(path, file.id(), content, Optional.of(DEFAULT.mode()))
+                    .lasts(start, DEFAULT.duration().toMillis())));
   }
 
   /** The random faults seldom hit the leader during a lock. */
@@ -231,13 +226,12 @@ public final class ObjectLockWorkload extends SteppedWorkload {
     long start = loop.now();
     long millis = lockMillis();
     return setRetention(lock, Optional.of(millis), false)
-        .thenRun(
-            () -> {
-              // Otherwise another client may have changed the file between the two locks.
-              if (lock.isInForce()) {
-                lock.lasts(start, millis);
-              }
-            });
+        .thenRun(() -> {
+          // Otherwise another client may have changed the file between the two locks.
+          if (lock.isInForce()) {
+            lock.lasts(start, millis);
+          }
+        });
   }
 
   /** Releases a legal hold, or bypasses a retention in governance mode. */
@@ -291,12 +285,11 @@ public final class ObjectLockWorkload extends SteppedWorkload {
 
   static CompletableFuture<?> read(BucketClient requests, Lock lock) {
     return ClientStack.tolerate(requests.read(lock.file), Set.of(ErrorCode.NOT_FOUND))
-        .thenAccept(
-            content -> {
-              if (!content.equals(Optional.of(lock.content))) {
-                lock.forbids("it reads as " + content + " instead of " + lock.content);
-              }
-            });
+        .thenAccept(content -> {
+          if (!content.equals(Optional.of(lock.content))) {
+            lock.forbids("it reads as " + content + " instead of " + lock.content);
+          }
+        });
   }
 
   private CompletableFuture<?> attempt(Attempt attempt, Lock lock) {
@@ -371,23 +364,21 @@ public final class ObjectLockWorkload extends SteppedWorkload {
         client
             .openFiles
             .openForWrite(path, 0)
-            .thenCompose(
-                appender -> {
-                  if (appender.status().id().equals(lock.file)) {
-                    lock.forbids("it is opened for appending");
-                  }
-                  return appender.close(Optional.empty(), false);
-                }));
+            .thenCompose(appender -> {
+              if (appender.status().id().equals(lock.file)) {
+                lock.forbids("it is opened for appending");
+              }
+              return appender.close(Optional.empty(), false);
+            }));
   }
 
   private CompletableFuture<?> purge(Lock lock) {
     return requests
         .historyEntry(lock.path, lock.file)
-        .thenCompose(
-            entry ->
-                entry.isPresent()
-                    ? requests.change(lock.path, new PathChange.PurgeEntry(entry.get().entry()))
-                    : requests.change(lock.path, new PathChange.Delete(false, false, false)));
+        .thenCompose(entry ->
+            entry.isPresent()
+                ? requests.change(lock.path, new PathChange.PurgeEntry(entry.get().entry()))
+                : requests.change(lock.path, new PathChange.Delete(false, false, false)));
   }
 
   private CompletableFuture<?> putOther(FilePath path) {

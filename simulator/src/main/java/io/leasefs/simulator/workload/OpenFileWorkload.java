@@ -73,19 +73,17 @@ public final class OpenFileWorkload extends SteppedWorkload {
                 ? redirect(descriptor)
                 : CompletableFuture.completedFuture(true))
             .thenCompose(_ -> calls(file, descriptor, random.nextInt(MAX_CALLS + 1)))
-            .thenCompose(
-                _ ->
-                    isTouched(file)
-                        ? touchAndWrite(file, descriptor)
-                        : CompletableFuture.completedFuture(null))
+            .thenCompose(_ ->
+                isTouched(file)
+                    ? touchAndWrite(file, descriptor)
+                    : CompletableFuture.completedFuture(null))
             .thenCompose(_ -> random.nextBoolean() ? descriptor.sync() : descriptor.close())
             .thenCompose(_ -> compare(file));
     return ClientStack.andFinally(checked, _ -> descriptor.release())
-        .thenCompose(
-            _ ->
-                left == 1 || isFinishing()
-                    ? CompletableFuture.<Void>completedFuture(null)
-                    : turns(file, open(file), left - 1));
+        .thenCompose(_ ->
+            left == 1 || isFinishing()
+                ? CompletableFuture.<Void>completedFuture(null)
+                : turns(file, open(file), left - 1));
   }
 
   /** The names are random, so this selects about one file in seven. */
@@ -108,13 +106,11 @@ public final class OpenFileWorkload extends SteppedWorkload {
         .change("touch " + path, (master, id) -> master.setAttributes(id, path, time))
         .thenCompose(_ -> descriptor.writeThrough(offset, newBytesAt(offset)))
         .thenCompose(_ -> client.router.ask("stat " + path, master -> master.stat(path)))
-        .thenAccept(
-            status -> {
-              if (status.details().timeSetSinceWrite()) {
-                client.violated(
-                    NAME, file.path() + " keeps a time that was set before its last write");
-              }
-            });
+        .thenAccept(status -> {
+          if (status.details().timeSetSinceWrite()) {
+            client.violated(NAME, file.path() + " keeps a time that was set before its last write");
+          }
+        });
   }
 
   /** A shell closes a duplicate of the descriptor before its command writes, and one after. */
@@ -191,11 +187,10 @@ public final class OpenFileWorkload extends SteppedWorkload {
     descriptor.file().writeOnlyWhile(() -> !losesWrites);
     return descriptor
         .close()
-        .handle(
-            (_, _) -> {
-              descriptor.file().writeOnlyWhile(() -> true);
-              return true;
-            });
+        .handle((_, _) -> {
+          descriptor.file().writeOnlyWhile(() -> true);
+          return true;
+        });
   }
 
   private ByteBuffer newBytesAt(int offset) {
@@ -213,16 +208,15 @@ public final class OpenFileWorkload extends SteppedWorkload {
   private CompletableFuture<?> compare(FileStatus file) {
     return client
         .readAll(file.id(), file.path())
-        .thenAccept(
-            content -> {
-              int at = content.mismatch(ByteBuffer.wrap(expected));
-              if (at >= 0) {
-                String lengths = content.remaining() + " bytes of " + expected.length;
-                client.violated(
-                    NAME,
-                    "%s has %s, and differs at %s from what was written without an error"
-                        .formatted(file.path(), lengths, at));
-              }
-            });
+        .thenAccept(content -> {
+          int at = content.mismatch(ByteBuffer.wrap(expected));
+          if (at >= 0) {
+            String lengths = content.remaining() + " bytes of " + expected.length;
+            client.violated(
+                NAME,
+                "%s has %s, and differs at %s from what was written without an error"
+                    .formatted(file.path(), lengths, at));
+          }
+        });
   }
 }

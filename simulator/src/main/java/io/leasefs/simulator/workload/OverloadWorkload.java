@@ -103,10 +103,8 @@ public final class OverloadWorkload {
     int frameBytes = frameBytes();
     return writer
         .create(path, chunkBytes())
-        .thenCompose(
-            file ->
-                writer.stream(
-                    file, FILE_BYTES, frameBytes, at -> reader.read(path, at, frameBytes)));
+        .thenCompose(file ->
+            writer.stream(file, FILE_BYTES, frameBytes, at -> reader.read(path, at, frameBytes)));
   }
 
   private CompletableFuture<?> overwrites(BulkClient client) {

@@ -58,10 +58,9 @@ public final class PlainClient {
       FilePath path, Function<Descriptor, CompletableFuture<?>> writes) {
     return stat(path)
         .thenApply(file -> stack.newOpenFileTable(smallFiles).open(file, FilePath.ofId(file.id())))
-        .thenCompose(
-            open ->
-                ClientStack.andFinally(
-                    writes.apply(open).thenCompose(_ -> open.close()), _ -> open.release()));
+        .thenCompose(open ->
+            ClientStack.andFinally(
+                writes.apply(open).thenCompose(_ -> open.close()), _ -> open.release()));
   }
 
   /** Opens a file for overwrites, each of which is sent at once. */

@@ -228,9 +228,8 @@ public final class QuotaRules implements Checks.LogObserver {
 
   private static long chargedBytes(StateView view, FileId file) {
     return view.file(file).orElseThrow().chunks().stream()
-        .mapToLong(
-            chunk ->
-                chunk.isHole() ? chunk.holeBytes() : chargedBytes(view.chunk(chunk).orElseThrow()))
+        .mapToLong(chunk ->
+            chunk.isHole() ? chunk.holeBytes() : chargedBytes(view.chunk(chunk).orElseThrow()))
         .sum();
   }
 

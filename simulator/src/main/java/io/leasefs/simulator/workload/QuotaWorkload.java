@@ -66,11 +66,10 @@ public final class QuotaWorkload extends SteppedWorkload {
     return client
         .mkdirs(INNER)
         .thenCompose(_ -> setQuota(pick(List.of(OUTER, INNER))))
-        .thenCompose(
-            _ ->
-                CompletableFuture.allOf(
-                    files.put(pick(DIRECTORIES).child(KEPT), false),
-                    files.put(pick(DIRECTORIES).child(SCRATCH), true)));
+        .thenCompose(_ ->
+            CompletableFuture.allOf(
+                files.put(pick(DIRECTORIES).child(KEPT), false),
+                files.put(pick(DIRECTORIES).child(SCRATCH), true)));
   }
 
   @Override
@@ -137,10 +136,9 @@ public final class QuotaWorkload extends SteppedWorkload {
   private CompletableFuture<?> putAndExpend(FilePath path) {
     return files
         .put(path, true, PublishOptions.NONE.withExpendable(true))
-        .thenCompose(
-            _ ->
-                client.router.change(
-                    "delete " + path, (master, id) -> master.deleteExpendable(id, path)));
+        .thenCompose(_ ->
+            client.router.change(
+                "delete " + path, (master, id) -> master.deleteExpendable(id, path)));
   }
 
   private CompletableFuture<?> moveInnerOutAndBack() {

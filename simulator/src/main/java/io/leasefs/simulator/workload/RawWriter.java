@@ -213,14 +213,13 @@ final class RawWriter implements ChunkWrites.Listener {
 
   /** Runs tasks one at a time, even if one is paused. */
   private void run(Runnable task) {
-    mailbox.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException bug) {
-            loop.violated("BUG", this + ": " + bug + " at " + List.of(bug.getStackTrace()));
-          }
-        });
+    mailbox.execute(() -> {
+      try {
+        task.run();
+      } catch (RuntimeException bug) {
+        loop.violated("BUG", this + ": " + bug + " at " + List.of(bug.getStackTrace()));
+      }
+    });
   }
 
   // ---- issuing operations -------------------------------------------------------------------
@@ -617,20 +616,19 @@ final class RawWriter implements ChunkWrites.Listener {
 
   @Override
   public void broken(ServerAddress server, boolean reset) {
-    run(
-        () -> {
-          if (closed || chunk == null || !server.equals(target)) {
-            return;
-          }
-          window.values().stream().filter(Pending::waits).forEach(pending -> pending.dueAt = 0);
-          if (seal.isPresent()) {
-            nextMember();
-          } else if (waits()) {
-            reportSilent(reset);
-            target = null;
-            layoutWanted = true;
-          }
-        });
+    run(() -> {
+      if (closed || chunk == null || !server.equals(target)) {
+        return;
+      }
+      window.values().stream().filter(Pending::waits).forEach(pending -> pending.dueAt = 0);
+      if (seal.isPresent()) {
+        nextMember();
+      } else if (waits()) {
+        reportSilent(reset);
+        target = null;
+        layoutWanted = true;
+      }
+    });
   }
 
   private void checkSilence() {
@@ -683,11 +681,10 @@ final class RawWriter implements ChunkWrites.Listener {
             master -> master.chunkLayout(known.handle(), known.configuration().version(), wait)),
         layout -> run(() -> layoutArrived(layout)),
         failure ->
-            run(
-                () -> {
-                  layoutAsked = false;
-                  layoutWanted = true;
-                }));
+            run(() -> {
+              layoutAsked = false;
+              layoutWanted = true;
+            }));
   }
 
   private void layoutArrived(ChunkLayout layout) {
@@ -816,17 +813,15 @@ final class RawWriter implements ChunkWrites.Listener {
         router.change(
             file.path() + ": next chunk", (master, id) -> master.addChunk(id, of.id(), index, by)),
         added ->
-            run(
-                () -> {
-                  asksMaster = false;
-                  enter(added.layout(), added.birth(), added.birth().isPresent());
-                }),
+            run(() -> {
+              asksMaster = false;
+              enter(added.layout(), added.birth(), added.birth().isPresent());
+            }),
         failure ->
-            run(
-                () -> {
-                  opensAgain |= failure.code() == ErrorCode.STALE_VERSION;
-                  notDone("go on with", failure);
-                }));
+            run(() -> {
+              opensAgain |= failure.code() == ErrorCode.STALE_VERSION;
+              notDone("go on with", failure);
+            }));
   }
 
   private void notDone(String what, LeaseFsException failure) {
@@ -850,11 +845,10 @@ final class RawWriter implements ChunkWrites.Listener {
             (master, id) ->
                 master.close(id, of.id(), opening, Optional.empty(), Optional.empty(), false)),
         done ->
-            run(
-                () -> {
-                  asksMaster = false;
-                  openings.remove(opening);
-                }),
+            run(() -> {
+              asksMaster = false;
+              openings.remove(opening);
+            }),
         failure -> run(() -> notDone("close", failure)));
   }
 

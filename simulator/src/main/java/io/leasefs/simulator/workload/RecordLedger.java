@@ -229,18 +229,17 @@ public final class RecordLedger {
         .ifPresent(why -> loop.violated("I8", "chunk " + result.chunk() + ": " + why));
     loop.mix(result.fileOffset());
     loop.mix(result.serial());
-    loop.remember(
-        () ->
-            "ACKNOWLEDGED "
-                + record
-                + " at "
-                + result.fileOffset()
-                + " chunk "
-                + result.chunk()
-                + " version "
-                + result.version()
-                + " serial "
-                + result.serial());
+    loop.remember(() ->
+        "ACKNOWLEDGED "
+            + record
+            + " at "
+            + result.fileOffset()
+            + " chunk "
+            + result.chunk()
+            + " version "
+            + result.version()
+            + " serial "
+            + result.serial());
   }
 
   /** I16: after a successful open, no record with a lower token is accepted. */

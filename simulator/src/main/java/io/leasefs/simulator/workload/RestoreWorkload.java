@@ -128,12 +128,11 @@ public final class RestoreWorkload {
               client
                   .newSmallFileClient()
                   .put(client.smallFile(MIXED), content.duplicate(), false, Optional.empty()))
-          .ifPresent(
-              file -> {
-                rules.cells.add(file.id(), content);
-                mix(client, file.id());
-                restoreBackup();
-              });
+          .ifPresent(file -> {
+            rules.cells.add(file.id(), content);
+            mix(client, file.id());
+            restoreBackup();
+          });
     }
   }
 
@@ -169,9 +168,8 @@ public final class RestoreWorkload {
             .filter(Trees::isFile)
             .filter(file -> !Trees.isInScheduledSnapshot(file.path()))
             .toList();
-    files.forEach(
-        file ->
-            entry(file.id()).ifPresent(last -> fencingTokens.put(file.id(), last.fenceFloor())));
+    files.forEach(file ->
+        entry(file.id()).ifPresent(last -> fencingTokens.put(file.id(), last.fenceFloor())));
     List<FileStatus> survivors = files.stream().filter(this::survives).toList();
     for (FileStatus file : survivors) {
       List<ChunkHandle> chunks = saved.read(view -> Trees.chunks(view, file));
@@ -276,10 +274,9 @@ public final class RestoreWorkload {
       await(
               "reading " + file.path() + " before the restore",
               client.readAll(file.id(), file.path()))
-          .ifPresent(
-              content ->
-                  rules.heldBeforeRestore(
-                      file.id(), world.state().read(view -> Trees.chunks(view, file)), content));
+          .ifPresent(content ->
+              rules.heldBeforeRestore(
+                  file.id(), world.state().read(view -> Trees.chunks(view, file)), content));
     }
   }
 
@@ -355,10 +352,8 @@ public final class RestoreWorkload {
       }
       var reads =
           open.stream()
-              .map(
-                  file ->
-                      read(client, file)
-                          .handle((_, failure) -> failure == null && readable.add(file)))
+              .map(file ->
+                  read(client, file).handle((_, failure) -> failure == null && readable.add(file)))
               .toArray(CompletableFuture<?>[]::new);
       await("reading the files", CompletableFuture.allOf(reads));
       open.removeAll(readable);
@@ -417,21 +412,19 @@ public final class RestoreWorkload {
             client
                 .openFiles
                 .openForWrite(file.path(), token)
-                .thenCompose(
-                    appender ->
-                        appender
-                            .append(record.duplicate())
-                            .thenCompose(_ -> appender.close(Optional.empty(), false)))
+                .thenCompose(appender ->
+                    appender
+                        .append(record.duplicate())
+                        .thenCompose(_ -> appender.close(Optional.empty(), false)))
                 .thenCompose(_ -> client.readAll(file.id(), file.path())))
-        .ifPresent(
-            content -> {
-              int before = content.limit() - record.limit();
-              if (before < 0 || !content.slice(before, record.limit()).equals(record)) {
-                violated(file.path() + " does not end with the record that was appended");
-              } else {
-                rules.read(file, content.slice(0, before), true, currentBytes(file));
-              }
-            });
+        .ifPresent(content -> {
+          int before = content.limit() - record.limit();
+          if (before < 0 || !content.slice(before, record.limit()).equals(record)) {
+            violated(file.path() + " does not end with the record that was appended");
+          } else {
+            rules.read(file, content.slice(0, before), true, currentBytes(file));
+          }
+        });
   }
 
   /** A file in a snapshot is deleted with that snapshot, unless another file was before. */
@@ -455,12 +448,11 @@ public final class RestoreWorkload {
             "listing the quarantine",
             admin(client, master -> master.quarantined(Optional.empty(), PAGE)))
         .orElse(List.of())
-        .forEach(
-            replica ->
-                Futures.ignore(
-                    admin(
-                        client,
-                        master -> master.deleteQuarantined(replica.name(), replica.replica()))));
+        .forEach(replica ->
+            Futures.ignore(
+                admin(
+                    client,
+                    master -> master.deleteQuarantined(replica.name(), replica.replica()))));
   }
 
   /**

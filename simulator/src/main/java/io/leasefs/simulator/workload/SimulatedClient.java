@@ -529,24 +529,22 @@ public final class SimulatedClient {
    */
   public Set<FilePath> writtenSince(long instant) {
     Set<FilePath> written = new TreeSet<>();
-    works.forEach(
-        work -> {
-          if (work.fenced || work.submittedOfNewest >= instant) {
-            written.add(work.path);
-          }
-        });
+    works.forEach(work -> {
+      if (work.fenced || work.submittedOfNewest >= instant) {
+        written.add(work.path);
+      }
+    });
     return written;
   }
 
   /** Returns those of its files that other clients also write to. */
   public Set<FilePath> shared() {
     Set<FilePath> shared = new TreeSet<>();
-    works.forEach(
-        work -> {
-          if (work.path.name().startsWith("shared")) {
-            shared.add(work.path);
-          }
-        });
+    works.forEach(work -> {
+      if (work.path.name().startsWith("shared")) {
+        shared.add(work.path);
+      }
+    });
     return shared;
   }
 

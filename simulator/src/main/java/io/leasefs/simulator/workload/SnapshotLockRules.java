@@ -72,11 +72,10 @@ public final class SnapshotLockRules implements Checks.LogObserver {
       case Operation.ChangeSchedule o when isFirst(o.call()) -> {
         long expiry = o.tiers().tiers().getFirst().expiryMillis();
         o.lockMillis()
-            .ifPresent(
-                millis -> {
-                  add(o.directory(), millis);
-                  perSnapshotMillis.put(o.directory(), millis);
-                });
+            .ifPresent(millis -> {
+              add(o.directory(), millis);
+              perSnapshotMillis.put(o.directory(), millis);
+            });
         perSnapshotMillis.computeIfPresent(o.directory(), (_, millis) -> Math.min(millis, expiry));
       }
       case Operation.SetSnapshotSchedule o when isFirst(o.call()) -> {

@@ -273,17 +273,16 @@ public final class SnapshotRules implements Checks.LogObserver {
   private List<Shape> shapes(FilePath root, List<Entry> entries) {
     int depth = root.names().size();
     return entries.stream()
-        .map(
-            entry ->
-                new Shape(
-                    entry.status.path().names().stream().skip(depth).toList(),
-                    entry.status.isDirectory(),
-                    entry.status.isDirectory() ? 0 : entry.status.lengthBytes(),
-                    entry.chunks.stream()
-                        .map(chunk -> new Chunk(original(chunk.handle), chunk.seal))
-                        .toList(),
-                    entry.status.details().xattrs(),
-                    entry.status.details().linkTarget()))
+        .map(entry ->
+            new Shape(
+                entry.status.path().names().stream().skip(depth).toList(),
+                entry.status.isDirectory(),
+                entry.status.isDirectory() ? 0 : entry.status.lengthBytes(),
+                entry.chunks.stream()
+                    .map(chunk -> new Chunk(original(chunk.handle), chunk.seal))
+                    .toList(),
+                entry.status.details().xattrs(),
+                entry.status.details().linkTarget()))
         .toList();
   }
 

@@ -113,11 +113,10 @@ public final class SnapshotWorkload extends SteppedWorkload {
     return client
         .router
         .ask("list", master -> master.list(FilePath.ROOT, "", 1_000))
-        .thenCompose(
-            entries ->
-                entries.stream().anyMatch(entry -> entry.path().equals(source))
-                    ? clone(source)
-                    : CompletableFuture.completedFuture(true));
+        .thenCompose(entries ->
+            entries.stream().anyMatch(entry -> entry.path().equals(source))
+                ? clone(source)
+                : CompletableFuture.completedFuture(true));
   }
 
   private CompletableFuture<Boolean> clone(FilePath source) {

@@ -65,10 +65,9 @@ public final class StoredFiles {
         .thenCompose(_ -> write(client, streamed))
         .thenCompose(_ -> owner.put(small, FILE_BYTES))
         .thenCompose(_ -> syncAndAdd(client, small, small))
-        .thenCompose(
-            _ ->
-                client.router.change(
-                    "snapshot", (master, id) -> master.createSnapshot(id, HOME, "first")))
+        .thenCompose(_ ->
+            client.router.change(
+                "snapshot", (master, id) -> master.createSnapshot(id, HOME, "first")))
         .thenCompose(_ -> syncAndAdd(client, copy, streamed));
   }
 
@@ -82,10 +81,8 @@ public final class StoredFiles {
     ClientStack client = owner.stack;
     var policy = Optional.of(new ErasurePolicy(scheme, 0, 1));
     return BulkClient.repeat(scheme.data(), 1, i -> write(client, CODED.child("file" + i)))
-        .thenCompose(
-            _ ->
-                client.router.askAdmin(
-                    "policy", 0, admin -> admin.setErasurePolicy(CODED, policy)));
+        .thenCompose(_ ->
+            client.router.askAdmin("policy", 0, admin -> admin.setErasurePolicy(CODED, policy)));
   }
 
   /** Leaves one file open for appending, and another for overwriting. */
@@ -100,14 +97,13 @@ public final class StoredFiles {
         .thenAccept(open::add)
         .thenCompose(_ -> write(client, database))
         .thenAccept(open::add)
-        .thenCompose(
-            _ ->
-                AsyncEditor.open(
-                    client.edges,
-                    client.router.forSpareClient(),
-                    database,
-                    0,
-                    ClientStack.TIMEOUT_NANOS))
+        .thenCompose(_ ->
+            AsyncEditor.open(
+                client.edges,
+                client.router.forSpareClient(),
+                database,
+                0,
+                ClientStack.TIMEOUT_NANOS))
         .thenCompose(editor -> overwrite(editor).thenRun(() -> idleEditor = editor));
   }
 
@@ -145,13 +141,12 @@ public final class StoredFiles {
   public CompletableFuture<?> read(ClientStack client, Entry file) {
     return client
         .readAll(file.id(), file.path())
-        .thenAccept(
-            found -> {
-              if (!found.equals(BulkClient.content(file.source(), 0, FILE_BYTES))) {
-                client.violated(
-                    "I8", file.path() + " has wrong content of " + found.remaining() + " bytes");
-              }
-            });
+        .thenAccept(found -> {
+          if (!found.equals(BulkClient.content(file.source(), 0, FILE_BYTES))) {
+            client.violated(
+                "I8", file.path() + " has wrong content of " + found.remaining() + " bytes");
+          }
+        });
   }
 
   private CompletableFuture<Entry> write(ClientStack client, FilePath path) {
@@ -164,14 +159,12 @@ public final class StoredFiles {
     return client
         .router
         .ask("stat", master -> master.stat(path))
-        .thenCompose(
-            file ->
-                new FileSync(client.edges, client.router, ClientStack.TIMEOUT_NANOS, file)
-                    .sync(Optional.empty())
-                    .thenApply(
-                        _ -> {
-                          entries.add(new Entry(file.id(), path, source));
-                          return entries.getLast();
-                        }));
+        .thenCompose(file ->
+            new FileSync(client.edges, client.router, ClientStack.TIMEOUT_NANOS, file)
+                .sync(Optional.empty())
+                .thenApply(_ -> {
+                  entries.add(new Entry(file.id(), path, source));
+                  return entries.getLast();
+                }));
   }
 }

@@ -96,11 +96,10 @@ public final class StreamWorkload extends SteppedWorkload {
       CompletableFuture<?>[] window = new CompletableFuture<?>[random.nextInt(1, 6)];
       Arrays.setAll(window, _ -> writeOn());
       return CompletableFuture.allOf(window)
-          .thenCompose(
-              _ ->
-                  interfering == null
-                      ? CompletableFuture.completedFuture(true)
-                      : interfering.handle((_, _) -> true))
+          .thenCompose(_ ->
+              interfering == null
+                  ? CompletableFuture.completedFuture(true)
+                  : interfering.handle((_, _) -> true))
           .thenCompose(_ -> writer.close(Optional.empty(), false))
           .thenCompose(_ -> client.readAll(writer.status().id(), path))
           .thenAccept(content -> check(content.asLongBuffer()))
@@ -124,11 +123,10 @@ public final class StreamWorkload extends SteppedWorkload {
       part.flip();
       return writer
           .appendNext(part, Checksums.of(part, Frame.PIECE), end == length && random.nextBoolean())
-          .handle(
-              (_, failure) -> {
-                settle(end, failure);
-                return true;
-              })
+          .handle((_, failure) -> {
+            settle(end, failure);
+            return true;
+          })
           .thenCompose(_ -> pause(1 + client.swarm.wireNanos()))
           .thenCompose(_ -> writeOn());
     }
@@ -171,11 +169,10 @@ public final class StreamWorkload extends SteppedWorkload {
       return rival
           .openFiles
           .openForWrite(path, token)
-          .thenCompose(
-              other ->
-                  ClientStack.andFinally(
-                      other.append(ByteBuffer.allocate(Long.BYTES)),
-                      _ -> other.close(Optional.empty(), false)));
+          .thenCompose(other ->
+              ClientStack.andFinally(
+                  other.append(ByteBuffer.allocate(Long.BYTES)),
+                  _ -> other.close(Optional.empty(), false)));
     }
 
     private void check(LongBuffer content) {

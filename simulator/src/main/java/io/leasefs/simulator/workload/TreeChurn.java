@@ -55,11 +55,8 @@ public final class TreeChurn {
     entries =
         world
             .state()
-            .read(
-                view ->
-                    Stream.of(root, OUTSIDE)
-                        .flatMap(top -> Trees.below(view, top).stream())
-                        .toList());
+            .read(view ->
+                Stream.of(root, OUTSIDE).flatMap(top -> Trees.below(view, top).stream()).toList());
     List<FileStatus> files = entries.stream().filter(Trees::isFile).toList();
     if (files.isEmpty()) {
       return client

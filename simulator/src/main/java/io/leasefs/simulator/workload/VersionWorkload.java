@@ -118,16 +118,15 @@ public final class VersionWorkload extends SteppedWorkload {
     File file = entry.file();
     CompletableFuture<?> free =
         present.containsKey(file.path().name()) ? remove(file.path()) : CompletableFuture.allOf();
-    return free.thenCompose(
-        _ ->
-            change(
-                file.path(),
-                new PathChange.RestoreEntry(entry.ordinal(), random.nextBoolean()),
-                entry.mayVanish(),
-                _ -> {
-                  removed.remove(file.id());
-                  add(file);
-                }));
+    return free.thenCompose(_ ->
+        change(
+            file.path(),
+            new PathChange.RestoreEntry(entry.ordinal(), random.nextBoolean()),
+            entry.mayVanish(),
+            _ -> {
+              removed.remove(file.id());
+              add(file);
+            }));
   }
 
   private CompletableFuture<?> copy(Entry entry, FilePath target) {
@@ -161,43 +160,39 @@ public final class VersionWorkload extends SteppedWorkload {
     return client
         .router
         .writeFiles("change " + path, batch)
-        .thenAccept(
-            result -> {
-              SmallFiles.Outcome outcome = result.outcomes().getFirst();
-              if (outcome instanceof SmallFiles.Succeeded done) {
-                loop.reached(NAME + " " + change.getClass().getSimpleName());
-                applied.accept(done.status());
-              } else if (outcome instanceof SmallFiles.Failed failure
-                  && !(mayVanish && failure.code() == ErrorCode.NOT_FOUND)) {
-                throw failure.toException();
-              }
-            });
+        .thenAccept(result -> {
+          SmallFiles.Outcome outcome = result.outcomes().getFirst();
+          if (outcome instanceof SmallFiles.Succeeded done) {
+            loop.reached(NAME + " " + change.getClass().getSimpleName());
+            applied.accept(done.status());
+          } else if (outcome instanceof SmallFiles.Failed failure
+              && !(mayVanish && failure.code() == ErrorCode.NOT_FOUND)) {
+            throw failure.toException();
+          }
+        });
   }
 
   /** Lists the directory's trash entries, and compares them with the model. */
   private CompletableFuture<List<Entry>> trash() {
     return list("", new ArrayList<>())
-        .thenApply(
-            items -> {
-              Map<FileId, Boolean> missing = new TreeMap<>(removed);
-              List<Entry> entries = new ArrayList<>();
-              for (Versions.Item item : items) {
-                FileId id = item.node().orElseThrow().status().id();
-                File file = files.get(id);
-                Boolean expendable = missing.remove(id);
-                if (file == null
-                    || expendable == null
-                    || !file.path().equals(item.store().root())) {
-                  client.violated(NAME, "the trash should not have " + item);
-                } else {
-                  entries.add(new Entry(item.store().entry(), file, expendable || mayExpire));
-                }
-              }
-              if (!mayExpire && missing.containsValue(false)) {
-                client.violated(NAME, "the trash of " + directory + " lacks " + missing.keySet());
-              }
-              return entries;
-            });
+        .thenApply(items -> {
+          Map<FileId, Boolean> missing = new TreeMap<>(removed);
+          List<Entry> entries = new ArrayList<>();
+          for (Versions.Item item : items) {
+            FileId id = item.node().orElseThrow().status().id();
+            File file = files.get(id);
+            Boolean expendable = missing.remove(id);
+            if (file == null || expendable == null || !file.path().equals(item.store().root())) {
+              client.violated(NAME, "the trash should not have " + item);
+            } else {
+              entries.add(new Entry(item.store().entry(), file, expendable || mayExpire));
+            }
+          }
+          if (!mayExpire && missing.containsValue(false)) {
+            client.violated(NAME, "the trash of " + directory + " lacks " + missing.keySet());
+          }
+          return entries;
+        });
   }
 
   private CompletableFuture<List<Versions.Item>> list(String cursor, List<Versions.Item> items) {
@@ -205,13 +200,12 @@ public final class VersionWorkload extends SteppedWorkload {
     return client
         .router
         .ask("versions of " + directory, master -> master.listVersions(query))
-        .thenCompose(
-            page -> {
-              items.addAll(page.items());
-              return page.next()
-                  .map(next -> list(next, items))
-                  .orElseGet(() -> CompletableFuture.completedFuture(items));
-            });
+        .thenCompose(page -> {
+          items.addAll(page.items());
+          return page.next()
+              .map(next -> list(next, items))
+              .orElseGet(() -> CompletableFuture.completedFuture(items));
+        });
   }
 
   private CompletableFuture<?> read() {
@@ -223,11 +217,10 @@ public final class VersionWorkload extends SteppedWorkload {
     return client
         .router
         .ask("stat " + file.path(), master -> master.stat(file.path()))
-        .thenCompose(
-            status ->
-                client
-                    .readAll(status.id(), file.path())
-                    .thenAccept(bytes -> check(file, status, UTF_8.decode(bytes).toString())));
+        .thenCompose(status ->
+            client
+                .readAll(status.id(), file.path())
+                .thenAccept(bytes -> check(file, status, UTF_8.decode(bytes).toString())));
   }
 
   private void check(File file, FileStatus status, String content) {

@@ -134,13 +134,12 @@ final class Victim {
 
   private void putSmallFiles() {
     SmallFileClient files = stack.newSmallFileClient();
-    repeat(
-        () ->
-            files.put(
-                stack.smallFile(newPath()),
-                ByteBuffer.allocate(RECORD_BYTES),
-                false,
-                Optional.empty()));
+    repeat(() ->
+        files.put(
+            stack.smallFile(newPath()),
+            ByteBuffer.allocate(RECORD_BYTES),
+            false,
+            Optional.empty()));
   }
 
   private void takeLocks() {
@@ -165,26 +164,22 @@ final class Victim {
         stack
             .newSmallFileClient()
             .create(stack.smallFile(newPath()).asExclusive(false))
-            .thenAccept(
-                appender -> {
-                  exclusiveFile = appender.status().id();
-                  exclusiveUntil = askedAt + stack.swarm.clientTtlNanos();
-                  keepAppending(appender);
-                }));
+            .thenAccept(appender -> {
+              exclusiveFile = appender.status().id();
+              exclusiveUntil = askedAt + stack.swarm.clientTtlNanos();
+              keepAppending(appender);
+            }));
   }
 
   private void mount(FileStatus directory) {
     var client = new DelegatingClient(stack, DelegationWorkload.Mode.WRITE_BACK, _ -> {});
     mount = client;
-    repeat(
-        () ->
-            client
-                .createFile(directory, "f" + ++names)
-                .thenCompose(
-                    file ->
-                        ClientStack.andFinally(
-                            file.write(0, ByteBuffer.allocate(RECORD_BYTES)),
-                            _ -> file.release())));
+    repeat(() ->
+        client
+            .createFile(directory, "f" + ++names)
+            .thenCompose(file ->
+                ClientStack.andFinally(
+                    file.write(0, ByteBuffer.allocate(RECORD_BYTES)), _ -> file.release())));
   }
 
   private void repeat(Supplier<CompletableFuture<?>> change) {
@@ -192,19 +187,17 @@ final class Victim {
     Futures.ignore(
         change
             .get()
-            .whenComplete(
-                (result, failure) -> {
-                  if (mustFail && stack.swarm.clocksInBound()) {
-                    loop.evaluated(EvictionRules.NAME);
-                    if (failure == null) {
-                      stack.violated(
-                          EvictionRules.NAME,
-                          "a change of evicted client " + key + " succeeds: " + result);
-                    }
-                  }
-                  var _ =
-                      stack.process.after((10 + random.nextInt(600)) * MILLI, () -> repeat(change));
-                }));
+            .whenComplete((result, failure) -> {
+              if (mustFail && stack.swarm.clocksInBound()) {
+                loop.evaluated(EvictionRules.NAME);
+                if (failure == null) {
+                  stack.violated(
+                      EvictionRules.NAME,
+                      "a change of evicted client " + key + " succeeds: " + result);
+                }
+              }
+              var _ = stack.process.after((10 + random.nextInt(600)) * MILLI, () -> repeat(change));
+            }));
   }
 
   private FilePath newPath() {

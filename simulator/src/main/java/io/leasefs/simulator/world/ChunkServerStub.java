@@ -272,17 +272,16 @@ final class ChunkServerStub implements ChunkApi {
     ReadRules.ReadArrival read = watch.arrives(server, request);
     return chunks
         .read(request, sink)
-        .whenComplete(
-            (end, failure) -> {
-              if (isEnding.getAsBoolean()) {
-                return;
-              }
-              if (failure == null) {
-                watch.served(read, end);
-              } else {
-                watch.refused(read, failure);
-              }
-            });
+        .whenComplete((end, failure) -> {
+          if (isEnding.getAsBoolean()) {
+            return;
+          }
+          if (failure == null) {
+            watch.served(read, end);
+          } else {
+            watch.refused(read, failure);
+          }
+        });
   }
 
   @Override
@@ -528,13 +527,12 @@ final class ChunkServerStub implements ChunkApi {
                     .storeChunks(
                         disk,
                         batch.stream()
-                            .map(
-                                one ->
-                                    new SmallFiles.Chunk(
-                                        one.spec(),
-                                        one.checksum(),
-                                        one.content().asReadOnlyBuffer(),
-                                        one.sync()))
+                            .map(one ->
+                                new SmallFiles.Chunk(
+                                    one.spec(),
+                                    one.checksum(),
+                                    one.content().asReadOnlyBuffer(),
+                                    one.sync()))
                             .toList(),
                         chain)
                     .thenApply(stored -> true))

@@ -58,15 +58,14 @@ final class EventRecorder {
           .sessions()
           .leads(event.recorder(), Long.parseLong(requireNonNull(event.fields().get("term"))));
     }
-    loop.remember(
-        () ->
-            event.recorder()
-                + " says "
-                + event.kind()
-                + event.subject().map(subject -> " " + subject).orElse("")
-                + event.chunk().map(chunk -> " chunk " + chunk).orElse("")
-                + (event.version() == 0 ? "" : " version " + event.version())
-                + " "
-                + event.fields());
+    loop.remember(() ->
+        event.recorder()
+            + " says "
+            + event.kind()
+            + event.subject().map(subject -> " " + subject).orElse("")
+            + event.chunk().map(chunk -> " chunk " + chunk).orElse("")
+            + (event.version() == 0 ? "" : " version " + event.version())
+            + " "
+            + event.fields());
   }
 }

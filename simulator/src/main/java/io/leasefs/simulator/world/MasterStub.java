@@ -98,15 +98,14 @@ final class MasterStub implements ClusterApi {
                       }
                       if (given.length > 0 && given[0] instanceof RequestId id) {
                         var _ =
-                            answer.whenComplete(
-                                (reply, failure) -> {
-                                  if (!ProcessDied.caused(failure)) {
-                                    watch.replies().replied(method.getName(), id, reply, failure);
-                                  }
-                                  if (failure == null) {
-                                    watch.replies().succeeded(from.host(), id);
-                                  }
-                                });
+                            answer.whenComplete((reply, failure) -> {
+                              if (!ProcessDied.caused(failure)) {
+                                watch.replies().replied(method.getName(), id, reply, failure);
+                              }
+                              if (failure == null) {
+                                watch.replies().succeeded(from.host(), id);
+                              }
+                            });
                       }
                       return answer;
                     } catch (InvocationTargetException e) {

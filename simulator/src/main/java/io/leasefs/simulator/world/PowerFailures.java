@@ -43,9 +43,8 @@ public final class PowerFailures {
   public void cut(ChunkNode node) {
     if (swarm.cutsInTurn()) {
       replicasOf(node)
-          .forEach(
-              (chunk, member) ->
-                  lostIn.put(new Replica(chunk.handle(), member), chunk.lastVersion()));
+          .forEach((chunk, member) ->
+              lostIn.put(new Replica(chunk.handle(), member), chunk.lastVersion()));
     }
     node.boot++;
     machines.powerOff(node.host);
@@ -76,15 +75,13 @@ public final class PowerFailures {
             // The members of a stripe are synced.
             .filter(
                 chunk -> masters.state().read(view -> view.stripes().of(chunk.handle())).isEmpty())
-            .filter(
-                chunk ->
-                    chunk.active().memberAt(node.id).isPresent() || chunk.pending().isPresent())
-            .allMatch(
-                chunk ->
-                    // Any of them may seed the next version, so all the others must have all data.
-                    chunk.pending().isPresent()
-                        ? othersOf(node, chunk).allMatch(member -> keeps(chunk, member))
-                        : othersOf(node, chunk).anyMatch(member -> keeps(chunk, member)));
+            .filter(chunk ->
+                chunk.active().memberAt(node.id).isPresent() || chunk.pending().isPresent())
+            .allMatch(chunk ->
+                // Any of them may seed the next version, so all the others must have all data.
+                chunk.pending().isPresent()
+                    ? othersOf(node, chunk).allMatch(member -> keeps(chunk, member))
+                    : othersOf(node, chunk).anyMatch(member -> keeps(chunk, member)));
   }
 
   private static Stream<Member> othersOf(ChunkNode node, ChunkEntry chunk) {

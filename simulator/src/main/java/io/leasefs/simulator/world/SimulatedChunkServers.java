@@ -193,11 +193,10 @@ public final class SimulatedChunkServers {
     Executor device = process.diskPool();
     Executor diskPool =
         task ->
-            device.execute(
-                () -> {
-                  node.disk.requestCompleted();
-                  task.run();
-                });
+            device.execute(() -> {
+              node.disk.requestCompleted();
+              task.run();
+            });
     ServerAddress address = new ServerAddress(node.id.name(), 9810);
     PeerConnector peers =
         (_, at) -> new ChunkServerStub(network, process, at, checks, () -> false, _ -> {});

@@ -374,11 +374,10 @@ public final class SimulatedMasters {
       Committed entry = super.apply(index, term, operation);
       checks.applied(entry, operation, super::read);
       var _ =
-          super.read(
-              view -> {
-                applied.accept(view);
-                return true;
-              });
+          super.read(view -> {
+            applied.accept(view);
+            return true;
+          });
       return entry;
     }
 

@@ -33,9 +33,8 @@ public final class MeteredMirror {
 
   /** Kills the present command, and starts one that brings the standby up to the present. */
   public CompletableFuture<Boolean> runOnce(MirrorOptions options) {
-    return process.run(
-        (events, started) ->
-            new Mirror(options, events).runOnce(source.connect(started), standby.connect(started)));
+    return process.run((events, started) ->
+        new Mirror(options, events).runOnce(source.connect(started), standby.connect(started)));
   }
 
   /** Reports a violation to the loop if too much has been sent so far. */

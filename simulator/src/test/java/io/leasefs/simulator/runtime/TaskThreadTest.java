@@ -95,13 +95,12 @@ class TaskThreadTest {
   @Test
   void taskThatHoldsALockIsStoppedOnlyAfterwards() {
     host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
-    session.execute(
-        () -> {
-          synchronized (told) {
-            readAndAct("locked");
-          }
-          readAndAct("free");
-        });
+    session.execute(() -> {
+      synchronized (told) {
+        readAndAct("locked");
+      }
+      readAndAct("free");
+    });
     pass(1_000 * MILLI);
     assertThat(told).containsExactly("locked acts after 0", "free acts after 500");
   }
@@ -110,12 +109,11 @@ class TaskThreadTest {
   @Test
   void taskThatGoesOnIsKnownToHaveBeenStopped() {
     host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
-    session.execute(
-        () -> {
-          told.add("before " + loop.hasBeenStopped());
-          readAndAct("first");
-          told.add("after " + loop.hasBeenStopped());
-        });
+    session.execute(() -> {
+      told.add("before " + loop.hasBeenStopped());
+      readAndAct("first");
+      told.add("after " + loop.hasBeenStopped());
+    });
     session.execute(() -> told.add("next " + loop.hasBeenStopped()));
     pass(1_000 * MILLI);
     assertThat(told)
@@ -126,15 +124,14 @@ class TaskThreadTest {
   void processThatIsKilledMeanwhileDoesNothingMore() {
     host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
     List<Throwable> ends = new ArrayList<>();
-    session.execute(
-        () -> {
-          try {
-            readAndAct("first");
-          } catch (ProcessDied end) {
-            ends.add(end);
-            throw end;
-          }
-        });
+    session.execute(() -> {
+      try {
+        readAndAct("first");
+      } catch (ProcessDied end) {
+        ends.add(end);
+        throw end;
+      }
+    });
     pass(100 * MILLI);
     assertThat(host.stopped()).hasSize(1);
     host.end();
@@ -169,11 +166,10 @@ class TaskThreadTest {
     host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
     var _ =
         CompletableFuture.runAsync(() -> readAndAct("first"), session)
-            .whenComplete(
-                (_, failure) -> {
-                  told.add(failure == null ? "succeeded" : "failed");
-                  loop.violated("I22", "the step has ended");
-                });
+            .whenComplete((_, failure) -> {
+              told.add(failure == null ? "succeeded" : "failed");
+              loop.violated("I22", "the step has ended");
+            });
     pass(100 * MILLI);
   }
 

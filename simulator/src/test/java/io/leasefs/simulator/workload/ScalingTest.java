@@ -129,18 +129,14 @@ class ScalingTest {
       FilePath shared = FilePath.parse("/records");
       runUntil(clients.getFirst().writeFile(shared, 0, FILE_BYTES, 1)::isDone);
       ByteBuffer record = ByteBuffer.allocate(64 << 10);
-      return meanRate(
-          (client, _) ->
-              client
-                  .stack
-                  .openFiles
-                  .openForWrite(shared, 0)
-                  .thenCompose(
-                      file ->
-                          BulkClient.repeat(
-                              FILE_BYTES / record.capacity(),
-                              16,
-                              _ -> file.append(record.duplicate()))));
+      return meanRate((client, _) ->
+          client
+              .stack
+              .openFiles
+              .openForWrite(shared, 0)
+              .thenCompose(file ->
+                  BulkClient.repeat(
+                      FILE_BYTES / record.capacity(), 16, _ -> file.append(record.duplicate()))));
     }
 
     /** Starts all clients at once, and returns the bytes per second of their mean duration. */

@@ -56,17 +56,16 @@ public final class ScriptedMount {
   public List<String> recordRoundTrips() {
     List<String> methods = new ArrayList<>();
     List<CompletableFuture<?>> inFlight = new ArrayList<>();
-    network.observe(
-        (method, _, result) -> {
-          calls.add(method);
-          if (result instanceof CompletableFuture<?> answer && !method.startsWith("renew")) {
-            inFlight.removeIf(CompletableFuture::isDone);
-            if (inFlight.isEmpty() || !methods.getLast().equals(method)) {
-              methods.add(method);
-            }
-            inFlight.add(answer);
-          }
-        });
+    network.observe((method, _, result) -> {
+      calls.add(method);
+      if (result instanceof CompletableFuture<?> answer && !method.startsWith("renew")) {
+        inFlight.removeIf(CompletableFuture::isDone);
+        if (inFlight.isEmpty() || !methods.getLast().equals(method)) {
+          methods.add(method);
+        }
+        inFlight.add(answer);
+      }
+    });
     return methods;
   }
 
@@ -161,12 +160,11 @@ public final class ScriptedMount {
   public CompletableFuture<Descriptor> openLocked(RangeSession locks, FileStatus file) {
     return client
         .openForWrite(file)
-        .thenApply(
-            open -> {
-              open.file().writeOnlyAfter(() -> whenLocksAreCertain(locks));
-              open.file().writeOnlyWhile(() -> !locks.isLost());
-              return open;
-            });
+        .thenApply(open -> {
+          open.file().writeOnlyAfter(() -> whenLocksAreCertain(locks));
+          open.file().writeOnlyWhile(() -> !locks.isLost());
+          return open;
+        });
   }
 
   /** Becomes the exclusive writer of a file. */

@@ -120,12 +120,11 @@ class SmallOperationCostTest {
   @Test
   void creatingAndClosingASmallFile() {
     SmallFileClient files = client.newSmallFileClient();
-    repeat(
-        path ->
-            files
-                .create(client.smallFile(path))
-                .thenCompose(file -> files.closeWritten(file, content(), Optional.empty()))
-                .thenApply(Optional::orElseThrow));
+    repeat(path ->
+        files
+            .create(client.smallFile(path))
+            .thenCompose(file -> files.closeWritten(file, content(), Optional.empty()))
+            .thenApply(Optional::orElseThrow));
 
     assertThat(messages.median()).isEqualTo(5);
     assertThat(logOrdinals.median()).isEqualTo(3);

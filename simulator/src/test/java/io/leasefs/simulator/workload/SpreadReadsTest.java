@@ -114,13 +114,12 @@ class SpreadReadsTest {
 
   private double[] received(BulkClient client) {
     return world.chunkServers().nodes().stream()
-        .mapToDouble(
-            node ->
-                (double)
-                    world
-                        .network()
-                        .receivedBytes(
-                            client.stack.process.host(), new ServerAddress(node.host().name(), 1)))
+        .mapToDouble(node ->
+            (double)
+                world
+                    .network()
+                    .receivedBytes(
+                        client.stack.process.host(), new ServerAddress(node.host().name(), 1)))
         .toArray();
   }
 

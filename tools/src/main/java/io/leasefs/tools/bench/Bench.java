@@ -137,14 +137,13 @@ public final class Bench implements Closeable {
           String path = sequential(readers, thread);
           byte[] piece = new byte[PIECE];
           try (Input input = target.open(path)) {
-            loop.repeat(
-                number -> {
-                  for (int filled = 0, count; filled < PIECE; filled += count) {
-                    count = input.read(piece, filled, PIECE - filled);
-                    check(count >= 0, path, "is too short");
-                  }
-                  checkContent(path, (long) number * PIECE, piece);
-                });
+            loop.repeat(number -> {
+              for (int filled = 0, count; filled < PIECE; filled += count) {
+                count = input.read(piece, filled, PIECE - filled);
+                check(count >= 0, path, "is too short");
+              }
+              checkContent(path, (long) number * PIECE, piece);
+            });
           }
         });
   }
@@ -162,12 +161,11 @@ public final class Bench implements Closeable {
         1,
         (_, loop) -> {
           try (Input input = target.open(path)) {
-            loop.repeat(
-                _ -> {
-                  long offset = random.nextLong((long) mebibytes * PIECE - PREAD);
-                  input.readFully(offset, piece);
-                  checkContent(path, offset, piece);
-                });
+            loop.repeat(_ -> {
+              long offset = random.nextLong((long) mebibytes * PIECE - PREAD);
+              input.readFully(offset, piece);
+              checkContent(path, offset, piece);
+            });
           }
         });
   }
@@ -182,11 +180,10 @@ public final class Bench implements Closeable {
             replicas,
             (thread, loop) -> {
               try (Output output = target.create(base + "/log" + thread)) {
-                loop.repeat(
-                    number -> {
-                      output.write(pattern, number & 0xfff, APPEND);
-                      output.flush(sync);
-                    });
+                loop.repeat(number -> {
+                  output.write(pattern, number & 0xfff, APPEND);
+                  output.flush(sync);
+                });
               }
             });
     for (int i = 0; i < writers; i++) {
@@ -214,11 +211,8 @@ public final class Bench implements Closeable {
               APPEND,
               replicas,
               (thread, loop) ->
-                  loop.repeat(
-                      n ->
-                          appenders
-                              .get(thread)
-                              .append(ByteBuffer.wrap(pattern, n & 0xfff, APPEND))));
+                  loop.repeat(n ->
+                      appenders.get(thread).append(ByteBuffer.wrap(pattern, n & 0xfff, APPEND))));
       appenders.forEach(RecordAppender::close);
       checkLengthAndDelete(path, result.bytes());
       return result;

@@ -68,23 +68,22 @@ public final class LockBench {
               .add(contend(system.getValue(), duration.dividedBy(ROUNDS)));
         }
       }
-      rates.forEach(
-          (system, rounds) -> {
-            long median = rounds.stream().sorted().toList().get(ROUNDS / 2);
-            report.accept(
-                Json.object(
-                    "system", system,
-                    "clients", clients,
-                    "handOversPerSecond", median,
-                    "rounds", rounds),
-                String.format(
-                    Locale.ROOT,
-                    "%-8s %6d hand-overs/s among %d clients (median of %s)",
-                    system,
-                    median,
-                    clients,
-                    rounds));
-          });
+      rates.forEach((system, rounds) -> {
+        long median = rounds.stream().sorted().toList().get(ROUNDS / 2);
+        report.accept(
+            Json.object(
+                "system", system,
+                "clients", clients,
+                "handOversPerSecond", median,
+                "rounds", rounds),
+            String.format(
+                Locale.ROOT,
+                "%-8s %6d hand-overs/s among %d clients (median of %s)",
+                system,
+                median,
+                clients,
+                rounds));
+      });
     }
   }
 

@@ -53,10 +53,8 @@ final class LockBenchCommand extends BaseCommand {
     require(time.toSeconds() >= 1, "--duration must be at least 1s");
     require(held.orElse(1) >= 1 && held.orElse(1) <= 100_000, "--held must be 1 to 100000");
     require(held.isEmpty() || etcd.isEmpty(), "--held cannot be combined with --etcd");
-    etcd.ifPresent(
-        program ->
-            require(
-                Files.isExecutable(program), "--etcd: " + program + " is not an executable file"));
+    etcd.ifPresent(program ->
+        require(Files.isExecutable(program), "--etcd: " + program + " is not an executable file"));
     LockBench bench = new LockBench(clients, time, out()::event);
     if (held.isPresent()) {
       bench.held(held.get());

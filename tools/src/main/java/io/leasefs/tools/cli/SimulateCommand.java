@@ -320,12 +320,11 @@ public final class SimulateCommand extends BaseCommand {
     StringBuilder text = new StringBuilder(line);
     outcome
         .violation()
-        .ifPresent(
-            violation -> {
-              text.append(String.format("%n  drawn: %s%n  last events:", outcome.drawn()));
-              outcome.newest().forEach(event -> text.append(System.lineSeparator()).append(event));
-              text.append(String.format("%nseed %d breaks %s", outcome.seed(), violation));
-            });
+        .ifPresent(violation -> {
+          text.append(String.format("%n  drawn: %s%n  last events:", outcome.drawn()));
+          outcome.newest().forEach(event -> text.append(System.lineSeparator()).append(event));
+          text.append(String.format("%nseed %d breaks %s", outcome.seed(), violation));
+        });
     out()
         .event(
             Json.object(

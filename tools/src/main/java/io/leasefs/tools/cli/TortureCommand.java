@@ -205,35 +205,33 @@ public final class TortureCommand extends BaseCommand {
 
   private static Map<String, Object> json(Map<String, ResourceLevels> resources) {
     Map<String, Object> servers = new LinkedHashMap<>();
-    resources.forEach(
-        (server, levels) ->
-            servers.put(
-                server,
-                Json.object(
-                    "residentMibBefore", levels.residentMibBefore(),
-                    "residentMibAfter", levels.residentMibAfter(),
-                    "uploadGrowthMib", levels.uploadGrowthMib(),
-                    "payloadBuffers", levels.payloadBuffers(),
-                    "descriptorsBefore", levels.descriptorsBefore(),
-                    "descriptorsAfter", levels.descriptorsAfter())));
+    resources.forEach((server, levels) ->
+        servers.put(
+            server,
+            Json.object(
+                "residentMibBefore", levels.residentMibBefore(),
+                "residentMibAfter", levels.residentMibAfter(),
+                "uploadGrowthMib", levels.uploadGrowthMib(),
+                "payloadBuffers", levels.payloadBuffers(),
+                "descriptorsBefore", levels.descriptorsBefore(),
+                "descriptorsAfter", levels.descriptorsAfter())));
     return servers;
   }
 
   private static String text(MixReport mix) {
     StringBuilder text = new StringBuilder();
     mix.resources()
-        .forEach(
-            (server, levels) ->
-                text.append(
-                    String.format(
-                        "%s: resident outside the heap %d -> %d MiB   growth per upload %d MiB"
-                            + "   descriptors %d -> %d%n",
-                        server,
-                        levels.residentMibBefore(),
-                        levels.residentMibAfter(),
-                        levels.uploadGrowthMib(),
-                        levels.descriptorsBefore(),
-                        levels.descriptorsAfter())));
+        .forEach((server, levels) ->
+            text.append(
+                String.format(
+                    "%s: resident outside the heap %d -> %d MiB   growth per upload %d MiB"
+                        + "   descriptors %d -> %d%n",
+                    server,
+                    levels.residentMibBefore(),
+                    levels.residentMibAfter(),
+                    levels.uploadGrowthMib(),
+                    levels.descriptorsBefore(),
+                    levels.descriptorsAfter())));
     if (mix.resources().isEmpty()) {
       text.append(String.format("memory and descriptors were not measured%n"));
     }

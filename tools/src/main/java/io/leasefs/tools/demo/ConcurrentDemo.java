@@ -121,11 +121,10 @@ public final class ConcurrentDemo {
       for (int i = 0; i < CLIENTS; i++) {
         int client = i;
         clients.add(
-            threads.submit(
-                () -> {
-                  write(client);
-                  return null;
-                }));
+            threads.submit(() -> {
+              write(client);
+              return null;
+            }));
       }
       ServerChild primary;
       try {

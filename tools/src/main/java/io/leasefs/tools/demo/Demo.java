@@ -320,9 +320,8 @@ public final class Demo {
     ChunkHandle handle = lastChunk(path).handle();
     return LeaseFs.join(client.admin().chunk(handle))
         .lease()
-        .orElseThrow(
-            () ->
-                new LeaseFsException(ErrorCode.NOT_PRIMARY, path + ": no server holds its lease"));
+        .orElseThrow(() ->
+            new LeaseFsException(ErrorCode.NOT_PRIMARY, path + ": no server holds its lease"));
   }
 
   private final List<FileWriter> openFiles = new ArrayList<>();

@@ -119,14 +119,13 @@ public final class MasterDemo {
             - Math.min(directories.size(), Iterators.size(client.list(DIRECTORY)));
     long writeGap =
         IntStream.range(0, WRITERS)
-            .mapToLong(
-                writer ->
-                    longestGapMillis(
-                        records.stream()
-                            .filter(record -> record.client() == writer)
-                            .map(Evidence.Acknowledged::atNanos)
-                            .toList(),
-                        killed))
+            .mapToLong(writer ->
+                longestGapMillis(
+                    records.stream()
+                        .filter(record -> record.client() == writer)
+                        .map(Evidence.Acknowledged::atNanos)
+                        .toList(),
+                    killed))
             .max()
             .orElseThrow();
     long metadataGap = longestGapMillis(directories, killed);

@@ -43,11 +43,10 @@ public final class MiniDemoCluster implements DemoCluster {
 
   @Override
   public Optional<Rehearsal> rehearsal() {
-    return Optional.of(
-        server -> {
-          kill(server);
-          cluster.restart(server(server));
-        });
+    return Optional.of(server -> {
+      kill(server);
+      cluster.restart(server(server));
+    });
   }
 
   @Override

@@ -77,10 +77,8 @@ public final class SnapshotDemo {
       writers.forEach(PairWriter::close);
     }
     Map<String, ByteBuffer> source = read(DIRECTORY);
-    writers.forEach(
-        writer ->
-            image(writer, source, writer.acknowledged(), writer.started())
-                .check(DIRECTORY, checks));
+    writers.forEach(writer ->
+        image(writer, source, writer.acknowledged(), writer.started()).check(DIRECTORY, checks));
 
     stage.say("Overwriting and truncating the source.");
     overwriteSource();
@@ -173,9 +171,8 @@ public final class SnapshotDemo {
   private boolean sourceIsPurged(List<Taken> snapshots) {
     return chunksLeft()
         <= snapshots.stream()
-            .flatMap(
-                snapshot ->
-                    snapshot.files().keySet().stream().map(name -> snapshot.root() + "/" + name))
+            .flatMap(snapshot ->
+                snapshot.files().keySet().stream().map(name -> snapshot.root() + "/" + name))
             .flatMap(path -> client.layout(path).chunks().stream())
             .map(ChunkLayout::handle)
             .distinct()

@@ -92,10 +92,8 @@ final class WarmUp {
       LeaseFs.join(client.admin().drain(primary, false));
       awaitRecords(writers, before.version());
       // A drain pauses writes twice: for the handover, and when the replacement replica joins.
-      await(
-          () ->
-              chunk().configuration().members().stream()
-                  .noneMatch(m -> m.server().equals(primary)));
+      await(() ->
+          chunk().configuration().members().stream().noneMatch(m -> m.server().equals(primary)));
       LeaseFs.join(client.admin().drain(primary, true));
     }
   }

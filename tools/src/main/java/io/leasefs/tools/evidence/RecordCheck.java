@@ -74,11 +74,10 @@ public record RecordCheck(long lost, long doubled, long outOfOrder, long strange
       answered.merge(record.file() + "#" + record.client(), record.number(), Math::max);
     }
     return all.stream()
-        .filter(
-            found ->
-                found.client() < 0
-                    || found.number()
-                        > answered.getOrDefault(found.file() + "#" + found.client(), 0L) + 1)
+        .filter(found ->
+            found.client() < 0
+                || found.number()
+                    > answered.getOrDefault(found.file() + "#" + found.client(), 0L) + 1)
         .count();
   }
 

@@ -93,13 +93,11 @@ final class Burst {
     Violation.unless(
         names.equals(expected.keySet()),
         where + root + " has " + names + ", expected " + expected.keySet());
-    expected.forEach(
-        (name, content) -> {
-          Content actual = reader.read(path(name));
-          Violation.unless(
-              actual.equals(content),
-              where + path(name) + " has " + actual + ", expected " + content);
-        });
+    expected.forEach((name, content) -> {
+      Content actual = reader.read(path(name));
+      Violation.unless(
+          actual.equals(content), where + path(name) + " has " + actual + ", expected " + content);
+    });
   }
 
   private String path(String name) {

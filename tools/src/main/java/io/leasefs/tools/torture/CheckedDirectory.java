@@ -354,11 +354,10 @@ final class CheckedDirectory {
 
   private Observation checkFiles(LeaseFs reader) throws InterruptedException {
     Observation observed =
-        Waiting.retry(
-            () ->
-                views.isEmpty()
-                    ? observer(reader).observe(knownNames)
-                    : observer(reader).observeWithoutTrash(knownNames));
+        Waiting.retry(() ->
+            views.isEmpty()
+                ? observer(reader).observe(knownNames)
+                : observer(reader).observeWithoutTrash(knownNames));
     observed.checkLengths();
     model.check(observed);
     knownNames.clear();

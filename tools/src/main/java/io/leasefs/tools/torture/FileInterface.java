@@ -243,11 +243,10 @@ final class FileInterface implements FileView {
 
     void run(Action action) {
       var _ =
-          call(
-              () -> {
-                action.run();
-                return true;
-              });
+          call(() -> {
+            action.run();
+            return true;
+          });
     }
   }
 

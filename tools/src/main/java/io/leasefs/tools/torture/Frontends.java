@@ -156,10 +156,9 @@ public final class Frontends implements AutoCloseable {
 
   List<FileInterface> mountInterfaces() {
     return mounts.stream()
-        .map(
-            mount ->
-                FileInterface.ofMount(
-                    mount, agent.orElseThrow().calls(), mount.name().equals(WRITE_BACK_MOUNT)))
+        .map(mount ->
+            FileInterface.ofMount(
+                mount, agent.orElseThrow().calls(), mount.name().equals(WRITE_BACK_MOUNT)))
         .toList();
   }
 

@@ -147,9 +147,8 @@ final class MirrorWorkload implements Workload, AutoCloseable {
     ensureRunning();
     String name = directory.newFile(2 * MIB);
     long written = System.currentTimeMillis();
-    await(
-        state ->
-            !state.progress().equals(MirrorApi.Progress.NONE) || hasRoundAfter(state, written));
+    await(state ->
+        !state.progress().equals(MirrorApi.Progress.NONE) || hasRoundAfter(state, written));
     Thread.sleep(directory.random().nextInt(MAX_KILL_DELAY_MILLIS));
     close();
     launch();

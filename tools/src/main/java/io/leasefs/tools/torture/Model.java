@@ -159,10 +159,9 @@ final class Model {
     } else {
       observed
           .snapshots()
-          .forEach(
-              (name, files) ->
-                  differences(expected.snapshot(name), files)
-                      .forEach(each -> found.add("in snapshot " + name + ", " + each)));
+          .forEach((name, files) ->
+              differences(expected.snapshot(name), files)
+                  .forEach(each -> found.add("in snapshot " + name + ", " + each)));
     }
     Map<String, Long> trash = Maps.transformValues(expected.trash(), c -> (long) c.length());
     if (!trash.equals(observed.trash())) {

@@ -103,10 +103,9 @@ final class ResourceProbe {
     try (FileWriter writer = create(client, "upload")) {
       write(writer, ResourceLevels.UPLOAD_MIB);
     }
-    start.forEach(
-        (server, sample) ->
-            uploadGrowthMib.merge(
-                server, ProcessSample.of(server).residentMib() - sample.residentMib(), Math::min));
+    start.forEach((server, sample) ->
+        uploadGrowthMib.merge(
+            server, ProcessSample.of(server).residentMib() - sample.residentMib(), Math::min));
     client.delete(directory, true, true);
   }
 
@@ -117,19 +116,18 @@ final class ResourceProbe {
 
   private Map<String, ResourceLevels> levels() {
     Map<String, ResourceLevels> levels = new LinkedHashMap<>();
-    before.forEach(
-        (server, first) -> {
-          ProcessSample last = ProcessSample.of(server);
-          levels.put(
-              server.name(),
-              new ResourceLevels(
-                  first.residentMib(),
-                  last.residentMib(),
-                  uploadGrowthMib.getOrDefault(server, 0L),
-                  payloadBuffers(server),
-                  first.descriptors(),
-                  last.descriptors()));
-        });
+    before.forEach((server, first) -> {
+      ProcessSample last = ProcessSample.of(server);
+      levels.put(
+          server.name(),
+          new ResourceLevels(
+              first.residentMib(),
+              last.residentMib(),
+              uploadGrowthMib.getOrDefault(server, 0L),
+              payloadBuffers(server),
+              first.descriptors(),
+              last.descriptors()));
+    });
     return levels;
   }
 

@@ -194,10 +194,9 @@ final class S3Interface implements FileView {
     HttpResponse<byte[]> response =
         Waiting.result(
             http.sendAsync(request, BodyHandlers.ofByteArray())
-                .exceptionally(
-                    failure -> {
-                      throw new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, what + ": " + failure);
-                    }),
+                .exceptionally(failure -> {
+                  throw new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, what + ": " + failure);
+                }),
             what);
     int status = response.statusCode();
     if (status / 100 == 2) {

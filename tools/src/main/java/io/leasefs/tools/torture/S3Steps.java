@@ -23,7 +23,8 @@ final class S3Steps {
       """
       <LifecycleConfiguration><Rule><ID>torture</ID><Status>Enabled</Status>
       <Filter><And><Prefix>expiring/</Prefix><Tag><Key>expire</Key><Value>now</Value></Tag></And></Filter>
-      <Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration></Rule></LifecycleConfiguration>""";
+      <Expiration><Date>2020-01-01T00:00:00Z</Date></Expiration></Rule></LifecycleConfiguration>\
+      """;
 
   private final S3Interface s3;
 

@@ -56,18 +56,17 @@ public record TrendReport(boolean judged, Map<String, Map<Resource, Trend>> proc
           "%s cannot be checked for leaks: its last process has %d of the %d samples needed"
               .formatted(name, samples, MIN_SAMPLES));
     }
-    trends.forEach(
-        (resource, trend) -> {
-          if (resource.rule() == Resource.Rule.SIZE) {
-            if (trend.peak() > resource.limit()) {
-              failures.add(
-                  "%s: %s reached %s, above the limit of %d"
-                      .formatted(name, resource.label(), trend.peak(), resource.limit()));
-            }
-          } else if (judged && samples >= MIN_SAMPLES && trend.keepsGrowing(resource.limit())) {
-            failures.add(
-                "%s: %s did not level off: %s".formatted(name, resource.label(), trend.medians()));
-          }
-        });
+    trends.forEach((resource, trend) -> {
+      if (resource.rule() == Resource.Rule.SIZE) {
+        if (trend.peak() > resource.limit()) {
+          failures.add(
+              "%s: %s reached %s, above the limit of %d"
+                  .formatted(name, resource.label(), trend.peak(), resource.limit()));
+        }
+      } else if (judged && samples >= MIN_SAMPLES && trend.keepsGrowing(resource.limit())) {
+        failures.add(
+            "%s: %s did not level off: %s".formatted(name, resource.label(), trend.medians()));
+      }
+    });
   }
 }

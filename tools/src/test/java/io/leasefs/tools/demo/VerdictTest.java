@@ -126,11 +126,10 @@ class VerdictTest {
   @Test
   void appendsThatWaitForTheLeaseFail() {
     goodFailover();
-    acknowledged.replaceAll(
-        a ->
-            a.file().equals(Evidence.APPENDS) && a.chunk().equals(NEXT)
-                ? acknowledged(a.file(), a.number(), NEXT, 1, a.atNanos() + 2 * SECOND)
-                : a);
+    acknowledged.replaceAll(a ->
+        a.file().equals(Evidence.APPENDS) && a.chunk().equals(NEXT)
+            ? acknowledged(a.file(), a.number(), NEXT, 1, a.atNanos() + 2 * SECOND)
+            : a);
     failsWith("appends: a gap of 2700 ms, more than 1300 ms");
     assertThat(Verdict.of(evidence()).failures().describe())
         .startsWith("safety  PASS\nspeed   FAIL\n  appends: a gap")

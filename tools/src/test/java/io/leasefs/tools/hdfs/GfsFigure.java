@@ -22,7 +22,8 @@ final class GfsFigure {
   private static final String HEADER =
       """
       | Workload | System | Clients | MiB/s | Limit | Share | CPU |
-      |---|---|---|---|---|---|---|""";
+      |---|---|---|---|---|---|---|\
+      """;
 
   private final Options options = Options.fromSystemProperties();
   private final List<String> parts = Options.list("parts");

@@ -79,10 +79,9 @@ final class HdfsCluster implements Closeable {
                   "-Ddfs.datanode.address=" + host + ":0")));
     }
     client = (DistributedFileSystem) FileSystem.newInstance(configuration);
-    processes.awaitReady(
-        () ->
-            client.getDataNodeStats(DatanodeReportType.LIVE).length == hosts.size()
-                && !client.isInSafeMode());
+    processes.awaitReady(() ->
+        client.getDataNodeStats(DatanodeReportType.LIVE).length == hosts.size()
+            && !client.isInSafeMode());
   }
 
   /** Writes the configuration into the cluster's directory and returns the file of settings. */

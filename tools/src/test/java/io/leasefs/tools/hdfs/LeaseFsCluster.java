@@ -40,12 +40,11 @@ final class LeaseFsCluster implements Closeable {
               "--master=" + master),
           STORAGE_HEAP);
     }
-    processes.awaitReady(
-        () -> {
-          try (LeaseFs probe = connect()) {
-            return LeaseFs.join(probe.admin().status()).nodesLive() == REPLICAS;
-          }
-        });
+    processes.awaitReady(() -> {
+      try (LeaseFs probe = connect()) {
+        return LeaseFs.join(probe.admin().status()).nodesLive() == REPLICAS;
+      }
+    });
     client = connect();
   }
 

@@ -16,7 +16,8 @@ final class Repair {
   static final String HEADER =
       """
       | Repair | Data, MiB | Time, s | MiB/s | Limit | Share | CPU | Reads before, MiB/s | Reads meanwhile |
-      |---|---|---|---|---|---|---|---|---|""";
+      |---|---|---|---|---|---|---|---|---|\
+      """;
 
   private static final Duration POLL = Duration.ofMillis(200);
   private static final Duration STALL_LIMIT = Duration.ofMinutes(5);

@@ -35,14 +35,13 @@ class GuardedProcessTest {
   @Test
   void processThatEndsByItselfIsAViolation() throws IOException {
     GuardedProcess process = start("echo 'out of memory' >&2; exit 3");
-    assertThatThrownBy(
-            () ->
-                Waiting.until(
-                    Duration.ofMinutes(1),
-                    () -> {
-                      process.checkAlive();
-                      return false;
-                    }))
+    assertThatThrownBy(() ->
+            Waiting.until(
+                Duration.ofMinutes(1),
+                () -> {
+                  process.checkAlive();
+                  return false;
+                }))
         .isInstanceOf(Violation.class)
         .hasMessage("child exited with 3: out of memory");
   }
@@ -71,10 +70,9 @@ class GuardedProcessTest {
     return assertThrows(
             LeaseFsException.class,
             () ->
-                process.serve(
-                    () -> {
-                      throw new LeaseFsException(ErrorCode.NOT_FOUND, "/a");
-                    }))
+                process.serve(() -> {
+                  throw new LeaseFsException(ErrorCode.NOT_FOUND, "/a");
+                }))
         .code();
   }
 }

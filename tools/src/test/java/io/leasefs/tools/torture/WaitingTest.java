@@ -13,14 +13,13 @@ class WaitingTest {
   @Test
   void retriesEndAfterNinetySecondsOnTheGivenClock() {
     AtomicLong nanos = new AtomicLong();
-    assertThatThrownBy(
-            () ->
-                Waiting.retry(
-                    () -> {
-                      nanos.addAndGet(Duration.ofSeconds(40).toNanos());
-                      throw new LeaseFsException(ErrorCode.TIMED_OUT, "no answer");
-                    },
-                    nanos::get))
+    assertThatThrownBy(() ->
+            Waiting.retry(
+                () -> {
+                  nanos.addAndGet(Duration.ofSeconds(40).toNanos());
+                  throw new LeaseFsException(ErrorCode.TIMED_OUT, "no answer");
+                },
+                nanos::get))
         .isInstanceOf(Violation.class)
         .hasMessageContaining("after 90 s");
     assertThat(Duration.ofNanos(nanos.get())).hasSeconds(120);

@@ -192,24 +192,22 @@ public final class ActionQueue {
    */
   public void beginFlush(Consumer<Extent> next) {
     fsyncs.dirty = false;
-    mail(
-        () -> {
-          compactions.flushBegins();
-          state.runOrFail(overwrites::flushBegins);
-          next.accept(watermarks.extent(true));
-        });
+    mail(() -> {
+      compactions.flushBegins();
+      state.runOrFail(overwrites::flushBegins);
+      next.accept(watermarks.extent(true));
+    });
   }
 
   /** Notes that the whole disk was flushed after {@link #beginFlush}. */
   public void endFlush(Extent extent) {
-    mail(
-        () -> {
-          file.markDirectorySynced();
-          watermarks.forced(extent);
-          state.runOrFail(overwrites::flushEnded);
-          state.runOrFail(this::recordSeal);
-          checkFilesExist();
-        });
+    mail(() -> {
+      file.markDirectorySynced();
+      watermarks.forced(extent);
+      state.runOrFail(overwrites::flushEnded);
+      state.runOrFail(this::recordSeal);
+      checkFilesExist();
+    });
   }
 
   private void recordSeal() throws IOException {
@@ -253,12 +251,11 @@ public final class ActionQueue {
 
   /** Fails the replica, because a failed flush of the disk or a file may have lost its writes. */
   public void flushFailed(IOException failure) {
-    mail(
-        () -> {
-          if (!state.isStopped()) {
-            state.fail(failure);
-          }
-        });
+    mail(() -> {
+      if (!state.isStopped()) {
+        state.fail(failure);
+      }
+    });
   }
 
   /**
@@ -267,18 +264,17 @@ public final class ActionQueue {
    */
   public CompletableFuture<Boolean> putBack(int block, ByteBuffer bytes) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    mail(
-        () -> {
-          try {
-            if (!state.isRunning()) {
-              throw new IOException(file.data() + ": a write or fsync has failed here");
-            }
-            fsyncs.explicit.dataChanged();
-            var _ = done.complete(file.content().putBack(block, bytes));
-          } catch (IOException e) {
-            var _ = done.completeExceptionally(e);
-          }
-        });
+    mail(() -> {
+      try {
+        if (!state.isRunning()) {
+          throw new IOException(file.data() + ": a write or fsync has failed here");
+        }
+        fsyncs.explicit.dataChanged();
+        var _ = done.complete(file.content().putBack(block, bytes));
+      } catch (IOException e) {
+        var _ = done.completeExceptionally(e);
+      }
+    });
     return done;
   }
 
@@ -287,14 +283,13 @@ public final class ActionQueue {
    * then be reopened. Reports on the queue's executor whether this succeeded.
    */
   public void renew(Snapshot snapshot, Consumer<Boolean> callback) {
-    mail(
-        () -> {
-          boolean renewed = state.isRunning() && fsyncs.isIdle() && renewed(snapshot);
-          if (renewed) {
-            state.renewed();
-          }
-          callback.accept(renewed);
-        });
+    mail(() -> {
+      boolean renewed = state.isRunning() && fsyncs.isIdle() && renewed(snapshot);
+      if (renewed) {
+        state.renewed();
+      }
+      callback.accept(renewed);
+    });
   }
 
   private boolean renewed(Snapshot snapshot) {
@@ -463,22 +458,19 @@ public final class ActionQueue {
 
   /** Forces everything written so far to disk, whatever the chunk's durability. Any thread. */
   public void sync(CompletableFuture<Void> done) {
-    mail(
-        () -> {
-          fsyncs.explicit.requested(file.lastSerial());
-          var _ =
-              syncNow()
-                  .thenAccept(
-                      forced -> {
-                        if (forced) {
-                          done.complete(null);
-                        } else {
-                          done.completeExceptionally(
-                              new LeaseFsException(
-                                  ErrorCode.UNREACHABLE, "cannot fsync " + file.data()));
-                        }
-                      });
-        });
+    mail(() -> {
+      fsyncs.explicit.requested(file.lastSerial());
+      var _ =
+          syncNow()
+              .thenAccept(forced -> {
+                if (forced) {
+                  done.complete(null);
+                } else {
+                  done.completeExceptionally(
+                      new LeaseFsException(ErrorCode.UNREACHABLE, "cannot fsync " + file.data()));
+                }
+              });
+    });
   }
 
   /** Completes with whether everything written so far is durable. */

@@ -67,14 +67,12 @@ final class Fsyncs {
 
   /** Returns whether a stream must wait for the disk's flushes. If so, {@code next} runs later. */
   boolean awaitsFlush(QueueState.Step next) {
-    return writeBack.holds(
-        () ->
-            mailbox.execute(
-                () -> {
-                  if (state.isRunning()) {
-                    state.runOrFail(next);
-                  }
-                }));
+    return writeBack.holds(() ->
+        mailbox.execute(() -> {
+          if (state.isRunning()) {
+            state.runOrFail(next);
+          }
+        }));
   }
 
   /** Starts an fsync; {@code next} runs on the queue's executor unless the queue has halted. */

@@ -165,11 +165,10 @@ public final class SealedReplica implements ReplicaContent {
   public void readUnverified(ByteBuffer target, long offset) throws IOException {
     if (isPacked()) {
       var _ =
-          readPack(
-              at -> {
-                packs.readContent(at, target.duplicate(), offset);
-                return target;
-              });
+          readPack(at -> {
+            packs.readContent(at, target.duplicate(), offset);
+            return target;
+          });
     } else {
       try (DiskFile data = openFiles.lazy(new ChunkNames(handle()).data())) {
         Journal.readFully(data, offset, target.duplicate());
@@ -184,14 +183,13 @@ public final class SealedReplica implements ReplicaContent {
     if (known == null) {
       ByteBuffer state =
           readPack(packs::readState)
-              .orElseThrow(
-                  () ->
-                      new CorruptBlockException(
-                          "the record of chunk "
-                              + handle()
-                              + " in pack "
-                              + entry.pack()
-                              + " is corrupt"));
+              .orElseThrow(() ->
+                  new CorruptBlockException(
+                      "the record of chunk "
+                          + handle()
+                          + " in pack "
+                          + entry.pack()
+                          + " is corrupt"));
       known = (Checkpoint) JournalCodec.read(state, false);
       requireMatchesSeal(known.blockCrcs());
       checkpoint = known;

@@ -124,12 +124,11 @@ public final class DiskProgress {
   public Executor watch(Executor executor) {
     return task -> {
       Work work = add(new Work(Kind.TASK, clock.nanos()));
-      executor.execute(
-          () -> {
-            try (work) {
-              task.run();
-            }
-          });
+      executor.execute(() -> {
+        try (work) {
+          task.run();
+        }
+      });
     };
   }
 

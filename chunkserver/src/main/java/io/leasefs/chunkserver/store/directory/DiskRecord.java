@@ -57,10 +57,8 @@ public final class DiskRecord {
     this.disk = disk;
     this.bootId = bootId;
     this.state =
-        found.orElseGet(
-            () ->
-                new DiskState(
-                    randomId(random), 0, Lineage.UNKNOWN, bootId, true, List.of(), false));
+        found.orElseGet(() ->
+            new DiskState(randomId(random), 0, Lineage.UNKNOWN, bootId, true, List.of(), false));
     this.powerCut = !state.boot().equals(bootId) && !state.clean();
     unmarked.addAll(state.failed());
   }

@@ -73,12 +73,11 @@ class ExplicitSyncsTest {
       sync();
     }
     List<String> forced = new ArrayList<>();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.FORCE) {
-            forced.add(name);
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.FORCE) {
+        forced.add(name);
+      }
+    });
 
     append(1000);
     fixture.runAll();
@@ -116,12 +115,11 @@ class ExplicitSyncsTest {
   /** Seals the chunk, and returns the files that were synced before that was reported as done. */
   private List<String> forcedBySeal() {
     List<String> forced = new ArrayList<>();
-    fixture.disk.setHook(
-        (operation, name) -> {
-          if (operation == Operation.FORCE) {
-            forced.add(name);
-          }
-        });
+    fixture.disk.setHook((operation, name) -> {
+      if (operation == Operation.FORCE) {
+        forced.add(name);
+      }
+    });
     long id = nextId++;
     fixture.submit(
         chunk, new Append(id, model.add(MutationKind.SEAL, model.length(), new byte[0]), false));

@@ -140,29 +140,27 @@ final class AppendDriver implements ChunkWrites.Listener {
       long writerToken,
       Function<CompletableFuture<Written>, List<WriteAction<CompletableFuture<Written>>>> write) {
     CompletableFuture<Written> ticket = new CompletableFuture<>();
-    mailbox.execute(
-        () -> {
-          if (closed) {
-            ticket.completeExceptionally(closedFailure());
-          } else if (writerToken < token) {
-            // Frames carry this process's largest token, so the chunkserver would accept this one.
-            ticket.completeExceptionally(
-                new LeaseFsException(
-                    ErrorCode.FENCED, path() + ": a newer token is in force: " + token));
-          } else {
-            carryOut(write.apply(ticket));
-          }
-        });
+    mailbox.execute(() -> {
+      if (closed) {
+        ticket.completeExceptionally(closedFailure());
+      } else if (writerToken < token) {
+        // Frames carry this process's largest token, so the chunkserver would accept this one.
+        ticket.completeExceptionally(
+            new LeaseFsException(
+                ErrorCode.FENCED, path() + ": a newer token is in force: " + token));
+      } else {
+        carryOut(write.apply(ticket));
+      }
+    });
     return ticket;
   }
 
   /** Records that the file was opened again with this fencing token. */
   void openedAgain(long newToken) {
-    mailbox.execute(
-        () -> {
-          token = Math.max(token, newToken);
-          carryOut(core.tokenRaised(newToken, now()));
-        });
+    mailbox.execute(() -> {
+      token = Math.max(token, newToken);
+      carryOut(core.tokenRaised(newToken, now()));
+    });
   }
 
   /** The core's state, for traces. */
@@ -181,18 +179,17 @@ final class AppendDriver implements ChunkWrites.Listener {
    * the owner.
    */
   void end() {
-    mailbox.execute(
-        () -> {
-          if (!owner.forgotten(this, core.nextSequence())) {
-            return;
-          }
-          closed = true;
-          if (timer != null) {
-            timer.cancel();
-          }
-          carryOut(core.abandoned(closedFailure(), now()));
-          core.chunkNow().ifPresent(chunk -> streams.forget(chunk, this));
-        });
+    mailbox.execute(() -> {
+      if (!owner.forgotten(this, core.nextSequence())) {
+        return;
+      }
+      closed = true;
+      if (timer != null) {
+        timer.cancel();
+      }
+      carryOut(core.abandoned(closedFailure(), now()));
+      core.chunkNow().ifPresent(chunk -> streams.forget(chunk, this));
+    });
   }
 
   /** Ends this in favour of a newer opening; completes when its sequences are no longer in use. */
@@ -331,12 +328,11 @@ final class AppendDriver implements ChunkWrites.Listener {
   }
 
   private void afterPoll(Runnable handler) {
-    mailbox.execute(
-        () -> {
-          polling = false;
-          excuseQueueTime();
-          handler.run();
-        });
+    mailbox.execute(() -> {
+      polling = false;
+      excuseQueueTime();
+      handler.run();
+    });
   }
 
   private void addChunk(WriteAction.AddChunk<?> action) {
@@ -359,11 +355,10 @@ final class AppendDriver implements ChunkWrites.Listener {
 
   /** Handles the result of a change that {@link #queueTime} has measured. */
   private void afterChange(Runnable handler) {
-    mailbox.execute(
-        () -> {
-          excuseQueueTime();
-          handler.run();
-        });
+    mailbox.execute(() -> {
+      excuseQueueTime();
+      handler.run();
+    });
   }
 
   /** A failure needs no handling, because the core uses AddChunk if it has no spare. */
@@ -374,10 +369,8 @@ final class AppendDriver implements ChunkWrites.Listener {
                 path() + ": spare chunk",
                 (master, id) -> master.allocateSpare(id, file(), predecessor, edges.locality()))),
         spare ->
-            mailbox.execute(
-                () ->
-                    carryOut(
-                        core.spareAllocated(predecessor, spare.layout(), spare.birth(), now()))),
+            mailbox.execute(() ->
+                carryOut(core.spareAllocated(predecessor, spare.layout(), spare.birth(), now()))),
         failure -> {});
   }
 
@@ -417,18 +410,17 @@ final class AppendDriver implements ChunkWrites.Listener {
             ? currentOpening()
             : Reopening.request(router, queueTime, path(), token, file()),
         open ->
-            afterChange(
-                () -> {
-                  Optional<LeaseFsException> refusal = Reopening.refusal(opened, open);
-                  if (refusal.isPresent()) {
-                    refuseReopening(open, refusal.get());
-                    return;
-                  }
-                  owner.reopened(this, opened.status(), open);
-                  carryOut(
-                      core.reopened(
-                          open.session(), core.nextSequence(), open.last(), open.birth(), now()));
-                }),
+            afterChange(() -> {
+              Optional<LeaseFsException> refusal = Reopening.refusal(opened, open);
+              if (refusal.isPresent()) {
+                refuseReopening(open, refusal.get());
+                return;
+              }
+              owner.reopened(this, opened.status(), open);
+              carryOut(
+                  core.reopened(
+                      open.session(), core.nextSequence(), open.last(), open.birth(), now()));
+            }),
         failure -> afterChange(() -> carryOut(core.reopenFailed(failure, now()))));
   }
 

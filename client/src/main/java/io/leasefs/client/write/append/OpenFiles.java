@@ -213,9 +213,8 @@ public final class OpenFiles {
     if (bytes >= Frame.PIECE) {
       rate.sent(edges.clock().nanos());
       Futures.ignore(
-          frame.whenComplete(
-              (done, failure) ->
-                  rate.answered(failure == null ? bytes : 0, edges.clock().nanos())));
+          frame.whenComplete((done, failure) ->
+              rate.answered(failure == null ? bytes : 0, edges.clock().nanos())));
     }
     return frame;
   }

@@ -90,20 +90,19 @@ public final class ChunkWrites {
     }
 
     void send(Frame frame, Listener listener) {
-      mailbox.execute(
-          () -> {
-            if (ended) {
-              ChunkWrites.this.send(server, frame, listener);
-              return;
-            }
-            listeners.put(frame.chunk(), listener);
-            if (stream == null) {
-              stream = network.chunkServer(server).mutate(this::answered, this::broken);
-              stream.onReady(() -> mailbox.execute(this::pump));
-            }
-            window.add(frame, clock.nanos());
-            pump();
-          });
+      mailbox.execute(() -> {
+        if (ended) {
+          ChunkWrites.this.send(server, frame, listener);
+          return;
+        }
+        listeners.put(frame.chunk(), listener);
+        if (stream == null) {
+          stream = network.chunkServer(server).mutate(this::answered, this::broken);
+          stream.onReady(() -> mailbox.execute(this::pump));
+        }
+        window.add(frame, clock.nanos());
+        pump();
+      });
     }
 
     /**
@@ -127,32 +126,30 @@ public final class ChunkWrites {
     }
 
     void forgetIf(ChunkHandle chunk, Listener listener, BooleanSupplier finished) {
-      mailbox.execute(
-          () -> {
-            if (finished.getAsBoolean() && listeners.remove(chunk, listener)) {
-              window.forget(chunk);
-            }
-          });
+      mailbox.execute(() -> {
+        if (finished.getAsBoolean() && listeners.remove(chunk, listener)) {
+          window.forget(chunk);
+        }
+      });
     }
 
     private void answered(NamedAnswer named) {
-      mailbox.execute(
-          () -> {
-            unanswered = Math.max(0, unanswered - 1);
-            Frame frame = window.answered(named, clock.nanos());
-            // The refusal of an earlier attempt would make the sender repeat the one that is in
-            // flight.
-            boolean obsolete =
-                frame != null
-                    && !isCurrent(frame)
-                    && (named.answer() instanceof FrameAnswer.Refused
-                        || named.answer() instanceof FrameAnswer.OutOfOrder);
-            Listener listener = listeners.get(named.chunk());
-            if (listener != null && !obsolete) {
-              listener.answered(named);
-            }
-            pump();
-          });
+      mailbox.execute(() -> {
+        unanswered = Math.max(0, unanswered - 1);
+        Frame frame = window.answered(named, clock.nanos());
+        // The refusal of an earlier attempt would make the sender repeat the one that is in
+        // flight.
+        boolean obsolete =
+            frame != null
+                && !isCurrent(frame)
+                && (named.answer() instanceof FrameAnswer.Refused
+                    || named.answer() instanceof FrameAnswer.OutOfOrder);
+        Listener listener = listeners.get(named.chunk());
+        if (listener != null && !obsolete) {
+          listener.answered(named);
+        }
+        pump();
+      });
     }
 
     private void broken(String reason) {
@@ -160,13 +157,12 @@ public final class ChunkWrites {
     }
 
     void close() {
-      mailbox.execute(
-          () -> {
-            if (stream != null) {
-              stream.close();
-            }
-            end(false);
-          });
+      mailbox.execute(() -> {
+        if (stream != null) {
+          stream.close();
+        }
+        end(false);
+      });
     }
 
     private void end(boolean reset) {

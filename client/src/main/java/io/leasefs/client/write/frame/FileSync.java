@@ -128,9 +128,8 @@ public final class FileSync {
       return CompletableFuture.allOf(
           chunk.locations().stream()
               .map(location -> edges.network().chunkServer(location.address()))
-              .map(
-                  server ->
-                      server.sync(chunk.handle(), chunk.configuration().version(), chunk.seal()))
+              .map(server ->
+                  server.sync(chunk.handle(), chunk.configuration().version(), chunk.seal()))
               .toArray(CompletableFuture<?>[]::new));
     } catch (LeaseFsException refused) {
       return CompletableFuture.failedFuture(refused);

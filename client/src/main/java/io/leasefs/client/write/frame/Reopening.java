@@ -20,14 +20,13 @@ public final class Reopening {
       MasterRouter router, QueueTime queueTime, FilePath path, long token, FileId file) {
     return router
         .ask("stat " + path, master -> master.stat(path))
-        .thenCompose(
-            found ->
-                found.id().equals(file)
-                    ? router.change(
-                        path + ": opening it in a new session",
-                        queueTime,
-                        (master, id) -> master.reopenForWrite(id, path, token, file))
-                    : CompletableFuture.failedFuture(replaced()));
+        .thenCompose(found ->
+            found.id().equals(file)
+                ? router.change(
+                    path + ": opening it in a new session",
+                    queueTime,
+                    (master, id) -> master.reopenForWrite(id, path, token, file))
+                : CompletableFuture.failedFuture(replaced()));
   }
 
   /** Returns the reason why the writer may not continue in the new opening, if there is one. */

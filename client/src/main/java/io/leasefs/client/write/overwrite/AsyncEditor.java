@@ -119,13 +119,12 @@ public final class AsyncEditor {
       ClientEdges edges, MasterRouter router, FilePath path, long token, long timeoutNanos) {
     return router
         .change("open " + path, (master, id) -> master.openForWrite(id, path, token))
-        .whenComplete(
-            (opening, failure) -> {
-              if (failure != null
-                  && Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL) {
-                router.release();
-              }
-            })
+        .whenComplete((opening, failure) -> {
+          if (failure != null
+              && Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL) {
+            router.release();
+          }
+        })
         .thenApply(opening -> new AsyncEditor(edges, router, opening, token, timeoutNanos));
   }
 
@@ -188,12 +187,10 @@ public final class AsyncEditor {
     return attempts
         .reserve(chunk.handle())
         .thenApply(frames)
-        .thenCompose(
-            frame ->
-                new WriteAttempt(
-                        edges, router, attempts, frame, deadline, cache::clear, whileQueued)
-                    .start(primary)
-                    .thenApply(outcome -> new Attempted(frame, outcome)));
+        .thenCompose(frame ->
+            new WriteAttempt(edges, router, attempts, frame, deadline, cache::clear, whileQueued)
+                .start(primary)
+                .thenApply(outcome -> new Attempted(frame, outcome)));
   }
 
   private synchronized void noteWritten(ChunkLayout chunk) {
@@ -225,20 +222,18 @@ public final class AsyncEditor {
                 frames(chunk, MutationKind.TRUNCATE, length, ByteBuffer.allocate(0)),
                 new ProgressDeadline(timeoutNanos, now()),
                 () -> {})
-            .thenCompose(
-                done -> {
-                  if (done.outcome().isNotApplied()) {
-                    return truncate(length);
-                  }
-                  if (done.outcome() instanceof WriteAttempt.ChunkRemoved) {
-                    throw removed(chunk);
-                  }
-                  return sync()
-                      .exceptionally(
-                          failure -> {
-                            throw unknownUnlessFinal(Futures.failureOf(failure));
-                          });
-                });
+            .thenCompose(done -> {
+              if (done.outcome().isNotApplied()) {
+                return truncate(length);
+              }
+              if (done.outcome() instanceof WriteAttempt.ChunkRemoved) {
+                throw removed(chunk);
+              }
+              return sync()
+                  .exceptionally(failure -> {
+                    throw unknownUnlessFinal(Futures.failureOf(failure));
+                  });
+            });
     lastChange = cut;
     return cut;
   }
@@ -293,15 +288,14 @@ public final class AsyncEditor {
     return write
         .result
         .thenApply(part -> true)
-        .exceptionally(
-            thrown -> {
-              LeaseFsException failure = Futures.failureOf(thrown);
-              if (failure.code() != ErrorCode.INVALID_ARGUMENT
-                  && failure.code() != ErrorCode.NO_SPACE) {
-                throw failure;
-              }
-              return false;
-            });
+        .exceptionally(thrown -> {
+          LeaseFsException failure = Futures.failureOf(thrown);
+          if (failure.code() != ErrorCode.INVALID_ARGUMENT
+              && failure.code() != ErrorCode.NO_SPACE) {
+            throw failure;
+          }
+          return false;
+        });
   }
 
   /** Without the mark, only the estimate of the file's space is too high. */
@@ -340,23 +334,19 @@ public final class AsyncEditor {
               inDoubt.incrementAndGet();
               return change
                   .apply(master, id)
-                  .whenComplete(
-                      (done, failure) -> {
-                        if (failure != null && isRefusal(Futures.failureOf(failure))) {
-                          inDoubt.decrementAndGet();
-                        }
-                      });
+                  .whenComplete((done, failure) -> {
+                    if (failure != null && isRefusal(Futures.failureOf(failure))) {
+                      inDoubt.decrementAndGet();
+                    }
+                  });
             })
-        .exceptionallyCompose(
-            thrown -> {
-              LeaseFsException failure = Futures.failureOf(thrown);
-              if (failure.code() == ErrorCode.UNKNOWN_SESSION && inDoubt.get() == 0) {
-                return reopen().thenCompose(done -> request(operation, change));
-              }
-              throw isRefusal(failure) && inDoubt.get() == 0
-                  ? failure
-                  : unknownUnlessFinal(failure);
-            });
+        .exceptionallyCompose(thrown -> {
+          LeaseFsException failure = Futures.failureOf(thrown);
+          if (failure.code() == ErrorCode.UNKNOWN_SESSION && inDoubt.get() == 0) {
+            return reopen().thenCompose(done -> request(operation, change));
+          }
+          throw isRefusal(failure) && inDoubt.get() == 0 ? failure : unknownUnlessFinal(failure);
+        });
   }
 
   /** Whether this attempt of a change has certainly had no effect. */
@@ -391,20 +381,18 @@ public final class AsyncEditor {
   private CompletableFuture<Void> reopen() {
     return router
         .ask("layout of " + path(), master -> master.layout(file, 0, 0))
-        .thenCompose(
-            layout ->
-                Reopening.request(router, new QueueTime(), layout.status().path(), token, file))
-        .thenAccept(
-            again -> {
-              Optional<LeaseFsException> refusal = Reopening.refusal(opening, again);
-              if (refusal.isPresent()) {
-                Futures.ignore(endSession(again, Optional.empty()));
-                throw refusal.get();
-              }
-              opening = again;
-              cache.clear();
-              session.seen(again.session());
-            });
+        .thenCompose(layout ->
+            Reopening.request(router, new QueueTime(), layout.status().path(), token, file))
+        .thenAccept(again -> {
+          Optional<LeaseFsException> refusal = Reopening.refusal(opening, again);
+          if (refusal.isPresent()) {
+            Futures.ignore(endSession(again, Optional.empty()));
+            throw refusal.get();
+          }
+          opening = again;
+          cache.clear();
+          session.seen(again.session());
+        });
   }
 
   /** Closes the file. The last writer waits until the master knows the final length. */
@@ -422,16 +410,15 @@ public final class AsyncEditor {
             // The file is closed, so a failed lookup must not fail the call.
             .thenCompose(status -> awaitSealed(status, startNanos).exceptionally(gone -> null));
     return FileErrors.withPath(path(), closed)
-        .whenComplete(
-            (done, failure) -> {
-              // An interrupted change may have opened the file again since the session ended.
-              if (failure == null && !interrupted) {
-                router.release();
-              } else {
-                router.close();
-              }
-              attempts.close();
-            });
+        .whenComplete((done, failure) -> {
+          // An interrupted change may have opened the file again since the session ended.
+          if (failure == null && !interrupted) {
+            router.release();
+          } else {
+            router.close();
+          }
+          attempts.close();
+        });
   }
 
   private CompletableFuture<FileStatus> endSession(OpenFile open, Optional<Long> writtenMillis) {
@@ -454,16 +441,13 @@ public final class AsyncEditor {
     }
     return router
         .ask("layout of " + path(), master -> master.layout(file, status.chunkCount() - 1, 1))
-        .thenCompose(
-            layout ->
-                layout.chunks().stream()
-                        .allMatch(last -> last.withoutPlaceholder().seal().isPresent())
-                    ? CompletableFuture.completedFuture(null)
-                    : pause(
-                            Math.min(
-                                PAUSES.maxPauseNanos(),
-                                Math.max(PAUSES.firstPauseNanos(), waited / 4)))
-                        .thenCompose(done -> awaitSealed(layout.status(), startNanos)));
+        .thenCompose(layout ->
+            layout.chunks().stream().allMatch(last -> last.withoutPlaceholder().seal().isPresent())
+                ? CompletableFuture.completedFuture(null)
+                : pause(
+                        Math.min(
+                            PAUSES.maxPauseNanos(), Math.max(PAUSES.firstPauseNanos(), waited / 4)))
+                    .thenCompose(done -> awaitSealed(layout.status(), startNanos)));
   }
 
   private CompletableFuture<Void> pause(long nanos) {

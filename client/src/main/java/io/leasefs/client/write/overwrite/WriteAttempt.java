@@ -104,13 +104,12 @@ final class WriteAttempt implements ChunkWrites.Listener {
   /** After a failure, the write may or may not have been applied. */
   CompletableFuture<Outcome> start(ServerAddress primary) {
     mailbox.execute(() -> send(primary, frame));
-    return result.whenComplete(
-        (outcome, failure) -> {
-          window.release(frame.sequence());
-          if (resolving || !(outcome instanceof Applied)) {
-            whenStale.run();
-          }
-        });
+    return result.whenComplete((outcome, failure) -> {
+      window.release(frame.sequence());
+      if (resolving || !(outcome instanceof Applied)) {
+        whenStale.run();
+      }
+    });
   }
 
   private void send(ServerAddress server, Frame next) {
@@ -135,12 +134,11 @@ final class WriteAttempt implements ChunkWrites.Listener {
   }
 
   private void inRound(int round, Runnable task) {
-    mailbox.execute(
-        () -> {
-          if (rounds == round && awaited != null) {
-            task.run();
-          }
-        });
+    mailbox.execute(() -> {
+      if (rounds == round && awaited != null) {
+        task.run();
+      }
+    });
   }
 
   /** The answer is late. The attempt goes on waiting unless the master knows of a reason. */
@@ -184,12 +182,11 @@ final class WriteAttempt implements ChunkWrites.Listener {
 
   @Override
   public void broken(ServerAddress server, boolean reset) {
-    mailbox.execute(
-        () -> {
-          if (server.equals(awaited)) {
-            resolve();
-          }
-        });
+    mailbox.execute(() -> {
+      if (server.equals(awaited)) {
+        resolve();
+      }
+    });
   }
 
   private void handle(FrameAnswer answer) {

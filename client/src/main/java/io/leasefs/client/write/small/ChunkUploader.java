@@ -312,9 +312,8 @@ final class ChunkUploader {
     private CompletableFuture<Void> sync(ChunkApi server) {
       return CompletableFuture.allOf(
           toSync.stream()
-              .map(
-                  chunk ->
-                      server.sync(chunk.spec().handle(), 1, Optional.of(chunk.summary().seal())))
+              .map(chunk ->
+                  server.sync(chunk.spec().handle(), 1, Optional.of(chunk.summary().seal())))
               .toArray(CompletableFuture<?>[]::new));
     }
 

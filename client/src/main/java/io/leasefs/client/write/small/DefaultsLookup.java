@@ -29,21 +29,19 @@ final class DefaultsLookup {
   /** Returns the request with its final settings. */
   CompletableFuture<Create> resolve(Create file) {
     return nearest(file.path().parent())
-        .thenApply(
-            defaults -> {
-              lastFound = !defaults.isEmpty();
-              return file.following(defaults).exactly();
-            });
+        .thenApply(defaults -> {
+          lastFound = !defaults.isEmpty();
+          return file.following(defaults).exactly();
+        });
   }
 
   private CompletableFuture<FileDefaults> nearest(FilePath directory) {
     return router
         .ask("stat " + directory, master -> master.stat(directory))
         .thenApply(FileStatus::fileDefaults)
-        .exceptionallyCompose(
-            failure ->
-                Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND && !directory.isRoot()
-                    ? nearest(directory.parent())
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND && !directory.isRoot()
+                ? nearest(directory.parent())
+                : CompletableFuture.failedFuture(failure));
   }
 }

@@ -104,17 +104,16 @@ public final class SmallFileClient {
     Change creation = settings.isEmpty() ? request : new ChangeGroup(members);
     return new Write(request.path(), Optional.empty(), none -> creation, false)
         .start()
-        .thenCompose(
-            answer ->
-                openFiles.opened(
-                    new OpenFile(
-                        answer.statusOrThrow(),
-                        answer.session(),
-                        answer.openNumber(),
-                        Optional.empty(),
-                        Optional.empty()),
-                    0,
-                    request.exclusive()));
+        .thenCompose(answer ->
+            openFiles.opened(
+                new OpenFile(
+                    answer.statusOrThrow(),
+                    answer.session(),
+                    answer.openNumber(),
+                    Optional.empty(),
+                    Optional.empty()),
+                0,
+                request.exclusive()));
   }
 
   /**
@@ -168,14 +167,13 @@ public final class SmallFileClient {
         };
     return new Write(file.path(), upload, change, endSession)
         .start()
-        .thenApply(
-            answer -> {
-              if (!(answer.outcome() instanceof Succeeded closed)) {
-                return Optional.empty();
-              }
-              appender.closedInBatch();
-              return Optional.of(closed.status());
-            });
+        .thenApply(answer -> {
+          if (!(answer.outcome() instanceof Succeeded closed)) {
+            return Optional.empty();
+          }
+          appender.closedInBatch();
+          return Optional.of(closed.status());
+        });
   }
 
   /**
@@ -190,11 +188,10 @@ public final class SmallFileClient {
     CompletableFuture<FileStatus> closed = new CompletableFuture<>();
     deferred.put(close.file(), closed);
     Futures.ignore(closed.whenComplete((status, failure) -> deferred.remove(close.file())));
-    serial.execute(
-        () -> {
-          Futures.pass(batcher.add(close, false).thenApply(Answer::statusOrThrow), closed);
-          batcher.flushSoon();
-        });
+    serial.execute(() -> {
+      Futures.pass(batcher.add(close, false).thenApply(Answer::statusOrThrow), closed);
+      batcher.flushSoon();
+    });
     return closed;
   }
 
@@ -203,11 +200,10 @@ public final class SmallFileClient {
     if (deferred.isEmpty()) {
       return CompletableFuture.completedFuture(true);
     }
-    serial.execute(
-        () -> {
-          pacer.callerArrived();
-          batcher.flush();
-        });
+    serial.execute(() -> {
+      pacer.callerArrived();
+      batcher.flush();
+    });
     return CompletableFuture.allOf(deferred.values().toArray(new CompletableFuture<?>[0]))
         .handle((done, failure) -> failure == null);
   }
@@ -269,12 +265,11 @@ public final class SmallFileClient {
             ? defaults.resolve(file).thenCompose(write)
             : write
                 .apply(file)
-                .thenCompose(
-                    first ->
-                        first.outcome() instanceof Failed failed
-                                && failed.reason() == ErrorReason.OTHER_FILE_DEFAULTS
-                            ? defaults.resolve(file).thenCompose(write)
-                            : CompletableFuture.completedFuture(first));
+                .thenCompose(first ->
+                    first.outcome() instanceof Failed failed
+                            && failed.reason() == ErrorReason.OTHER_FILE_DEFAULTS
+                        ? defaults.resolve(file).thenCompose(write)
+                        : CompletableFuture.completedFuture(first));
     return FileErrors.withPath(file.path(), answer.thenApply(Answer::statusOrThrow));
   }
 
@@ -302,11 +297,10 @@ public final class SmallFileClient {
   private CompletableFuture<List<FileStatus>> apply(String what, Batch batch, int attempt) {
     return router
         .writeFiles(what, batch)
-        .thenCompose(
-            answer ->
-                mayApplyAgain(answer, attempt)
-                    ? apply(what, batch, attempt + 1)
-                    : CompletableFuture.completedFuture(statuses(answer)));
+        .thenCompose(answer ->
+            mayApplyAgain(answer, attempt)
+                ? apply(what, batch, attempt + 1)
+                : CompletableFuture.completedFuture(statuses(answer)));
   }
 
   private static boolean mayApplyAgain(BatchResult result, int attempts) {
@@ -370,12 +364,11 @@ public final class SmallFileClient {
     }
 
     CompletableFuture<Answer> start() {
-      serial.execute(
-          () -> {
-            pendingWrites++;
-            pacer.callerArrived();
-            attempt();
-          });
+      serial.execute(() -> {
+        pendingWrites++;
+        pacer.callerArrived();
+        attempt();
+      });
       return result;
     }
 

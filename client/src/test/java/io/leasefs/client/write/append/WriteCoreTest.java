@@ -94,15 +94,14 @@ class WriteCoreTest {
 
   private List<String> sendings() {
     return sent.stream()
-        .map(
-            send ->
-                send.target().host()
-                    + " v"
-                    + send.frame().version()
-                    + " #"
-                    + send.frame().sequence()
-                    + " after "
-                    + send.frame().after())
+        .map(send ->
+            send.target().host()
+                + " v"
+                + send.frame().version()
+                + " #"
+                + send.frame().sequence()
+                + " after "
+                + send.frame().after())
         .toList();
   }
 
@@ -556,12 +555,11 @@ class WriteCoreTest {
     assertThat(late)
         .filteredOn(WriteAction.Failed.class::isInstance)
         .singleElement()
-        .satisfies(
-            failed ->
-                assertThat(((WriteAction.Failed<String>) failed).failure())
-                    .hasMessageContaining("1 of 2 servers have room")
-                    .extracting(LeaseFsException::code)
-                    .isEqualTo(ErrorCode.NO_SPACE));
+        .satisfies(failed ->
+            assertThat(((WriteAction.Failed<String>) failed).failure())
+                .hasMessageContaining("1 of 2 servers have room")
+                .extracting(LeaseFsException::code)
+                .isEqualTo(ErrorCode.NO_SPACE));
   }
 
   @Test

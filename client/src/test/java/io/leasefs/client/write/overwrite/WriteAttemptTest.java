@@ -61,11 +61,10 @@ class WriteAttemptTest {
 
   @Test
   void outlastsNewVersionsThatThePrimaryReports() {
-    interruptTwice(
-        () -> {
-          version++;
-          answer(new FrameAnswer.Refused(ErrorCode.STALE_VERSION, "the primary is moving"));
-        });
+    interruptTwice(() -> {
+      version++;
+      answer(new FrameAnswer.Refused(ErrorCode.STALE_VERSION, "the primary is moving"));
+    });
     assertThat(outcome).isCompletedWithValueMatching(WriteAttempt.Outcome::isNotApplied);
   }
 

@@ -301,9 +301,8 @@ class SmallFileClientTest {
       Futures.ignore(
           client
               .create(FILE)
-              .thenAccept(
-                  appender ->
-                      time.after(thinkNanos, () -> closeInTurn(appender, files, thinkNanos))));
+              .thenAccept(appender ->
+                  time.after(thinkNanos, () -> closeInTurn(appender, files, thinkNanos))));
     }
   }
 

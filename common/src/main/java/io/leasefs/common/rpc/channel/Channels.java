@@ -134,13 +134,12 @@ public final class Channels implements AutoCloseable {
 
   private void forgetDisconnected() {
     Map.copyOf(channels)
-        .forEach(
-            (target, connection) -> {
-              if (connection.isDisconnected()) {
-                channels.remove(target);
-                connection.close();
-              }
-            });
+        .forEach((target, connection) -> {
+          if (connection.isDisconnected()) {
+            channels.remove(target);
+            connection.close();
+          }
+        });
   }
 
   @SuppressWarnings("deprecation") // the alternative is a registry shared with the application

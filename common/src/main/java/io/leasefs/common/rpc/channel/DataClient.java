@@ -92,24 +92,23 @@ public final class DataClient {
   /** Returns a streaming call. It waits for a new connection, because it may last long. */
   <Q, R> ClientCall<Q, R> stream(
       RemoteCalls calls, MethodDescriptor<Q, R> method, CallOptions options) {
-    return new DeferredCall<>(
-        call -> {
-          Consumer<@Nullable DataClientConnection> proceed =
-              connection -> {
-                if (connection == null) {
-                  var unused = call.proceed(calls.call(method, options));
-                } else if (!call.proceed(connection.newCall(method, options.getDeadline()))) {
-                  connection.giveBack();
-                }
-              };
-          var idle = pool.takeIdle(calls.callee());
-          var slot = idle != null ? null : pool.reserve(calls.callee(), MAX_CONNECTIONS);
-          if (slot != null) {
-            connect(calls, slot, proceed, call::fail);
-          } else {
-            proceed.accept(idle == null ? null : idle.connection());
-          }
-        });
+    return new DeferredCall<>(call -> {
+      Consumer<@Nullable DataClientConnection> proceed =
+          connection -> {
+            if (connection == null) {
+              var unused = call.proceed(calls.call(method, options));
+            } else if (!call.proceed(connection.newCall(method, options.getDeadline()))) {
+              connection.giveBack();
+            }
+          };
+      var idle = pool.takeIdle(calls.callee());
+      var slot = idle != null ? null : pool.reserve(calls.callee(), MAX_CONNECTIONS);
+      if (slot != null) {
+        connect(calls, slot, proceed, call::fail);
+      } else {
+        proceed.accept(idle == null ? null : idle.connection());
+      }
+    });
   }
 
   void close() {

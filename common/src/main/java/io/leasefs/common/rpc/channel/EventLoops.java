@@ -60,12 +60,11 @@ public final class EventLoops implements AutoCloseable {
     }
     AtomicInteger busy = new AtomicInteger(Iterables.size(group));
     for (Executor loop : group) {
-      loop.execute(
-          () -> {
-            if (busy.decrementAndGet() == 0) {
-              var unused = group.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS);
-            }
-          });
+      loop.execute(() -> {
+        if (busy.decrementAndGet() == 0) {
+          var unused = group.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+        }
+      });
     }
   }
 }

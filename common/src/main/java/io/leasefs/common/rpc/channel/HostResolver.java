@@ -64,12 +64,11 @@ final class HostResolver extends NameResolver {
     if (!resolving) {
       resolving = true;
       requireNonNull(args.getOffloadExecutor())
-          .execute(
-              () -> {
-                ResolutionResult result =
-                    ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
-                args.getSynchronizationContext().execute(() -> publish(result));
-              });
+          .execute(() -> {
+            ResolutionResult result =
+                ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
+            args.getSynchronizationContext().execute(() -> publish(result));
+          });
     }
   }
 

@@ -125,12 +125,11 @@ public final class RemoteCalls {
 
   private static void cancelWith(CompletableFuture<?> result, ClientCall<?, ?> call) {
     var unused =
-        result.whenComplete(
-            (value, failure) -> {
-              if (result.isCancelled()) {
-                call.cancel("the caller gave up", null);
-              }
-            });
+        result.whenComplete((value, failure) -> {
+          if (result.isCancelled()) {
+            call.cancel("the caller gave up", null);
+          }
+        });
   }
 
   private static CallOptions within(long nanos) {

@@ -125,10 +125,8 @@ public final class ActivityCodec {
         toModel(proto.getTotal()),
         proto.getClientsList().stream().map(ActivityCodec::toModel).toList(),
         proto.getUsersList().stream()
-            .map(
-                row ->
-                    new Activity.UserRow(
-                        row.getName(), row.getAccount(), row.getClients(), load(row)))
+            .map(row ->
+                new Activity.UserRow(row.getName(), row.getAccount(), row.getClients(), load(row)))
             .toList(),
         proto.getDirectoriesList().stream()
             .map(row -> new Activity.DirectoryRow(new FilePath(row.getName()), load(row)))
@@ -200,12 +198,11 @@ public final class ActivityCodec {
             .setLocks(toProto(waits.locks()));
     waits
         .chunkServers()
-        .forEach(
-            (server, wait) ->
-                proto.addChunkServers(
-                    ServerWaitProto.newBuilder()
-                        .setAddress(server.toString())
-                        .setWaited(toProto(wait))));
+        .forEach((server, wait) ->
+            proto.addChunkServers(
+                ServerWaitProto.newBuilder()
+                    .setAddress(server.toString())
+                    .setWaited(toProto(wait))));
     return proto.build();
   }
 

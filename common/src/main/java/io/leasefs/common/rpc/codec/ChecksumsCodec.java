@@ -33,12 +33,9 @@ public final class ChecksumsCodec {
   public static Checksums.Request toModel(GetChecksumsRequest from) {
     return new Checksums.Request(
         from.getFilesList().stream()
-            .map(
-                file ->
-                    new Checksums.Seen(
-                        new FileId(file.getId()),
-                        file.getChangedMillis(),
-                        file.getContentVersion()))
+            .map(file ->
+                new Checksums.Seen(
+                    new FileId(file.getId()), file.getChangedMillis(), file.getContentVersion()))
             .toList());
   }
 

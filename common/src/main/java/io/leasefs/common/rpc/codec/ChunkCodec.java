@@ -266,13 +266,12 @@ public final class ChunkCodec {
             .setSealed(value.sealed());
     value
         .data()
-        .ifPresent(
-            run ->
-                end.setData(
-                    DataRunProto.newBuilder()
-                        .setStart(run.start())
-                        .setEnd(run.end())
-                        .setDataBytes(run.dataBytes())));
+        .ifPresent(run ->
+            end.setData(
+                DataRunProto.newBuilder()
+                    .setStart(run.start())
+                    .setEnd(run.end())
+                    .setDataBytes(run.dataBytes())));
     return Envelope.of(ReadHeaderProto.newBuilder().setEnd(end).build());
   }
 
@@ -401,12 +400,11 @@ public final class ChunkCodec {
       ServerId from, Map<ServerId, ServerAddress> listening) {
     IntroductionProto.Builder builder = IntroductionProto.newBuilder().setFrom(from.name());
     new TreeMap<>(listening)
-        .forEach(
-            (server, address) ->
-                builder.addListening(
-                    PeerAddressProto.newBuilder()
-                        .setServer(server.name())
-                        .setAddress(ProtoCodec.toProto(address))));
+        .forEach((server, address) ->
+            builder.addListening(
+                PeerAddressProto.newBuilder()
+                    .setServer(server.name())
+                    .setAddress(ProtoCodec.toProto(address))));
     return Envelope.of(PeerHeaderProto.newBuilder().setIntroduction(builder).build());
   }
 

@@ -183,10 +183,9 @@ public final class ClusterCodec {
     value.page().ifPresent(page -> builder.setPage(ReportPageCodec.toProto(page)));
     value
         .heldInFull()
-        .ifPresent(
-            held ->
-                builder.setHeldInFull(
-                    HeldLeasesProto.newBuilder().addAllLeases(each(held, ClusterCodec::toProto))));
+        .ifPresent(held ->
+            builder.setHeldInFull(
+                HeldLeasesProto.newBuilder().addAllLeases(each(held, ClusterCodec::toProto))));
     return builder.build();
   }
 

@@ -146,13 +146,12 @@ public final class DetailsCodec {
     return value.isEmpty()
         ? List.of()
         : value.names().stream()
-            .map(
-                name ->
-                    XattrProto.newBuilder()
-                        .setName(name)
-                        .setApproved(value.isApproved(name))
-                        .setValue(ByteString.copyFrom(value.get(name).orElseThrow()))
-                        .build())
+            .map(name ->
+                XattrProto.newBuilder()
+                    .setName(name)
+                    .setApproved(value.isApproved(name))
+                    .setValue(ByteString.copyFrom(value.get(name).orElseThrow()))
+                    .build())
             .toList();
   }
 

@@ -118,10 +118,8 @@ public final class DiagnosticsCodec {
 
   public static List<Link> toModel(LinksResponse links) {
     return links.getLinksList().stream()
-        .map(
-            link ->
-                new Link(
-                    toModel(link.getTarget()), STATES.toModel(link.getState()), link.getDetail()))
+        .map(link ->
+            new Link(toModel(link.getTarget()), STATES.toModel(link.getState()), link.getDetail()))
         .toList();
   }
 }

@@ -43,17 +43,16 @@ final class EnvelopeMarshaller<H extends MessageLite>
     }
     byte[] bytes = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    envelope.write(
-        payload -> {
-          try {
-            out.writeMessage(1, envelope.header());
-            if (payloadBytes > 0) {
-              out.writeBytes(2, UnsafeByteOperations.unsafeWrap(payload));
-            }
-          } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-          }
-        });
+    envelope.write(payload -> {
+      try {
+        out.writeMessage(1, envelope.header());
+        if (payloadBytes > 0) {
+          out.writeBytes(2, UnsafeByteOperations.unsafeWrap(payload));
+        }
+      } catch (IOException impossible) {
+        throw new UncheckedIOException(impossible);
+      }
+    });
     return new ByteArrayInputStream(bytes);
   }
 

@@ -31,12 +31,11 @@ public final class ErasureCodec {
 
   public static DirectoryPolicyProto toProto(FilePath directory, Optional<ErasurePolicy> policy) {
     var to = DirectoryPolicyProto.newBuilder().setDirectory(directory.text());
-    policy.ifPresent(
-        value ->
-            to.getPolicyBuilder()
-                .setScheme(toProto(value.scheme()))
-                .setAfterMillis(value.afterMillis())
-                .setMinChunkBytes(value.minChunkBytes()));
+    policy.ifPresent(value ->
+        to.getPolicyBuilder()
+            .setScheme(toProto(value.scheme()))
+            .setAfterMillis(value.afterMillis())
+            .setMinChunkBytes(value.minChunkBytes()));
     return to.build();
   }
 
@@ -57,10 +56,8 @@ public final class ErasureCodec {
 
   public static List<Erasure.DirectoryPolicy> toModel(ErasurePoliciesResponse from) {
     return from.getPoliciesList().stream()
-        .map(
-            one ->
-                new Erasure.DirectoryPolicy(
-                    new FilePath(one.getDirectory()), toModel(one.getPolicy())))
+        .map(one ->
+            new Erasure.DirectoryPolicy(new FilePath(one.getDirectory()), toModel(one.getPolicy())))
         .toList();
   }
 

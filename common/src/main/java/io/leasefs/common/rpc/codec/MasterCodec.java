@@ -100,12 +100,11 @@ public final class MasterCodec {
             .setUsedFiles(value.usedFiles());
     value
         .retained()
-        .ifPresent(
-            retained ->
-                to.getRetainedBuilder()
-                    .setTrashBytes(retained.trashBytes())
-                    .setSnapshotBytes(retained.snapshotBytes())
-                    .setOpenBytes(retained.openBytes()));
+        .ifPresent(retained ->
+            to.getRetainedBuilder()
+                .setTrashBytes(retained.trashBytes())
+                .setSnapshotBytes(retained.snapshotBytes())
+                .setOpenBytes(retained.openBytes()));
     return to.build();
   }
 
@@ -304,12 +303,9 @@ public final class MasterCodec {
     value.featureLevel().ifPresent(level -> builder.setFeatureLevel(level.number()));
     value
         .tolerance()
-        .ifPresent(
-            known ->
-                builder.setTolerance(
-                    ToleranceProto.newBuilder()
-                        .setServers(known.servers())
-                        .setRacks(known.racks())));
+        .ifPresent(known ->
+            builder.setTolerance(
+                ToleranceProto.newBuilder().setServers(known.servers()).setRacks(known.racks())));
     value
         .lastReassignment()
         .ifPresent(event -> builder.setLastReassignment(ProtoCodec.toProto(event)));

@@ -334,12 +334,11 @@ public final class ProtoCodec {
             .setConfiguration(toProto(value.configuration()));
     value
         .peers()
-        .forEach(
-            (server, address) ->
-                builder.addPeers(
-                    PeerAddressProto.newBuilder()
-                        .setServer(server.name())
-                        .setAddress(toProto(address))));
+        .forEach((server, address) ->
+            builder.addPeers(
+                PeerAddressProto.newBuilder()
+                    .setServer(server.name())
+                    .setAddress(toProto(address))));
     return builder.build();
   }
 
@@ -446,9 +445,8 @@ public final class ProtoCodec {
     value.chunk().ifPresent(chunk -> builder.setChunk(chunk.value()));
     value
         .fields()
-        .forEach(
-            (name, text) ->
-                builder.addFields(EventFieldProto.newBuilder().setName(name).setValue(text)));
+        .forEach((name, text) ->
+            builder.addFields(EventFieldProto.newBuilder().setName(name).setValue(text)));
     return builder.build();
   }
 

@@ -34,10 +34,8 @@ public final class RebalanceCodec {
   public static RebalanceReportProto toProto(Rebalance.Report from) {
     RebalanceReportProto.Builder to = RebalanceReportProto.newBuilder();
     from.running()
-        .ifPresent(
-            run ->
-                to.setThresholdPercent(run.thresholdPercent())
-                    .setBytesPerSecond(run.bytesPerSecond()));
+        .ifPresent(run ->
+            to.setThresholdPercent(run.thresholdPercent()).setBytesPerSecond(run.bytesPerSecond()));
     return to.setState(STATES.toProto(from.state()))
         .setDryRun(from.dryRun())
         .setMovedReplicas(from.movedReplicas())

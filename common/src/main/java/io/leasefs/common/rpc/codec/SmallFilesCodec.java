@@ -159,13 +159,12 @@ public final class SmallFilesCodec {
             .setWallMillis(value.wallMillis());
     value
         .created()
-        .ifPresent(
-            inode ->
-                to.getCreatedBuilder()
-                    .setId(inode.id().value())
-                    .setOwner(inode.owner())
-                    .setGroup(inode.group())
-                    .setChangedMillis(inode.changedMillis()));
+        .ifPresent(inode ->
+            to.getCreatedBuilder()
+                .setId(inode.id().value())
+                .setOwner(inode.owner())
+                .setGroup(inode.group())
+                .setChangedMillis(inode.changedMillis()));
     return to.build();
   }
 

@@ -40,16 +40,15 @@ public final class SpaceCodec {
             .setAfter(request.after().value());
     request
         .measured()
-        .forEach(
-            (chunk, measured) ->
-                proto.putMeasured(
-                    chunk.value(),
-                    MeasuredReplicasProto.newBuilder()
-                        .setReplicas(measured.replicas())
-                        .setBytes(measured.bytes())
-                        .setSharedBytes(measured.sharedBytes())
-                        .setSharedWith(measured.sharedWith().value())
-                        .build()));
+        .forEach((chunk, measured) ->
+            proto.putMeasured(
+                chunk.value(),
+                MeasuredReplicasProto.newBuilder()
+                    .setReplicas(measured.replicas())
+                    .setBytes(measured.bytes())
+                    .setSharedBytes(measured.sharedBytes())
+                    .setSharedWith(measured.sharedWith().value())
+                    .build()));
     return proto.build();
   }
 
@@ -57,15 +56,14 @@ public final class SpaceCodec {
     Map<ChunkHandle, Measured> measured = new HashMap<>();
     proto
         .getMeasuredMap()
-        .forEach(
-            (chunk, one) ->
-                measured.put(
-                    new ChunkHandle(chunk),
-                    new Measured(
-                        one.getReplicas(),
-                        one.getBytes(),
-                        one.getSharedBytes(),
-                        new ChunkHandle(one.getSharedWith()))));
+        .forEach((chunk, one) ->
+            measured.put(
+                new ChunkHandle(chunk),
+                new Measured(
+                    one.getReplicas(),
+                    one.getBytes(),
+                    one.getSharedBytes(),
+                    new ChunkHandle(one.getSharedWith()))));
     return new Request(
         new FilePath(proto.getDirectory()), new ChunkHandle(proto.getAfter()), measured);
   }

@@ -141,16 +141,15 @@ public final class DataConnection {
   /** Hands the connection to its loop after the handshake. */
   public void start(Listener started) throws IOException {
     socket.configureBlocking(false);
-    loop.adopt(
-        () -> {
-          listener = started;
-          try {
-            key = loop.register(socket, this);
-          } catch (IOException e) {
-            closeNow(e);
-          }
-          resumeReading();
-        });
+    loop.adopt(() -> {
+      listener = started;
+      try {
+        key = loop.register(socket, this);
+      } catch (IOException e) {
+        closeNow(e);
+      }
+      resumeReading();
+    });
   }
 
   /** Lets a master send packets of up to 16 MiB. What it accepts stays as limited as before. */
@@ -394,19 +393,18 @@ public final class DataConnection {
   }
 
   void tick() {
-    guarded(
-        to -> {
-          // While reading is paused, a peer counts as alive if it accepts what we send.
-          boolean arrived = reader.bytesRead() != bytesAtTick;
-          boolean alive = arrived || (paused.get() && isWritable());
-          bytesAtTick = reader.bytesRead();
-          silentTicks = alive ? 0 : silentTicks + 1;
-          if (silentTicks > SILENT_TICKS) {
-            throw new SocketTimeoutException("keepalive failed: the peer is silent");
-          }
-          pingIfDue(arrived && reader.isWithinPacket());
-          to.onTick();
-        });
+    guarded(to -> {
+      // While reading is paused, a peer counts as alive if it accepts what we send.
+      boolean arrived = reader.bytesRead() != bytesAtTick;
+      boolean alive = arrived || (paused.get() && isWritable());
+      bytesAtTick = reader.bytesRead();
+      silentTicks = alive ? 0 : silentTicks + 1;
+      if (silentTicks > SILENT_TICKS) {
+        throw new SocketTimeoutException("keepalive failed: the peer is silent");
+      }
+      pingIfDue(arrived && reader.isWithinPacket());
+      to.onTick();
+    });
   }
 
   private synchronized void pingIfDue(boolean receiving) {

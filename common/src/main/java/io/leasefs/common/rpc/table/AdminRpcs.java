@@ -347,14 +347,13 @@ public interface AdminRpcs extends AdminApi {
       AdminApi admin, EventsRequest request, long after, long waitNanos) {
     return admin
         .events(after, request.getLimit(), waitNanos)
-        .thenCompose(
-            events -> {
-              List<ClusterEvent> known =
-                  events.stream().filter(event -> knows(request, event.kind())).toList();
-              return known.isEmpty() && !events.isEmpty()
-                  ? skip(admin, request, events.get(events.size() - 1).number(), waitNanos / 8)
-                  : CompletableFuture.completedFuture(known);
-            });
+        .thenCompose(events -> {
+          List<ClusterEvent> known =
+              events.stream().filter(event -> knows(request, event.kind())).toList();
+          return known.isEmpty() && !events.isEmpty()
+              ? skip(admin, request, events.get(events.size() - 1).number(), waitNanos / 8)
+              : CompletableFuture.completedFuture(known);
+        });
   }
 
   /** Continues in large pages, so that a small limit cannot make the recursion deep. */

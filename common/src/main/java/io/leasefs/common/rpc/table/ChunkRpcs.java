@@ -127,12 +127,11 @@ public interface ChunkRpcs extends ChunkApi {
     }
     return chunks
         .events(request.getAfter(), Integer.MAX_VALUE)
-        .thenApply(
-            events ->
-                events.stream()
-                    .filter(event -> AdminRpcs.knows(request, event.kind()))
-                    .limit(Math.max(0, request.getLimit()))
-                    .toList());
+        .thenApply(events ->
+            events.stream()
+                .filter(event -> AdminRpcs.knows(request, event.kind()))
+                .limit(Math.max(0, request.getLimit()))
+                .toList());
   }
 
   @Override

@@ -66,24 +66,21 @@ public final class MethodTable<A> {
       Function<R, T> decode) {
     String name = Methods.name(method);
     accessByMethod.put(method.getFullMethodName(), access);
-    bindings.add(
-        (builder, api, check) ->
-            builder.addMethod(
-                method,
-                ServerCalls.asyncUnaryCall(
-                    (request, observer) -> {
-                      ServerCallStreamObserver<R> reply = (ServerCallStreamObserver<R>) observer;
-                      CompletableFuture<T> result =
-                          UnaryReply.start(
-                              () -> {
-                                check.accept(request);
-                                return serve.apply(api, request);
-                              });
-                      if (cancelsAbandoned) {
-                        reply.setOnCancelHandler(() -> result.cancel(false));
-                      }
-                      UnaryReply.send(reply, name, result, encode);
-                    })));
+    bindings.add((builder, api, check) ->
+        builder.addMethod(
+            method,
+            ServerCalls.asyncUnaryCall((request, observer) -> {
+              ServerCallStreamObserver<R> reply = (ServerCallStreamObserver<R>) observer;
+              CompletableFuture<T> result =
+                  UnaryReply.start(() -> {
+                    check.accept(request);
+                    return serve.apply(api, request);
+                  });
+              if (cancelsAbandoned) {
+                reply.setOnCancelHandler(() -> result.cancel(false));
+              }
+              UnaryReply.send(reply, name, result, encode);
+            })));
     return (calls, request, waitNanos) -> calls.unary(method, request, waitNanos, decode);
   }
 

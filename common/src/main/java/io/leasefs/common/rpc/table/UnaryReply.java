@@ -27,25 +27,24 @@ public final class UnaryReply {
       CompletableFuture<T> result,
       Function<? super T, ? extends R> toProto) {
     var unused =
-        result.whenComplete(
-            (value, failure) -> {
-              if (result.isCancelled() && reply.isCancelled()) {
-                return;
-              }
-              R message;
-              try {
-                if (failure != null) {
-                  reply.onError(StatusMapper.toException(failure, call));
-                  return;
-                }
-                message = toProto.apply(value);
-              } catch (RuntimeException e) {
-                reply.onError(StatusMapper.toException(e, call));
-                return;
-              }
-              reply.onNext(message);
-              reply.onCompleted();
-            });
+        result.whenComplete((value, failure) -> {
+          if (result.isCancelled() && reply.isCancelled()) {
+            return;
+          }
+          R message;
+          try {
+            if (failure != null) {
+              reply.onError(StatusMapper.toException(failure, call));
+              return;
+            }
+            message = toProto.apply(value);
+          } catch (RuntimeException e) {
+            reply.onError(StatusMapper.toException(e, call));
+            return;
+          }
+          reply.onNext(message);
+          reply.onCompleted();
+        });
   }
 
   public static <T> CompletableFuture<T> start(Work<T> work) {

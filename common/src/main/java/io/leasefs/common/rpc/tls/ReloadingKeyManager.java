@@ -55,10 +55,9 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   private Optional<String> problem(KeyMaterial candidate) {
     return candidate
         .problem()
-        .or(
-            () ->
-                TrialHandshake.failure(
-                    new Tls(files, new ReloadingKeyManager(files, candidate)), hosts));
+        .or(() ->
+            TrialHandshake.failure(
+                new Tls(files, new ReloadingKeyManager(files, candidate)), hosts));
   }
 
   Optional<String> reloadProblem() {

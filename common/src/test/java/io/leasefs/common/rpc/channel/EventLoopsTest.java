@@ -18,12 +18,11 @@ class EventLoopsTest {
     EventLoop second = loops.group().next();
 
     Future<String> handedOver =
-        first.submit(
-            () -> {
-              loops.close();
-              second.awaitTermination(500, MILLISECONDS);
-              return CompletableFuture.supplyAsync(() -> "ran", second).get(60, SECONDS);
-            });
+        first.submit(() -> {
+          loops.close();
+          second.awaitTermination(500, MILLISECONDS);
+          return CompletableFuture.supplyAsync(() -> "ran", second).get(60, SECONDS);
+        });
 
     assertThat(handedOver.get(60, SECONDS)).isEqualTo("ran");
     assertThat(loops.group().awaitTermination(60, SECONDS)).isTrue();

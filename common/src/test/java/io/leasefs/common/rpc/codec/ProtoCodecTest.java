@@ -184,10 +184,9 @@ class ProtoCodecTest {
     int headerEnd = bytes.length - frame.payload().remaining();
     for (int length : List.of(1, 2, 5, headerEnd, bytes.length - 1)) {
       if (length < bytes.length && frame.payload().hasRemaining()) {
-        assertThatThrownBy(
-                () ->
-                    marshaller(FrameHeaderProto.getDefaultInstance())
-                        .parse(new ByteArrayInputStream(bytes, 0, length)))
+        assertThatThrownBy(() ->
+                marshaller(FrameHeaderProto.getDefaultInstance())
+                    .parse(new ByteArrayInputStream(bytes, 0, length)))
             .as("cut to %s of %s", length, bytes.length)
             .isInstanceOf(io.grpc.StatusRuntimeException.class)
             .hasMessageContaining("malformed");

@@ -45,11 +45,10 @@ class DataLoopTest {
   /** Submits a job that waits for the disk, and returns its thread. Call it on the loop. */
   private CompletableFuture<Thread> submitBlocking() {
     CompletableFuture<Thread> thread = new CompletableFuture<>();
-    jobs.execute(
-        () -> {
-          thread.complete(Thread.currentThread());
-          disk.join();
-        });
+    jobs.execute(() -> {
+      thread.complete(Thread.currentThread());
+      disk.join();
+    });
     return thread;
   }
 
@@ -77,11 +76,10 @@ class DataLoopTest {
   void aBlockedJobStopsNeitherConnectionsNorOtherJobs() throws Exception {
     try (TestConnection test = new TestConnection(loop)) {
       CompletableFuture<Thread> queuedBehind =
-          onLoop(
-              () -> {
-                jobs.execute(disk::join);
-                return submit();
-              });
+          onLoop(() -> {
+            jobs.execute(disk::join);
+            return submit();
+          });
       assertThat(queuedBehind.get().getName()).isEqualTo("pool");
       test.peerSends(PacketType.MESSAGE);
       assertThat(test.received.take()).isEqualTo(PacketType.MESSAGE);
@@ -97,14 +95,12 @@ class DataLoopTest {
   @Test
   void packetsOfABlockedJobAreStillSent() throws Exception {
     try (TestConnection test = new TestConnection(loop)) {
-      loop.execute(
-          () ->
-              jobs.execute(
-                  () -> {
-                    test.connection.send(PacketType.END, new byte[0]);
-                    test.connection.flush();
-                    disk.join();
-                  }));
+      loop.execute(() ->
+          jobs.execute(() -> {
+            test.connection.send(PacketType.END, new byte[0]);
+            test.connection.flush();
+            disk.join();
+          }));
       assertThat(test.peer.getInputStream().read()).isEqualTo(PacketType.END.code);
     }
   }
@@ -112,14 +108,12 @@ class DataLoopTest {
   @Test
   void aFailedJobDoesNotStopTheNextOne() {
     CompletableFuture<Thread> next =
-        onLoop(
-            () -> {
-              jobs.execute(
-                  () -> {
-                    throw new IllegalStateException("expected by the test");
-                  });
-              return submit();
-            });
+        onLoop(() -> {
+          jobs.execute(() -> {
+            throw new IllegalStateException("expected by the test");
+          });
+          return submit();
+        });
     assertThat(next.join()).isNotNull();
     assertThat(runJob()).isNotNull();
   }
@@ -159,12 +153,11 @@ class DataLoopTest {
   @Test
   void jobsThatAreQueuedAtShutdownRunOnTheirPool() {
     CompletableFuture<Thread> last =
-        onLoop(
-            () -> {
-              CompletableFuture<Thread> job = submit();
-              loop.close();
-              return job;
-            });
+        onLoop(() -> {
+          CompletableFuture<Thread> job = submit();
+          loop.close();
+          return job;
+        });
     assertThat(last.join().getName()).isEqualTo("pool");
   }
 }

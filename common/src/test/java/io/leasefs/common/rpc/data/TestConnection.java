@@ -52,13 +52,12 @@ final class TestConnection implements DataConnection.Listener, AutoCloseable {
   /** Runs ticks with no tick of the loop between them, and returns whether it is still open. */
   boolean survives(int ticks) {
     CompletableFuture<Boolean> open = new CompletableFuture<>();
-    connection.execute(
-        () -> {
-          for (int i = 0; i < ticks; i++) {
-            connection.tick();
-          }
-          open.complete(!closed.isDone());
-        });
+    connection.execute(() -> {
+      for (int i = 0; i < ticks; i++) {
+        connection.tick();
+      }
+      open.complete(!closed.isDone());
+    });
     return open.join();
   }
 

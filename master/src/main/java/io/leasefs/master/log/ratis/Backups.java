@@ -154,12 +154,11 @@ public final class Backups {
             RatisSettings.alone(self, staging),
             new ReplicatedState(),
             (_, cause) -> led.completeExceptionally(cause))) {
-      log.onRole(
-          role -> {
-            if (role.ready()) {
-              led.complete(true);
-            }
-          });
+      log.onRole(role -> {
+        if (role.ready()) {
+          led.complete(true);
+        }
+      });
       led.orTimeout(RESTORE_MINUTES, TimeUnit.MINUTES).join();
       log.append(new MarkRestored()).orTimeout(RESTORE_MINUTES, TimeUnit.MINUTES).join();
     }

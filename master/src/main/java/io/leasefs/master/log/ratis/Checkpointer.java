@@ -142,14 +142,13 @@ final class Checkpointer {
         Thread.ofPlatform()
             .name("checkpoint")
             .daemon()
-            .start(
-                () -> {
-                  try {
-                    write(snapshot, at, written);
-                  } finally {
-                    writerFinished();
-                  }
-                });
+            .start(() -> {
+              try {
+                write(snapshot, at, written);
+              } finally {
+                writerFinished();
+              }
+            });
   }
 
   private synchronized void writerFinished() {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * entries, and none that a vote has overlooked. Heartbeats and pre-votes do not wait. It also keeps
  * the {@link ElectionTimer} informed.
  *
- * <p>This replaces the append queue of Ratis 3.3, which must be disabled. That queue acknowledges
- * a batch without storing it if a batch with the same first index is still being written, even a
+ * <p>This replaces the append queue of Ratis 3.3, which must be disabled. That queue acknowledges a
+ * batch without storing it if a batch with the same first index is still being written, even a
  * shorter one. A leader sends such batches after a timeout.
  */
 final class FollowerRequests extends AbstractInvocationHandler {
@@ -115,9 +115,8 @@ final class FollowerRequests extends AbstractInvocationHandler {
     }
     // Ratis acknowledges repeated entries at once, although they may be only in memory.
     CompletableFuture<?> original = synced;
-    return reply.thenCompose(
-        result ->
-            result.getResult() == AppendResult.SUCCESS ? original.thenApply(_ -> result) : reply);
+    return reply.thenCompose(result ->
+        result.getResult() == AppendResult.SUCCESS ? original.thenApply(_ -> result) : reply);
   }
 
   /** Ratis releases its own lock between checking an append's term and adding its entries. */

@@ -51,17 +51,16 @@ public final class FormerMasters {
     return masters.stream()
         .filter(peer -> own > 0 && peer.isUp() && isBeforeRestore(own, peer.term()))
         .findFirst()
-        .map(
-            peer ->
-                new LeaseFsException(
-                    ErrorCode.LOG_SHORT,
-                    "this master's log is from before a restore, and "
-                        + peer.id()
-                        + " has the restored metadata",
-                    "if that is the latest restore, move this master's directory away, keep it, and add"
-                        + " the master with 'leasefs masters add'; otherwise a clock was wrong: stop "
-                        + peer.id()
-                        + " and start this master again"));
+        .map(peer ->
+            new LeaseFsException(
+                ErrorCode.LOG_SHORT,
+                "this master's log is from before a restore, and "
+                    + peer.id()
+                    + " has the restored metadata",
+                "if that is the latest restore, move this master's directory away, keep it, and add"
+                    + " the master with 'leasefs masters add'; otherwise a clock was wrong: stop "
+                    + peer.id()
+                    + " and start this master again"));
   }
 
   /** The server as the transport should call it. */

@@ -77,18 +77,15 @@ final class LeaderConfirmation {
           peers
               .link(peer)
               .ask(false)
-              .whenComplete(
-                  (status, failure) -> {
-                    boolean counts =
-                        failure == null
-                            && status.phase() == PeerStatus.Phase.VOTING
-                            && !self.isOtherCluster(status);
-                    step(
-                        check ->
-                            check.answered(
-                                peer,
-                                counts ? OptionalLong.of(status.term()) : OptionalLong.empty()));
-                  });
+              .whenComplete((status, failure) -> {
+                boolean counts =
+                    failure == null
+                        && status.phase() == PeerStatus.Phase.VOTING
+                        && !self.isOtherCluster(status);
+                step(check ->
+                    check.answered(
+                        peer, counts ? OptionalLong.of(status.term()) : OptionalLong.empty()));
+              });
     }
   }
 }

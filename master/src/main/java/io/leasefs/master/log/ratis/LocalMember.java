@@ -175,21 +175,19 @@ final class LocalMember {
 
   private static Map<ServerId, ServerAddress> byName(Collection<RaftPeer> peers) {
     Map<ServerId, ServerAddress> addresses = new TreeMap<>();
-    peers.forEach(
-        peer ->
-            addresses.put(
-                new ServerId(peer.getId().toString()), ServerAddress.parse(peer.getAddress())));
+    peers.forEach(peer ->
+        addresses.put(
+            new ServerId(peer.getId().toString()), ServerAddress.parse(peer.getAddress())));
     return addresses;
   }
 
   static List<RaftPeer> raftPeers(Map<ServerId, ServerAddress> addresses) {
     return addresses.entrySet().stream()
-        .map(
-            peer ->
-                RaftPeer.newBuilder()
-                    .setId(peer.getKey().name())
-                    .setAddress(peer.getValue().toString())
-                    .build())
+        .map(peer ->
+            RaftPeer.newBuilder()
+                .setId(peer.getKey().name())
+                .setAddress(peer.getValue().toString())
+                .build())
         .toList();
   }
 }

@@ -127,15 +127,14 @@ final class LogStateMachine extends BaseStateMachine {
   /** Ratis closes itself after an internal error. That must end the process. */
   void failIfStopped() {
     var _ =
-        stoppedOnRequest.thenAccept(
-            requested -> {
-              if (!requested) {
-                fatal.failed(
-                    "the operation log has stopped",
-                    new IllegalStateException(
-                        "this master was removed from its group, or Ratis failed; see the log"));
-              }
-            });
+        stoppedOnRequest.thenAccept(requested -> {
+          if (!requested) {
+            fatal.failed(
+                "the operation log has stopped",
+                new IllegalStateException(
+                    "this master was removed from its group, or Ratis failed; see the log"));
+          }
+        });
   }
 
   CompletableFuture<CheckpointFile> requestCheckpoint() {

@@ -124,18 +124,17 @@ final class Membership {
 
   /** Without a successor, the leader becomes a follower and the others hold an election. */
   private void handOver(@Nullable RaftPeerId successor) {
-    call(
-        () ->
-            self.division
-                .getRaftServer()
-                .transferLeadership(
-                    new TransferLeadershipRequest(
-                        client,
-                        self.division.getId(),
-                        RatisOperationLog.GROUP,
-                        calls.incrementAndGet(),
-                        successor,
-                        TRANSFER_MILLIS)));
+    call(() ->
+        self.division
+            .getRaftServer()
+            .transferLeadership(
+                new TransferLeadershipRequest(
+                    client,
+                    self.division.getId(),
+                    RatisOperationLog.GROUP,
+                    calls.incrementAndGet(),
+                    successor,
+                    TRANSFER_MILLIS)));
   }
 
   /** Gives up the leadership, by a transfer if possible. Writes nothing to disk first. */
@@ -174,17 +173,16 @@ final class Membership {
   private void configure(Set<ServerId> members) {
     Map<ServerId, ServerAddress> next = new TreeMap<>(peers.addresses());
     next.keySet().retainAll(members);
-    call(
-        () ->
-            self.division
-                .getRaftServer()
-                .setConfiguration(
-                    new SetConfigurationRequest(
-                        client,
-                        self.division.getId(),
-                        RatisOperationLog.GROUP,
-                        calls.incrementAndGet(),
-                        LocalMember.raftPeers(next))));
+    call(() ->
+        self.division
+            .getRaftServer()
+            .setConfiguration(
+                new SetConfigurationRequest(
+                    client,
+                    self.division.getId(),
+                    RatisOperationLog.GROUP,
+                    calls.incrementAndGet(),
+                    LocalMember.raftPeers(next))));
     logger.info("masters changed members={}", next);
   }
 

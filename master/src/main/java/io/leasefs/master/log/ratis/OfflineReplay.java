@@ -167,11 +167,10 @@ public final class OfflineReplay {
       for (Operation operation : LogEntryCodec.decode(data)) {
         var _ = state.apply(entry.getIndex(), entry.getTerm(), operation);
         var _ =
-            state.read(
-                view -> {
-                  observer.accept(view);
-                  return view;
-                });
+            state.read(view -> {
+              observer.accept(view);
+              return view;
+            });
       }
     } else {
       state.skip(entry.getIndex());

@@ -57,17 +57,16 @@ final class PeerLink implements AutoCloseable {
   /** The peer's status at some time after this call. */
   CompletableFuture<PeerStatus> ask(boolean withAddresses) {
     CompletableFuture<PeerStatus> reply = new CompletableFuture<>();
-    serial.execute(
-        () -> {
-          if (pending.size() >= MAX_PENDING) {
-            fail("too many unanswered requests");
-          }
-          if (stream == null) {
-            stream = open();
-          }
-          pending.add(new Pending(reply, polledNanos));
-          stream.sendMessage(BoolValue.of(withAddresses));
-        });
+    serial.execute(() -> {
+      if (pending.size() >= MAX_PENDING) {
+        fail("too many unanswered requests");
+      }
+      if (stream == null) {
+        stream = open();
+      }
+      pending.add(new Pending(reply, polledNanos));
+      stream.sendMessage(BoolValue.of(withAddresses));
+    });
     return reply;
   }
 
@@ -81,13 +80,12 @@ final class PeerLink implements AutoCloseable {
    * of reading a clock, so that a pause of this process does not make the peer seem unreachable.
    */
   void expire(Duration interval) {
-    serial.execute(
-        () -> {
-          polledNanos += interval.toNanos();
-          if (!pending.isEmpty() && polledNanos - pending.getFirst().sentNanos > TIMEOUT_NANOS) {
-            fail("no answer");
-          }
-        });
+    serial.execute(() -> {
+      polledNanos += interval.toNanos();
+      if (!pending.isEmpty() && polledNanos - pending.getFirst().sentNanos > TIMEOUT_NANOS) {
+        fail("no answer");
+      }
+    });
   }
 
   private ClientCall<BoolValue, BytesValue> open() {
@@ -104,20 +102,18 @@ final class PeerLink implements AutoCloseable {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            ifCurrent(
-                () -> {
-                  closedByPeer = true;
-                  fail(explain(status));
-                });
+            ifCurrent(() -> {
+              closedByPeer = true;
+              fail(explain(status));
+            });
           }
 
           private void ifCurrent(Runnable task) {
-            serial.execute(
-                () -> {
-                  if (call.equals(stream)) {
-                    task.run();
-                  }
-                });
+            serial.execute(() -> {
+              if (call.equals(stream)) {
+                task.run();
+              }
+            });
           }
         },
         new Metadata());

@@ -98,17 +98,16 @@ final class PeerMonitor implements AutoCloseable {
       var _ =
           peer.link
               .ask(true)
-              .whenComplete(
-                  (status, failure) -> {
-                    if (failure != null) {
-                      lost(peer, String.valueOf(failure.getMessage()));
-                    } else if (self.isOtherCluster(status)) {
-                      lost(peer, id + " belongs to cluster " + status.cluster());
-                    } else {
-                      heard(peer, status);
-                      listener.accept(status);
-                    }
-                  });
+              .whenComplete((status, failure) -> {
+                if (failure != null) {
+                  lost(peer, String.valueOf(failure.getMessage()));
+                } else if (self.isOtherCluster(status)) {
+                  lost(peer, id + " belongs to cluster " + status.cluster());
+                } else {
+                  heard(peer, status);
+                  listener.accept(status);
+                }
+              });
     }
   }
 
@@ -128,15 +127,14 @@ final class PeerMonitor implements AutoCloseable {
       peer.failed = false;
       logger.info("master reachable master={}", status.id());
       // Ratis' own connection may be backing off for minutes, or lead to the peer's old IP address.
-      Thread.startVirtualThread(
-          () ->
-              self.division
-                  .getRaftServer()
-                  .getServerRpc()
-                  .handleException(
-                      RaftPeerId.valueOf(status.id().name()),
-                      new IOException("the peer was unreachable"),
-                      true));
+      Thread.startVirtualThread(() ->
+          self.division
+              .getRaftServer()
+              .getServerRpc()
+              .handleException(
+                  RaftPeerId.valueOf(status.id().name()),
+                  new IOException("the peer was unreachable"),
+                  true));
     }
   }
 
@@ -157,14 +155,12 @@ final class PeerMonitor implements AutoCloseable {
   /** What the wall clocks of the reachable peers show now. */
   Map<ServerId, Long> wallMillis() {
     Map<ServerId, Long> clocks = new TreeMap<>();
-    peers.forEach(
-        (id, peer) -> {
-          if (peer.reachable && peer.status.wallMillis() != 0) {
-            clocks.put(
-                id,
-                peer.status.wallMillis() + (System.nanoTime() - peer.lastContactNanos) / 1_000_000);
-          }
-        });
+    peers.forEach((id, peer) -> {
+      if (peer.reachable && peer.status.wallMillis() != 0) {
+        clocks.put(
+            id, peer.status.wallMillis() + (System.nanoTime() - peer.lastContactNanos) / 1_000_000);
+      }
+    });
     return clocks;
   }
 

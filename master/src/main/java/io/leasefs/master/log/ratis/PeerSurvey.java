@@ -20,12 +20,11 @@ final class PeerSurvey implements AutoCloseable {
   PeerSurvey(RatisSettings settings) {
     settings
         .peers()
-        .forEach(
-            (id, address) -> {
-              if (!id.equals(settings.self())) {
-                links.put(id, new PeerLink(id, address, settings.tls()));
-              }
-            });
+        .forEach((id, address) -> {
+          if (!id.equals(settings.self())) {
+            links.put(id, new PeerLink(id, address, settings.tls()));
+          }
+        });
   }
 
   /** Asks all peers, waits briefly, and returns the latest answer of each that has given one. */
@@ -34,15 +33,14 @@ final class PeerSurvey implements AutoCloseable {
       link.expire(POLL);
       var _ =
           link.ask(true)
-              .whenComplete(
-                  (status, failure) -> {
-                    if (failure == null) {
-                      answers.put(status.id(), status);
-                      failures.remove(link);
-                    } else {
-                      failures.put(link, String.valueOf(failure.getMessage()));
-                    }
-                  });
+              .whenComplete((status, failure) -> {
+                if (failure == null) {
+                  answers.put(status.id(), status);
+                  failures.remove(link);
+                } else {
+                  failures.put(link, String.valueOf(failure.getMessage()));
+                }
+              });
     }
     Thread.sleep(POLL);
     return List.copyOf(answers.values());

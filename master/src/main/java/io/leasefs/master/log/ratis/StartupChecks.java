@@ -38,17 +38,16 @@ final class StartupChecks {
     }
     settings
         .peers()
-        .forEach(
-            (id, address) -> {
-              if (!members.containsKey(id)
-                  && (id.equals(settings.self()) || members.containsKey(settings.self()))) {
-                logger.warn(
-                    "{} is in --peers but not a member; add it with 'leasefs masters add {}={}'",
-                    id,
-                    id,
-                    address);
-              }
-            });
+        .forEach((id, address) -> {
+          if (!members.containsKey(id)
+              && (id.equals(settings.self()) || members.containsKey(settings.self()))) {
+            logger.warn(
+                "{} is in --peers but not a member; add it with 'leasefs masters add {}={}'",
+                id,
+                id,
+                address);
+          }
+        });
   }
 
   /**

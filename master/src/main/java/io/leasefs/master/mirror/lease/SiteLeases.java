@@ -166,14 +166,13 @@ public final class SiteLeases implements ProposalGate {
 
   /** Whether an applied change may have been in the directory, even if it was undone since. */
   public boolean mayHaveChanged(MirrorEntry mirror, Touch touch) {
-    return metadata.read(
-        view ->
-            switch (touch) {
-              case Touch.Limits _ -> false;
-              case Touch.OfFile it -> mayHaveContained(view, mirror, it.file());
-              case Touch.OfPath it ->
-                  it.path().isWithin(mirror.directory()) || view.mirrors().wasChanged(mirror, it);
-            });
+    return metadata.read(view ->
+        switch (touch) {
+          case Touch.Limits _ -> false;
+          case Touch.OfFile it -> mayHaveContained(view, mirror, it.file());
+          case Touch.OfPath it ->
+              it.path().isWithin(mirror.directory()) || view.mirrors().wasChanged(mirror, it);
+        });
   }
 
   public boolean isWritable(MirrorEntry mirror) {

@@ -24,23 +24,21 @@ final class ChunkInvariants {
         "two members at one server");
     chunk
         .pending()
-        .ifPresent(
-            pending -> {
-              require(pending.version() == chunk.lastVersion(), chunk, "pending is not the last");
-              require(pending.version() > active.version(), chunk, "pending below active");
-              require(pending.step() == Step.BEGUN || pending.seed().isPresent(), chunk, "no seed");
-              require(
-                  !chunk.isSealed() || pending.reason() == ReconfigurationReason.REOPEN,
-                  chunk,
-                  "sealed, but changing");
-            });
+        .ifPresent(pending -> {
+          require(pending.version() == chunk.lastVersion(), chunk, "pending is not the last");
+          require(pending.version() > active.version(), chunk, "pending below active");
+          require(pending.step() == Step.BEGUN || pending.seed().isPresent(), chunk, "no seed");
+          require(
+              !chunk.isSealed() || pending.reason() == ReconfigurationReason.REOPEN,
+              chunk,
+              "sealed, but changing");
+        });
     chunk
         .lease()
-        .ifPresent(
-            lease -> {
-              require(lease.version() <= active.version(), chunk, "lease above active");
-              require(!chunk.isSealed() || lease.revoked(), chunk, "sealed, but leased");
-            });
+        .ifPresent(lease -> {
+          require(lease.version() <= active.version(), chunk, "lease above active");
+          require(!chunk.isSealed() || lease.revoked(), chunk, "sealed, but leased");
+        });
     require(
         active.primary().isEmpty() || active.primary().equals(chunk.lease().map(Lease::server)),
         chunk,

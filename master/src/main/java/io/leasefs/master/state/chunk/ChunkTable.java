@@ -523,18 +523,16 @@ public final class ChunkTable {
     packed.capture(snapshot);
     shared.capture(snapshot);
     stripes.capture(snapshot);
-    snapshot.add(
-        sink -> {
-          sink.number(size);
-          sink.number(members);
-          sink.number(countByServer.size());
-          countByServer.forEach(
-              (server, count) -> {
-                sink.text(server.name());
-                sink.number(count);
-                sink.number(bytesAt(server));
-              });
-        });
+    snapshot.add(sink -> {
+      sink.number(size);
+      sink.number(members);
+      sink.number(countByServer.size());
+      countByServer.forEach((server, count) -> {
+        sink.text(server.name());
+        sink.number(count);
+        sink.number(bytesAt(server));
+      });
+    });
   }
 
   /** Fills an empty table. The namespace must have been read. */
@@ -574,12 +572,11 @@ public final class ChunkTable {
   /** Checks each entry, and compares the indexes with rebuilt ones. */
   public void invariant() {
     ChunkTable fresh = new ChunkTable();
-    forEach(
-        entry -> {
-          ChunkInvariants.check(entry);
-          fresh.count(entry, 1);
-          fresh.index(entry, true);
-        });
+    forEach(entry -> {
+      ChunkInvariants.check(entry);
+      fresh.count(entry, 1);
+      fresh.index(entry, true);
+    });
     stripes.forEach(stripe -> ChunkInvariants.check(stripe, this));
     boolean equal =
         fresh.countByServer.equals(countByServer)

@@ -104,11 +104,10 @@ public final class RestoreTable {
   }
 
   public void capture(StateSnapshot snapshot) {
-    snapshot.add(
-        sink -> {
-          sink.flag(awaitsGeneration);
-          sink.number(resumedAt);
-        });
+    snapshot.add(sink -> {
+      sink.flag(awaitsGeneration);
+      sink.number(resumedAt);
+    });
     snapshot.addList(new ArrayList<>(written), StateSink::number);
     snapshot.addList(new ArrayList<>(mixed), StateSink::number);
   }

@@ -54,14 +54,13 @@ public final class StateSnapshot implements AutoCloseable {
   /** Adds a large section, to be encoded later. The list must not change. */
   public <T> void addEach(List<T> items, BiConsumer<StateSink, T> writer) {
     Iterator<T> left = items.iterator();
-    sections.add(
-        to -> {
-          if (!left.hasNext()) {
-            return false;
-          }
-          writer.accept(to, left.next());
-          return true;
-        });
+    sections.add(to -> {
+      if (!left.hasNext()) {
+        return false;
+      }
+      writer.accept(to, left.next());
+      return true;
+    });
   }
 
   /** Like {@link #addEach}, preceded by the number of items. */

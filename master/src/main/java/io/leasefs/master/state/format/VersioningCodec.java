@@ -15,12 +15,11 @@ public final class VersioningCodec {
     sink.flag(versioning.defaultRetention().isPresent());
     versioning
         .defaultRetention()
-        .ifPresent(
-            retention -> {
-              sink.text(retention.mode().name());
-              sink.number(retention.count());
-              sink.text(retention.unit().name());
-            });
+        .ifPresent(retention -> {
+          sink.text(retention.mode().name());
+          sink.number(retention.count());
+          sink.text(retention.unit().name());
+        });
   }
 
   public static Versioning read(StateSource source) {

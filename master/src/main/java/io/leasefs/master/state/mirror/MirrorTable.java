@@ -58,9 +58,8 @@ public final class MirrorTable {
   /** Whether the path is in a standby that may hold a part of a round. */
   public boolean isMidRound(FilePath path) {
     return entries.stream()
-        .anyMatch(
-            one ->
-                one.role().receives() && !one.progress().value().isEmpty() && isWithin(path, one));
+        .anyMatch(one ->
+            one.role().receives() && !one.progress().value().isEmpty() && isWithin(path, one));
   }
 
   /** Whether the caller is in the middle of promoting a standby. */
@@ -176,10 +175,9 @@ public final class MirrorTable {
     return mirror
         .lastRound()
         .map(round -> SnapshotApi.path(mirror.directory(), round.snapshot()))
-        .filter(
-            path ->
-                !(files.find(path) instanceof Inode.Directory root
-                    && namespace.snapshots().isReadOnly(root)))
+        .filter(path ->
+            !(files.find(path) instanceof Inode.Directory root
+                && namespace.snapshots().isReadOnly(root)))
         .isPresent();
   }
 }

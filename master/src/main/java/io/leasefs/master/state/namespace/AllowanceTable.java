@@ -102,17 +102,15 @@ public final class AllowanceTable {
 
   public void write(StateSink sink) {
     sink.number(bySession.values().stream().mapToInt(Map::size).sum());
-    bySession.forEach(
-        (session, entries) ->
-            entries.forEach(
-                (directory, entry) -> {
-                  sink.number(session.value());
-                  sink.text(directory.text());
-                  sink.number(entry.amount.bytes());
-                  sink.number(entry.amount.files());
-                  sink.number(entry.quotas.size());
-                  entry.quotas.forEach(sink::number);
-                }));
+    bySession.forEach((session, entries) ->
+        entries.forEach((directory, entry) -> {
+          sink.number(session.value());
+          sink.text(directory.text());
+          sink.number(entry.amount.bytes());
+          sink.number(entry.amount.files());
+          sink.number(entry.quotas.size());
+          entry.quotas.forEach(sink::number);
+        }));
   }
 
   public void read(StateSource source) {

@@ -184,10 +184,9 @@ public final class BucketVersions {
   /** Visits the tree's directories, but neither its files nor its snapshots. */
   private boolean hasSettingWithin(Inode.Directory top) {
     Traverser<Inode> directories =
-        Traverser.forTree(
-            one ->
-                Iterables.filter(
-                    ((Inode.Directory) one).subdirectories(), below -> !below.holdsSnapshots()));
+        Traverser.forTree(one ->
+            Iterables.filter(
+                ((Inode.Directory) one).subdirectories(), below -> !below.holdsSnapshots()));
     return Iterables.any(directories.depthFirstPreOrder(top), namespace.removals()::isInUse);
   }
 
@@ -396,11 +395,10 @@ public final class BucketVersions {
   /** A tree from the top down, without what is staged in it, and up to one more than a step. */
   private static List<Inode> firstEntries(Inode top) {
     Traverser<Inode> walk =
-        Traverser.forTree(
-            inode ->
-                inode instanceof Inode.Directory directory && !BucketTable.isOutside(inode)
-                    ? directory.children
-                    : List.<Inode>of());
+        Traverser.forTree(inode ->
+            inode instanceof Inode.Directory directory && !BucketTable.isOutside(inode)
+                ? directory.children
+                : List.<Inode>of());
     return ImmutableList.copyOf(Iterables.limit(walk.depthFirstPreOrder(top), Removals.STEP + 1));
   }
 

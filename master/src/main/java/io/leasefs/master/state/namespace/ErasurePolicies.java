@@ -71,13 +71,12 @@ public final class ErasurePolicies {
   /** Leaves out deleted directories. */
   public List<Erasure.DirectoryPolicy> list() {
     List<Erasure.DirectoryPolicy> all = new ArrayList<>();
-    byDirectory.forEach(
-        (id, policy) -> {
-          Inode directory = namespace.known(id);
-          if (namespace.placeOf(directory) == Place.VISIBLE) {
-            all.add(new Erasure.DirectoryPolicy(namespace.pathOf(directory), policy));
-          }
-        });
+    byDirectory.forEach((id, policy) -> {
+      Inode directory = namespace.known(id);
+      if (namespace.placeOf(directory) == Place.VISIBLE) {
+        all.add(new Erasure.DirectoryPolicy(namespace.pathOf(directory), policy));
+      }
+    });
     all.sort(Comparator.comparing(one -> one.directory().text()));
     return all;
   }

@@ -64,15 +64,14 @@ final class FileIndexTable {
   /** Indexes the files of a checkpoint. A snapshot or clone takes its lengths from its source. */
   void build(InodeTable inodes) {
     IdentityHashMap<ChunkList, FileIndex> byList = new IdentityHashMap<>();
-    inodes.forEach(
-        inode -> {
-          if (inode instanceof Inode.File file && isLarge(file)) {
-            FileIndex source = byList.get(file.chunks);
-            FileIndex index = source == null ? count(file) : countCopy(file, source);
-            byList.put(file.chunks, index);
-            byFile.put(file.id, index);
-          }
-        });
+    inodes.forEach(inode -> {
+      if (inode instanceof Inode.File file && isLarge(file)) {
+        FileIndex source = byList.get(file.chunks);
+        FileIndex index = source == null ? count(file) : countCopy(file, source);
+        byList.put(file.chunks, index);
+        byFile.put(file.id, index);
+      }
+    });
   }
 
   private FileIndex count(Inode.File file) {

@@ -182,10 +182,8 @@ public final class FileReads {
               !Namespace.startsHidden(file.name)
                   && namespace.writers().openings(new FileId(file.id)).isEmpty()
                   && chunks.inUse(new FileId(file.id)).stream()
-                      .noneMatch(
-                          chunk ->
-                              chunks.unsealed().contains(chunk)
-                                  || chunks.changing().contains(chunk));
+                      .noneMatch(chunk ->
+                          chunks.unsealed().contains(chunk) || chunks.changing().contains(chunk));
         };
   }
 

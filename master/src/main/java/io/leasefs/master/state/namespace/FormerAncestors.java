@@ -91,10 +91,9 @@ public final class FormerAncestors {
     for (Inode at = directory; at != null && !open.isEmpty(); at = at.parent) {
       InodeAttributes now = at.attributes;
       int search = now.mode() & SEARCH_BY_GROUP_AND_OTHERS;
-      open.removeIf(
-          then ->
-              (search == 0 || admitsNoMore(now, then))
-                  && List.of(then.owner(), owner, "").contains(now.owner()));
+      open.removeIf(then ->
+          (search == 0 || admitsNoMore(now, then))
+              && List.of(then.owner(), owner, "").contains(now.owner()));
     }
     return open.isEmpty();
   }

@@ -28,11 +28,10 @@ final class HistoryCodec {
   }
 
   static void captureAll(SharedSnapshots shared, StateSnapshot snapshot) {
-    snapshot.add(
-        sink -> {
-          sink.number(shared.ids.issued);
-          sink.number(shared.histories.size());
-        });
+    snapshot.add(sink -> {
+      sink.number(shared.ids.issued);
+      sink.number(shared.histories.size());
+    });
     shared.histories.values().forEach(history -> new HistoryCodec(history).capture(snapshot));
   }
 
@@ -47,11 +46,10 @@ final class HistoryCodec {
   }
 
   private void capture(StateSnapshot snapshot) {
-    snapshot.add(
-        sink -> {
-          sink.number(history.id);
-          sink.number(history.directory);
-        });
+    snapshot.add(sink -> {
+      sink.number(history.id);
+      sink.number(history.directory);
+    });
     snapshot.addList(
         new ArrayList<>(history.slots.subList(0, history.slotCount())), this::writeSlot);
     snapshot.addList(new ArrayList<>(history.changes.marked), StateSink::number);
@@ -162,17 +160,15 @@ final class HistoryCodec {
     sink.number(history.ownedByOpen.lengthBytes());
     sink.number(history.ownedByOpen.storedBytes());
     sink.number(history.changes.scans.size());
-    history.changes.scans.forEach(
-        (directory, after) -> {
-          sink.number(directory);
-          sink.bytes(after);
-        });
+    history.changes.scans.forEach((directory, after) -> {
+      sink.number(directory);
+      sink.bytes(after);
+    });
     sink.number(history.unswept.size());
-    history.unswept.forEach(
-        (first, last) -> {
-          sink.number(first);
-          sink.number(last);
-        });
+    history.unswept.forEach((first, last) -> {
+      sink.number(first);
+      sink.number(last);
+    });
     sink.number(history.snapshots.size());
     for (SnapshotView snapshot : history.snapshots.values()) {
       sink.number(snapshot.root.id);

@@ -82,11 +82,10 @@ final class HoldTable {
 
   void write(StateSink sink) {
     sink.number(holders.size());
-    holders.forEach(
-        (file, session) -> {
-          sink.number(file);
-          sink.number(session.value());
-        });
+    holders.forEach((file, session) -> {
+      sink.number(file);
+      sink.number(session.value());
+    });
     sink.number(unlinked.size());
     unlinked.forEach(sink::number);
   }

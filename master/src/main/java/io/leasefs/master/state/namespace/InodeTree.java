@@ -34,11 +34,10 @@ public final class InodeTree {
     this.inodes = inodes;
     this.chunks = chunks;
     this.indexes = new FileIndexTable(chunks);
-    chunks.onUsageChange(
-        (chunk, position, change) -> {
-          indexes.usageChanged(chunk, position, change);
-          fileChanged(position.file(), change);
-        });
+    chunks.onUsageChange((chunk, position, change) -> {
+      indexes.usageChanged(chunk, position, change);
+      fileChanged(position.file(), change);
+    });
     chunks.onReservationChange(this::reservationChanged);
   }
 

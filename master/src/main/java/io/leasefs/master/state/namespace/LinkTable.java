@@ -63,18 +63,17 @@ public final class LinkTable {
   }
 
   void invariant(InodeTable inodes) {
-    byFile.forEach(
-        (file, links) -> {
-          long previous = file;
-          for (Inode link : links) {
-            if (link.id <= previous
-                || inodes.get(link.id) != link
-                || inodes.get(file) != link.named()
-                || link.named().parent != null) {
-              throw new IllegalStateException("file " + file + ": wrong link " + link.id);
-            }
-            previous = link.id;
-          }
-        });
+    byFile.forEach((file, links) -> {
+      long previous = file;
+      for (Inode link : links) {
+        if (link.id <= previous
+            || inodes.get(link.id) != link
+            || inodes.get(file) != link.named()
+            || link.named().parent != null) {
+          throw new IllegalStateException("file " + file + ": wrong link " + link.id);
+        }
+        previous = link.id;
+      }
+    });
   }
 }

@@ -206,10 +206,8 @@ public final class Quotas {
   /** No allowance covers retained bytes, because they depend on what other clients hold open. */
   boolean mayDelegate(Inode.Directory directory) {
     return limitsOf(directory).stream()
-        .allMatch(
-            at ->
-                namespace.has(Feature.ALLOWANCES)
-                    && at.quota.maxRetainedBytes() == Quota.UNLIMITED);
+        .allMatch(at ->
+            namespace.has(Feature.ALLOWANCES) && at.quota.maxRetainedBytes() == Quota.UNLIMITED);
   }
 
   private Allowance allowed(Inode.Directory directory) {
@@ -262,15 +260,14 @@ public final class Quotas {
   /** Checks the bytes that a chunk of a fixed capacity reserves when it is created or reopened. */
   public void checkOpenChunk(Inode fileOrDirectory, long bytes) {
     limitsOf(fileOrDirectory)
-        .forEachEntry(
-            (at, names) ->
-                checkLimit(
-                    at,
-                    "bytes",
-                    at.quota.maxBytes(),
-                    bytes(at),
-                    names * bytes,
-                    ErrorReason.OPEN_CHUNK_QUOTA));
+        .forEachEntry((at, names) ->
+            checkLimit(
+                at,
+                "bytes",
+                at.quota.maxBytes(),
+                bytes(at),
+                names * bytes,
+                ErrorReason.OPEN_CHUNK_QUOTA));
   }
 
   /** Checks moving an inode, which gains {@code extraBytes} in the same step, into a directory. */

@@ -209,11 +209,10 @@ public final class Recoveries {
     int narrowed = new Acl(entries, List.of()).narrow(0);
     int both = (narrowed >> 3) & narrowed & FileMode.ALL;
     return entries.stream()
-        .map(
-            entry ->
-                entry.kind() == Kind.OWNING_GROUP || entry.kind() == Kind.OTHER
-                    ? entry.withPermissions(both)
-                    : entry)
+        .map(entry ->
+            entry.kind() == Kind.OWNING_GROUP || entry.kind() == Kind.OTHER
+                ? entry.withPermissions(both)
+                : entry)
         .toList();
   }
 

@@ -484,9 +484,8 @@ public final class Removals {
   /** Walks everything that is pending deletion, depth first and only as far as it is read. */
   private Iterable<Inode> pendingTrees() {
     Traverser<Inode> walk =
-        Traverser.forTree(
-            inode ->
-                inode instanceof Inode.Directory directory ? directory.children : List.<Inode>of());
+        Traverser.forTree(inode ->
+            inode instanceof Inode.Directory directory ? directory.children : List.<Inode>of());
     return Iterables.concat(
         Iterables.transform(pendingDeletion, top -> walk.depthFirstPreOrder(top)));
   }

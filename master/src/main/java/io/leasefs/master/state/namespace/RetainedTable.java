@@ -339,13 +339,12 @@ final class RetainedTable {
         expected.computeIfAbsent(at, _ -> new long[KINDS])[charge.kind.ordinal()] += charge.bytes;
       }
     }
-    expected.forEach(
-        (directory, totals) -> {
-          long[] stored = Objects.requireNonNullElse(directory.retainedBytes, new long[KINDS]);
-          if (!Arrays.equals(totals, stored)
-              || overLimit.contains(directory) != (excessBytes(directory) > 0)) {
-            throw new IllegalStateException("inode " + directory.id + ": wrong retained bytes");
-          }
-        });
+    expected.forEach((directory, totals) -> {
+      long[] stored = Objects.requireNonNullElse(directory.retainedBytes, new long[KINDS]);
+      if (!Arrays.equals(totals, stored)
+          || overLimit.contains(directory) != (excessBytes(directory) > 0)) {
+        throw new IllegalStateException("inode " + directory.id + ": wrong retained bytes");
+      }
+    });
   }
 }

@@ -163,11 +163,10 @@ public final class SnapshotLocks {
 
   private void writeSchedules(StateSink sink) {
     sink.number(lockingSchedules.size());
-    lockingSchedules.forEach(
-        (directory, millis) -> {
-          sink.number(directory);
-          sink.number(millis);
-        });
+    lockingSchedules.forEach((directory, millis) -> {
+      sink.number(directory);
+      sink.number(millis);
+    });
   }
 
   void read(StateSource source) {

@@ -95,10 +95,9 @@ public final class SnapshotTable {
     if (inode instanceof Inode.Directory top) {
       within(top)
           .findFirst()
-          .ifPresent(
-              holder -> {
-                throw inTheWay(path, paths.apply(holder));
-              });
+          .ifPresent(holder -> {
+            throw inTheWay(path, paths.apply(holder));
+          });
     }
   }
 
@@ -152,10 +151,8 @@ public final class SnapshotTable {
 
   void capture(StateSnapshot snapshot) {
     snapshot.addList(new ArrayList<>(holders.keySet()), StateSink::number);
-    snapshot.add(
-        sink ->
-            ChunkEntryCodec.writeOptional(
-                sink, Optional.ofNullable(staged), copy -> copy.write(sink)));
+    snapshot.add(sink ->
+        ChunkEntryCodec.writeOptional(sink, Optional.ofNullable(staged), copy -> copy.write(sink)));
   }
 
   void read(StateSource source, InodeTable inodes) {

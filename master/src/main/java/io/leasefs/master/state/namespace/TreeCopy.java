@@ -109,11 +109,10 @@ public final class TreeCopy {
     sink.number(lastSource);
     sink.number(lastCopy);
     sink.number(linkedCopies.size());
-    linkedCopies.forEach(
-        (file, copy) -> {
-          sink.number(file);
-          sink.number(copy);
-        });
+    linkedCopies.forEach((file, copy) -> {
+      sink.number(file);
+      sink.number(copy);
+    });
   }
 
   static TreeCopy read(StateSource source, InodeTable inodes) {

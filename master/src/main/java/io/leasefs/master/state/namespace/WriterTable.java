@@ -264,29 +264,26 @@ public final class WriterTable {
 
   void write(StateSink sink, FeatureLevel level) {
     sink.number(openings.size());
-    openings.forEach(
-        (file, list) -> {
-          sink.number(file);
-          sink.number(list.size());
-          for (Opening opening : list) {
-            sink.number(opening.session().value());
-            sink.number(opening.openNumber());
-            sink.number(opening.token());
-            sink.flag(opening.exclusive());
-          }
-        });
+    openings.forEach((file, list) -> {
+      sink.number(file);
+      sink.number(list.size());
+      for (Opening opening : list) {
+        sink.number(opening.session().value());
+        sink.number(opening.openNumber());
+        sink.number(opening.token());
+        sink.flag(opening.exclusive());
+      }
+    });
     sink.number(fenceFloors.size());
-    fenceFloors.forEach(
-        (file, floor) -> {
-          sink.number(file);
-          sink.number(floor);
-        });
+    fenceFloors.forEach((file, floor) -> {
+      sink.number(file);
+      sink.number(floor);
+    });
     sink.number(hidden.size());
-    hidden.forEach(
-        (file, session) -> {
-          sink.number(file);
-          sink.number(session.value());
-        });
+    hidden.forEach((file, session) -> {
+      sink.number(file);
+      sink.number(session.value());
+    });
     sink.number(truncated.size());
     truncated.forEach(sink::number);
     sink.number(finalTimes.size());
@@ -295,13 +292,12 @@ public final class WriterTable {
     expired.forEach(sink::number);
     if (level.has(Feature.PROVISIONAL_TIMES)) {
       sink.number(provisionalTimes.size());
-      provisionalTimes.forEach(
-          (file, time) -> {
-            sink.number(file);
-            sink.number(time.millis());
-            sink.number(time.formerModifiedMillis());
-            sink.number(time.formerChangedMillis());
-          });
+      provisionalTimes.forEach((file, time) -> {
+        sink.number(file);
+        sink.number(time.millis());
+        sink.number(time.formerModifiedMillis());
+        sink.number(time.formerChangedMillis());
+      });
     }
     if (level.has(Feature.TIMES_SET_WHILE_OPEN)) {
       sink.number(timesSetSinceWrite.size());
@@ -351,14 +347,13 @@ public final class WriterTable {
 
   void invariant(InodeTable inodes) {
     NavigableMap<SessionId, NavigableSet<FileId>> expected = new TreeMap<>();
-    openings.forEach(
-        (file, list) -> {
-          require(inodes.get(file) instanceof Inode.File && !list.isEmpty(), "openings of " + file);
-          for (Opening opening : list) {
-            require(!opening.exclusive() || list.size() == 1, "exclusive opening of " + file);
-            expected.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
-          }
-        });
+    openings.forEach((file, list) -> {
+      require(inodes.get(file) instanceof Inode.File && !list.isEmpty(), "openings of " + file);
+      for (Opening opening : list) {
+        require(!opening.exclusive() || list.size() == 1, "exclusive opening of " + file);
+        expected.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
+      }
+    });
     require(expected.equals(openFiles), "open files by session");
     require(openings.keySet().containsAll(provisionalTimes.keySet()), "provisional times");
     require(openings.keySet().containsAll(timesSetSinceWrite), "times set since a write");

@@ -33,12 +33,11 @@ public final class MaintenanceTable {
 
   public void write(StateSink sink) {
     sink.number(windows.size());
-    windows.forEach(
-        (server, window) -> {
-          sink.text(server.name());
-          sink.number(window.startMillis());
-          sink.number(window.durationMillis());
-        });
+    windows.forEach((server, window) -> {
+      sink.text(server.name());
+      sink.number(window.startMillis());
+      sink.number(window.durationMillis());
+    });
   }
 
   public void read(StateSource source) {

@@ -150,11 +150,10 @@ public final class RequestHistory {
       sink.number(client.endedMillis);
       sink.number(client.floor);
       sink.number(client.results.size());
-      client.results.forEach(
-          (sequence, result) -> {
-            sink.number(sequence);
-            ResultCodec.write(sink, result);
-          });
+      client.results.forEach((sequence, result) -> {
+        sink.number(sequence);
+        ResultCodec.write(sink, result);
+      });
     }
   }
 

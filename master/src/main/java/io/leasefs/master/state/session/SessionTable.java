@@ -175,12 +175,11 @@ public final class SessionTable {
           });
     }
     sink.number(disks.size());
-    disks.forEach(
-        (disk, last) -> {
-          sink.text(disk.text());
-          sink.number(last.incarnation);
-          sink.number(last.mark);
-        });
+    disks.forEach((disk, last) -> {
+      sink.text(disk.text());
+      sink.number(last.incarnation);
+      sink.number(last.mark);
+    });
     reservations.write(sink);
     spares.write(sink);
   }
@@ -193,11 +192,10 @@ public final class SessionTable {
   /** Follows {@link #write} from format 11 on. */
   public void writeStops(StateSink sink) {
     sink.number(stops.size());
-    stops.forEach(
-        (server, millis) -> {
-          sink.text(server.name());
-          sink.number(millis);
-        });
+    stops.forEach((server, millis) -> {
+      sink.text(server.name());
+      sink.number(millis);
+    });
   }
 
   private static ServerAddress readAddress(StateSource source) {

@@ -232,10 +232,9 @@ final class CopyRules {
         .within(directory)
         .filter(holder -> holder.parent != directory)
         .findFirst()
-        .ifPresent(
-            holder -> {
-              throw SnapshotTable.inTheWay(target, namespace.pathOf(holder));
-            });
+        .ifPresent(holder -> {
+          throw SnapshotTable.inTheWay(target, namespace.pathOf(holder));
+        });
   }
 
   private Inode checkClone() {

@@ -55,24 +55,23 @@ public final class SnapshotReads {
     NavigableMap<String, SnapshotStatus> page = new TreeMap<>();
     holders
         .filter(holder -> access.mayFind(top, Objects.requireNonNull(holder.parent)))
-        .forEach(
-            holder -> {
-              FilePath holderPath = namespace.pathOf(holder);
-              String prefix = holderPath.text() + "/";
-              if ((prefix.compareTo(after) < 0 && !after.startsWith(prefix))
-                  || (page.size() == limit && prefix.compareTo(page.lastKey()) > 0)) {
-                return;
-              }
-              for (Inode snapshot : holder.children) {
-                String key = prefix + snapshot.nameText();
-                if (key.compareTo(after) > 0) {
-                  page.put(key, status(holderPath.parent(), snapshot));
-                }
-                if (page.size() > limit) {
-                  page.pollLastEntry();
-                }
-              }
-            });
+        .forEach(holder -> {
+          FilePath holderPath = namespace.pathOf(holder);
+          String prefix = holderPath.text() + "/";
+          if ((prefix.compareTo(after) < 0 && !after.startsWith(prefix))
+              || (page.size() == limit && prefix.compareTo(page.lastKey()) > 0)) {
+            return;
+          }
+          for (Inode snapshot : holder.children) {
+            String key = prefix + snapshot.nameText();
+            if (key.compareTo(after) > 0) {
+              page.put(key, status(holderPath.parent(), snapshot));
+            }
+            if (page.size() > limit) {
+              page.pollLastEntry();
+            }
+          }
+        });
     return List.copyOf(page.values());
   }
 
@@ -220,11 +219,10 @@ public final class SnapshotReads {
     return candidates
         .map(chunks::get)
         .filter(chunk -> !chunk.isShareable())
-        .filter(
-            chunk -> {
-              Inode file = namespace.requireFile(chunk.spec().file());
-              return file == top || (file.isListed() && namespace.tree.links.isWithin(file, top));
-            })
+        .filter(chunk -> {
+          Inode file = namespace.requireFile(chunk.spec().file());
+          return file == top || (file.isListed() && namespace.tree.links.isWithin(file, top));
+        })
         .toList();
   }
 

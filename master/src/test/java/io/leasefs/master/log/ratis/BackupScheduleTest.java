@@ -39,12 +39,11 @@ class BackupScheduleTest {
             RatisSettings.alone(SELF, folder),
             new ReplicatedState(),
             (_, cause) -> ready.completeExceptionally(cause));
-    log.onRole(
-        role -> {
-          if (role.ready()) {
-            ready.complete(true);
-          }
-        });
+    log.onRole(role -> {
+      if (role.ready()) {
+        ready.complete(true);
+      }
+    });
     ready.join();
     restart();
   }

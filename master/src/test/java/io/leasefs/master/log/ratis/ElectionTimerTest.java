@@ -20,11 +20,10 @@ class ElectionTimerTest {
   @Test
   void deadLeaderIsReplacedAfterAShortRandomDelay() {
     LongStream delays =
-        LongStream.generate(
-            () -> {
-              timer.restart();
-              return millisUntilDue(false);
-            });
+        LongStream.generate(() -> {
+          timer.restart();
+          return millisUntilDue(false);
+        });
     assertThat(delays.limit(200)).containsOnly(300L, 350L, 400L, 450L, 500L, 550L, 600L);
   }
 

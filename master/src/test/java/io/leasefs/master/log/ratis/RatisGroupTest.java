@@ -188,10 +188,9 @@ class RatisGroupTest {
       Thread.sleep(20);
     }
     assertThat(logs)
-        .anyMatch(
-            log ->
-                log.division().getId().toString().equals("c")
-                    && log.division().getRaftLog().getSnapshotIndex() > 0);
+        .anyMatch(log ->
+            log.division().getId().toString().equals("c")
+                && log.division().getRaftLog().getSnapshotIndex() > 0);
     assertThat(late.<Long>read(StateView::directoryCount)).isEqualTo(made);
     assertThat(late.<Object>read(StateView::sessions)).isEqualTo(first.read(StateView::sessions));
     late.invariant();
@@ -321,12 +320,11 @@ class RatisGroupTest {
     awaitThreeVoters();
     RatisOperationLog leader = lead("a");
     CompletableFuture<Boolean> replaced = new CompletableFuture<>();
-    leader.onRole(
-        role -> {
-          if (!role.leading()) {
-            replaced.complete(true);
-          }
-        });
+    leader.onRole(role -> {
+      if (!role.leading()) {
+        replaced.complete(true);
+      }
+    });
     leader.group().watchWrite(replaced.orTimeout(60, TimeUnit.SECONDS)::join);
     mkdir(2);
     assertThat(leader.role().leading()).isFalse();

@@ -88,12 +88,11 @@ class RestoredLogTest {
             RatisSettings.alone(SELF, folder),
             new ReplicatedState(),
             (_, cause) -> ready.completeExceptionally(cause));
-    log.onRole(
-        role -> {
-          if (role.ready()) {
-            ready.complete(true);
-          }
-        });
+    log.onRole(role -> {
+      if (role.ready()) {
+        ready.complete(true);
+      }
+    });
     ready.join();
     return log;
   }

@@ -113,11 +113,10 @@ final class CallAudit {
   /** The changes, with each group replaced by its members, like the outcomes. */
   private static List<FileBatchProto.Change> members(FileBatchProto batch) {
     return batch.getChangesList().stream()
-        .flatMap(
-            one ->
-                one.getGroup().getMembersCount() > 0
-                    ? one.getGroup().getMembersList().stream()
-                    : Stream.of(one))
+        .flatMap(one ->
+            one.getGroup().getMembersCount() > 0
+                ? one.getGroup().getMembersList().stream()
+                : Stream.of(one))
         .toList();
   }
 

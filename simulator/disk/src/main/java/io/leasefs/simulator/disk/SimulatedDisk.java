@@ -263,12 +263,10 @@ public final class SimulatedDisk implements Disk {
   public synchronized SimulatedDisk fork(long seed) {
     SimulatedDisk other = new SimulatedDisk(seed, Long.MAX_VALUE / 4);
     IdentityHashMap<SimulatedContent, SimulatedContent> copies = new IdentityHashMap<>();
-    files.forEach(
-        (name, content) ->
-            other.files.put(name, copies.computeIfAbsent(content, SimulatedContent::copy)));
-    durableNames.forEach(
-        (name, content) ->
-            other.durableNames.put(name, copies.computeIfAbsent(content, SimulatedContent::copy)));
+    files.forEach((name, content) ->
+        other.files.put(name, copies.computeIfAbsent(content, SimulatedContent::copy)));
+    durableNames.forEach((name, content) ->
+        other.durableNames.put(name, copies.computeIfAbsent(content, SimulatedContent::copy)));
     for (Naming naming : namings) {
       other.namings.add(
           new Naming(

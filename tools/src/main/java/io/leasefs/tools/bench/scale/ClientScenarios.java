@@ -48,12 +48,11 @@ final class ClientScenarios {
     int files = chunks / CHUNKS_PER_FILE;
     SyntheticClient writer = cluster.newClient();
     Timeline.Cost cost =
-        cluster.time.measure(
-            () -> {
-              for (int i = 0; i < files; i++) {
-                cluster.await(writer.write("/" + round + "/" + i, CHUNKS_PER_FILE));
-              }
-            });
+        cluster.time.measure(() -> {
+          for (int i = 0; i < files; i++) {
+            cluster.await(writer.write("/" + round + "/" + i, CHUNKS_PER_FILE));
+          }
+        });
     double idleSeconds = cluster.idle().percentOfCore() / 100 * cost.seconds();
     return 1e6 * (cost.cpuSeconds() - idleSeconds) / (files * CHUNKS_PER_FILE);
   }
@@ -61,13 +60,12 @@ final class ClientScenarios {
   /** Lookups of files with many chunks. */
   static void largeFiles(ScenarioRun run) {
     SimulatedCluster cluster = run.start(1, Scenario.MIN_SERVERS);
-    cluster.load(
-        loader -> {
-          loader.largeFile("/small/0", 1, cluster.servers.list());
-          for (int i = 0; i < LARGE_FILES; i++) {
-            loader.largeFile("/large/" + i, run.count, cluster.servers.list());
-          }
-        });
+    cluster.load(loader -> {
+      loader.largeFile("/small/0", 1, cluster.servers.list());
+      for (int i = 0; i < LARGE_FILES; i++) {
+        loader.largeFile("/large/" + i, run.count, cluster.servers.list());
+      }
+    });
     SyntheticClient client = cluster.newClient();
     FilePath small = new FilePath("/small/0");
     FilePath large = new FilePath("/large/0");
@@ -123,9 +121,8 @@ final class ClientScenarios {
 
   private static void hitRate(ScenarioRun run, String what, int clients, int dataSets) {
     SimulatedCluster cluster = run.start(1, Scenario.MIN_SERVERS);
-    cluster.load(
-        loader ->
-            loader.emptyFiles(dataSets * run.count, i -> cachedPath(i / run.count, i % run.count)));
+    cluster.load(loader ->
+        loader.emptyFiles(dataSets * run.count, i -> cachedPath(i / run.count, i % run.count)));
     List<MetadataCache> caches =
         Stream.generate(() -> cluster.newClient().newCache()).limit(clients).toList();
     for (int next = 0; next < run.count; next += PATHS_PER_DIRECTORY) {

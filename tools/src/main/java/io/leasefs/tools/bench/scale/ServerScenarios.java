@@ -92,12 +92,11 @@ final class ServerScenarios {
   private static Timeline.Cost duringWindow(
       ScenarioRun run, SimulatedCluster cluster, BooleanSupplier finished) {
     long start = cluster.time.nanos();
-    return cluster.time.measure(
-        () -> {
-          do {
-            cluster.sleep(Duration.ofMillis(250));
-          } while (!finished.getAsBoolean() && cluster.time.nanos() - start < run.window.toNanos());
-        });
+    return cluster.time.measure(() -> {
+      do {
+        cluster.sleep(Duration.ofMillis(250));
+      } while (!finished.getAsBoolean() && cluster.time.nanos() - start < run.window.toNanos());
+    });
   }
 
   /** Erasure coding of cold chunks, against a tenth of the servers. */

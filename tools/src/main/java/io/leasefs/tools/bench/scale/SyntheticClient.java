@@ -73,40 +73,34 @@ final class SyntheticClient {
         new MasterApi.CreateFile(
             new FilePath(path), true, 0, 0, Durability.REPLICATED, 0644, firstChunk);
     return change((master, id) -> master.create(id, request, edges.locality()))
-        .thenApply(
-            file -> {
-              file.last().ifPresent(servers::create);
-              return file;
-            });
+        .thenApply(file -> {
+          file.last().ifPresent(servers::create);
+          return file;
+        });
   }
 
   /** Writes a file of full chunks. */
   CompletableFuture<FileStatus> write(String path, int chunks) {
     return open(path)
-        .thenCompose(
-            file -> {
-              keepAlive(file);
-              var last = CompletableFuture.completedFuture(file.last().orElseThrow());
-              for (int i = 1; i < chunks; i++) {
-                last = last.thenCompose(chunk -> addChunk(file, chunk));
-              }
-              return last.thenCompose(
-                  chunk ->
-                      close(
-                          file, Optional.of(new SealedChunk(chunk.handle(), fill(chunk))), false));
-            });
+        .thenCompose(file -> {
+          keepAlive(file);
+          var last = CompletableFuture.completedFuture(file.last().orElseThrow());
+          for (int i = 1; i < chunks; i++) {
+            last = last.thenCompose(chunk -> addChunk(file, chunk));
+          }
+          return last.thenCompose(chunk ->
+              close(file, Optional.of(new SealedChunk(chunk.handle(), fill(chunk))), false));
+        });
   }
 
   private CompletableFuture<ChunkLayout> addChunk(OpenFile file, ChunkLayout last) {
     Optional<ChunkSeal> seal = Optional.of(fill(last));
-    return change(
-            (master, id) ->
-                master.addChunk(id, file.status().id(), last.index(), seal, 0, edges.locality()))
-        .thenApply(
-            added -> {
-              servers.create(added.layout());
-              return added.layout();
-            });
+    return change((master, id) ->
+            master.addChunk(id, file.status().id(), last.index(), seal, 0, edges.locality()))
+        .thenApply(added -> {
+          servers.create(added.layout());
+          return added.layout();
+        });
   }
 
   private ChunkSeal fill(ChunkLayout chunk) {
@@ -123,10 +117,9 @@ final class SyntheticClient {
 
   private CompletableFuture<FileStatus> close(
       OpenFile file, Optional<SealedChunk> sealed, boolean endSession) {
-    return change(
-        (master, id) ->
-            master.close(
-                id, file.status().id(), file.openNumber(), sealed, Optional.empty(), endSession));
+    return change((master, id) ->
+        master.close(
+            id, file.status().id(), file.openNumber(), sealed, Optional.empty(), endSession));
   }
 
   /** The real client's cache, as a mount has it. */

@@ -111,20 +111,19 @@ final class SyntheticCommands {
       participant
           .find(command.chunk())
           .filter(replica -> replica.promised() <= version)
-          .ifPresent(
-              replica -> {
-                participant.change(replica.started(version, firstSerial, seal));
-                participant.tell(
-                    new HeartbeatUpdate.Started(
-                        new Heartbeat.VersionStarted(
-                            command.chunk(),
-                            replica.id(),
-                            version,
-                            server.id(),
-                            firstSerial,
-                            seed.lengthBytes(),
-                            seal)));
-              });
+          .ifPresent(replica -> {
+            participant.change(replica.started(version, firstSerial, seal));
+            participant.tell(
+                new HeartbeatUpdate.Started(
+                    new Heartbeat.VersionStarted(
+                        command.chunk(),
+                        replica.id(),
+                        version,
+                        server.id(),
+                        firstSerial,
+                        seed.lengthBytes(),
+                        seal)));
+          });
     }
   }
 

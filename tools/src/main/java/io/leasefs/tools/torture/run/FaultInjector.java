@@ -205,11 +205,10 @@ final class FaultInjector {
         cluster.masters().stream().map(ServerChild::name).anyMatch(faulty::contains);
     Optional<Kind> next =
         rounds.remaining().stream()
-            .filter(
-                kind ->
-                    kind.isOfFrontend()
-                        ? frontendsOf(kind).stream().allMatch(Frontend::isServing)
-                        : kind.isOfMaster() ? !masterFaulty : !tooMany)
+            .filter(kind ->
+                kind.isOfFrontend()
+                    ? frontendsOf(kind).stream().allMatch(Frontend::isServing)
+                    : kind.isOfMaster() ? !masterFaulty : !tooMany)
             .filter(
                 kind -> kind != Kind.RACK_OUTAGE || healthy.size() == cluster.chunkServers().size())
             .findFirst();

@@ -107,25 +107,24 @@ public record HistoryCheck(
     for (Acknowledged each : acknowledged) {
       byChunk.computeIfAbsent(each.chunk(), chunk -> new ArrayList<>()).add(each);
     }
-    byChunk.forEach(
-        (chunk, records) -> {
-          records.sort(Comparator.comparingLong(Acknowledged::atNanos));
-          OrderCertificate order = new OrderCertificate();
-          List<String> wrong = new ArrayList<>();
-          for (Acknowledged each : records) {
-            order
-                .acknowledged(
-                    new RecordName(each.client(), each.number()),
-                    each.version(),
-                    each.serial(),
-                    each.offset(),
-                    RecordWriters.RECORD_BYTES,
-                    each.submittedNanos(),
-                    each.atNanos())
-                .ifPresent(wrong::add);
-          }
-          tell(wrong, "answers of chunk " + chunk + " contradict one another", failures);
-        });
+    byChunk.forEach((chunk, records) -> {
+      records.sort(Comparator.comparingLong(Acknowledged::atNanos));
+      OrderCertificate order = new OrderCertificate();
+      List<String> wrong = new ArrayList<>();
+      for (Acknowledged each : records) {
+        order
+            .acknowledged(
+                new RecordName(each.client(), each.number()),
+                each.version(),
+                each.serial(),
+                each.offset(),
+                RecordWriters.RECORD_BYTES,
+                each.submittedNanos(),
+                each.atNanos())
+            .ifPresent(wrong::add);
+      }
+      tell(wrong, "answers of chunk " + chunk + " contradict one another", failures);
+    });
   }
 
   /** Reports one failure with a few of its examples, if there are any. */

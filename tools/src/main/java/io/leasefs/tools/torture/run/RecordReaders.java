@@ -73,9 +73,8 @@ final class RecordReaders {
   Stream<String> withoutReadSince(long from) {
     return Stream.of(ReaderKind.values())
         .filter(kind -> newestCall.getOrDefault(kind, from) - from <= 0)
-        .map(
-            kind ->
-                "the reader \"" + kind + "\" of " + seen.file() + lastError.getOrDefault(kind, ""));
+        .map(kind ->
+            "the reader \"" + kind + "\" of " + seen.file() + lastError.getOrDefault(kind, ""));
   }
 
   /** Returns what they have seen so far. */

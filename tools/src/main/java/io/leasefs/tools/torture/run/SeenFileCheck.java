@@ -145,10 +145,8 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
       Map<RecordName, Long> unanswered = new HashMap<>();
       story.unanswered().stream()
           .filter(each -> each.file().equals(file))
-          .forEach(
-              each ->
-                  unanswered.put(
-                      new RecordName(each.client(), each.number()), each.submittedNanos()));
+          .forEach(each ->
+              unanswered.put(new RecordName(each.client(), each.number()), each.submittedNanos()));
       // Only reads show whether and where unanswered records were written.
       Map<RecordName, Long> places = new HashMap<>();
       for (List<Found> all : List.of(seenInOrder, List.copyOf(found.values()))) {
@@ -156,10 +154,8 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
             .filter(each -> unanswered.containsKey(name(each)))
             .forEach(each -> places.put(name(each), each.offset()));
       }
-      unanswered.forEach(
-          (name, submitted) ->
-              appends.add(
-                  append(name, places.getOrDefault(name, -1L), submitted, FileHistory.NEVER)));
+      unanswered.forEach((name, submitted) ->
+          appends.add(append(name, places.getOrDefault(name, -1L), submitted, FileHistory.NEVER)));
       return appends;
     }
 
@@ -192,9 +188,8 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
 
     private long stale() {
       TreeMap<Long, Long> known = new TreeMap<>();
-      acknowledged.forEach(
-          each ->
-              known.merge(each.atNanos(), each.offset() + RecordWriters.RECORD_BYTES, Math::max));
+      acknowledged.forEach(each ->
+          known.merge(each.atNanos(), each.offset() + RecordWriters.RECORD_BYTES, Math::max));
       seen.looks().forEach(look -> known.merge(look.answeredNanos(), look.end(), Math::max));
       long highest = 0;
       for (Map.Entry<Long, Long> each : known.entrySet()) {
@@ -203,11 +198,10 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
       }
       return seen.looks().stream()
           .filter(look -> look.kind().mode() == ReadMode.DEFAULT)
-          .filter(
-              look -> {
-                Map.Entry<Long, Long> before = known.lowerEntry(look.calledNanos());
-                return before != null && before.getValue() > look.end();
-              })
+          .filter(look -> {
+            Map.Entry<Long, Long> before = known.lowerEntry(look.calledNanos());
+            return before != null && before.getValue() > look.end();
+          })
           .count();
     }
   }

@@ -58,13 +58,11 @@ record WrongClocks(Map<String, Long> driftPpm, Map<String, Long> wallSeconds) {
   /** Returns each server's start-up flags. */
   Map<String, List<String>> flags() {
     Map<String, List<String>> flags = new HashMap<>();
-    driftPpm.forEach(
-        (server, drift) ->
-            flags.put(
-                server,
-                List.of(
-                    "--fault-drift=" + drift,
-                    "--fault-wall=" + wallSeconds.getOrDefault(server, 0L))));
+    driftPpm.forEach((server, drift) ->
+        flags.put(
+            server,
+            List.of(
+                "--fault-drift=" + drift, "--fault-wall=" + wallSeconds.getOrDefault(server, 0L))));
     return flags;
   }
 

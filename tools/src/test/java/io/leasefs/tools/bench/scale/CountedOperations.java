@@ -141,11 +141,10 @@ public final class CountedOperations {
         _ ->
             client
                 .openCacheSession()
-                .thenCompose(
-                    session ->
-                        renew(session)
-                            .thenCompose(
-                                _ -> client.ask(master -> master.closeCacheSession(session)))));
+                .thenCompose(session ->
+                    renew(session)
+                        .thenCompose(
+                            _ -> client.ask(master -> master.closeCacheSession(session)))));
     countLater("lock", i -> lock("new-" + i));
     // Without a renewal, the leader would soon log how much time each lock has left.
     cluster.awaitAll(
@@ -184,10 +183,8 @@ public final class CountedOperations {
   private void countLater(String name, int periods, IntFunction<CompletableFuture<?>> operation) {
     List<CompletableFuture<?>> replies = new ArrayList<>();
     IntStream.range(0, REPEATS)
-        .forEach(
-            i ->
-                cluster.time.after(
-                    i * 500_000_000L / REPEATS, () -> replies.add(operation.apply(i))));
+        .forEach(i ->
+            cluster.time.after(i * 500_000_000L / REPEATS, () -> replies.add(operation.apply(i))));
     Map<String, Double> counts =
         meter.count(() -> IntStream.range(0, periods).forEach(_ -> passTime()));
     assertThat(replies)
@@ -229,13 +226,11 @@ public final class CountedOperations {
   private CompletableFuture<Long> lock(String name) {
     return client
         .ask(master -> master.openLockSession("test", Duration.ofMinutes(1).toNanos(), false))
-        .thenCompose(
-            session -> {
-              lockSessions.add(session);
-              var request =
-                  new LockApi.LockRequest(new LockApi.ClaimId(session, 1), name, "", false);
-              return client.ask(master -> master.acquireLock(request, 0));
-            });
+        .thenCompose(session -> {
+          lockSessions.add(session);
+          var request = new LockApi.LockRequest(new LockApi.ClaimId(session, 1), name, "", false);
+          return client.ask(master -> master.acquireLock(request, 0));
+        });
   }
 
   private CompletableFuture<FileStatus> addReplica(String path) {

@@ -68,19 +68,16 @@ class WorkPerOperationTest {
 
   private static List<String> growth(Map<String, Map<String, Double>> large) {
     List<String> found = new ArrayList<>();
-    large.forEach(
-        (operation, counts) ->
-            counts.forEach(
-                (what, count) -> {
-                  double before = small.get(operation).getOrDefault(what, 0.0);
-                  double limit =
-                      what.equals(CountedOperations.BYTES) ? 1.5 * before + 1000 : 3 * before + 100;
-                  if (count > limit) {
-                    found.add(
-                        String.format(
-                            "%s: %s grows from %.0f to %.0f", operation, what, before, count));
-                  }
-                }));
+    large.forEach((operation, counts) ->
+        counts.forEach((what, count) -> {
+          double before = small.get(operation).getOrDefault(what, 0.0);
+          double limit =
+              what.equals(CountedOperations.BYTES) ? 1.5 * before + 1000 : 3 * before + 100;
+          if (count > limit) {
+            found.add(
+                String.format("%s: %s grows from %.0f to %.0f", operation, what, before, count));
+          }
+        }));
     return found;
   }
 }
