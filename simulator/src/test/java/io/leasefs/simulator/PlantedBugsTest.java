@@ -11,6 +11,7 @@ import io.leasefs.simulator.Trial.Mode;
 import io.leasefs.simulator.Trial.Seed;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -155,7 +156,7 @@ class PlantedBugsTest {
     trials.addAll(
         bug.seeds(
             FIRST_SEED, mode -> Integer.getInteger("planted.seeds", TURNS * mode.seedsPerTurn)));
-    return trials;
+    return Collections.unmodifiableList(trials);
   }
 
   private static Result find(PlantedBug bug, List<Trial> trials, ClassLoader classes) {

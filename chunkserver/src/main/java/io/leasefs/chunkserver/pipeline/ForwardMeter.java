@@ -6,6 +6,7 @@ import io.leasefs.common.api.PeerRate;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +92,6 @@ final class ForwardMeter {
       peer.pending.removeIf(sent -> now - sent.nanos > MAX_AGE_NANOS);
     });
     peers.values().removeIf(peer -> peer.pending.isEmpty());
-    return rates;
+    return Collections.unmodifiableList(rates);
   }
 }

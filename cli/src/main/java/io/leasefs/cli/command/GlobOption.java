@@ -8,6 +8,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -86,7 +87,7 @@ public final class GlobOption {
           children.add(entry);
         }
       }
-      return children;
+      return Collections.unmodifiableList(children);
     } catch (LeaseFsException e) {
       if (e.code() == ErrorCode.NOT_FOUND || e.code() == ErrorCode.NOT_A_DIRECTORY) {
         return List.of();

@@ -9,6 +9,7 @@ import io.leasefs.common.api.DiagnosticsApi.Mount;
 import io.leasefs.common.api.DiagnosticsApi.Target;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -176,7 +177,7 @@ final class HostRules {
                       Quantities.human(mount.totalBytes())),
               "free or add space; see 'leasefs df'"));
     }
-    return findings;
+    return Collections.unmodifiableList(findings);
   }
 
   private static Optional<Finding> type(String name, Mount mount) {

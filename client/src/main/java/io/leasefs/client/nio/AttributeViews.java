@@ -14,6 +14,7 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.nio.file.attribute.UserPrincipal;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -97,7 +98,7 @@ final class AttributeViews {
             "unknown attribute '" + selector.view() + ":" + name + "'");
       }
     }
-    return selected;
+    return Collections.unmodifiableMap(selected);
   }
 
   private static Map<String, Object> values(String view, PosixFileAttributes from) {

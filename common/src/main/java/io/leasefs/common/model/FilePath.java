@@ -149,7 +149,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
   /** The components from the root down; empty for the root. */
   public List<String> names() {
     if (isRoot()) {
-      return List.of();
+      return new ArrayList<>();
     }
     List<String> names = new ArrayList<>();
     int from = 1;

@@ -3,6 +3,7 @@ package io.leasefs.master.cluster;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -71,7 +72,7 @@ public record ClockVote(List<Reading> readings, int awaited) {
         .forEach(reading ->
             problems.add(
                 wrong(reading, reference, majority.isPresent() ? "most servers" : leader)));
-    return problems;
+    return Collections.unmodifiableList(problems);
   }
 
   private static Problem wrong(Reading reading, long reference, String whose) {

@@ -10,6 +10,7 @@ import io.leasefs.master.state.format.VarintBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -96,7 +97,7 @@ public final class ReplicaMap {
         changed(inventory, reports.get(i));
       }
     }
-    return previous;
+    return Collections.unmodifiableList(previous);
   }
 
   private Optional<ReplicaReport> replace(

@@ -11,6 +11,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -397,7 +398,7 @@ public final class LeaseTable {
         givenBack(id, lease.name());
       }
     }
-    return never;
+    return Collections.unmodifiableList(never);
   }
 
   /** The session's unrevoked leases, ordered by chunk. */

@@ -6,6 +6,7 @@ import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.LockUpdate;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -113,7 +114,7 @@ final class LockExpiry {
     }
     if (excusedNanos > 0) {
       nextDeadline = now + terms.heartbeatNanos() / 2;
-      return updates;
+      return Collections.unmodifiableList(updates);
     }
     for (int i = 0; i < MAX_RECORDS_AT_ONCE && records.hasDue(now); i++) {
       SessionId id = records.removeFirst();
@@ -124,7 +125,7 @@ final class LockExpiry {
       records.set(id, nextRecord(id, timing));
     }
     nextDeadline = Math.min(records.next(), leases.nextEnd().orElse(Long.MAX_VALUE));
-    return updates;
+    return Collections.unmodifiableList(updates);
   }
 
   long nextDeadline() {

@@ -10,6 +10,7 @@ import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -137,6 +138,6 @@ final class ServerProblems {
                   .formatted(withRoom, needed),
               "leasefs df"));
     }
-    return problems;
+    return Collections.unmodifiableList(problems);
   }
 }

@@ -15,6 +15,7 @@ import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -120,7 +121,7 @@ public final class StripeReads {
         other.learners().forEach(learner -> servers.add(learner.member().server()));
       }
     }
-    return servers;
+    return Collections.unmodifiableSet(servers);
   }
 
   /** Empty unless the chunk is coded and enough other members are on reachable servers. */

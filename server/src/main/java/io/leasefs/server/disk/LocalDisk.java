@@ -153,7 +153,7 @@ public final class LocalDisk implements Disk {
       throw named("list", path, e);
     }
     Collections.sort(names);
-    return names;
+    return Collections.unmodifiableList(names);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -54,7 +55,7 @@ public final class StatisticsService implements StatisticsApi, ListenerExtension
       for (Path directory : directories) {
         ids.add(MountTable.fileSystemId(directory));
       }
-      return ids;
+      return Collections.unmodifiableSet(ids);
     } catch (IOException | UnsupportedOperationException notLinux) {
       return Set.of();
     }

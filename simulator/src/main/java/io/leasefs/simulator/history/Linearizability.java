@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -292,7 +293,7 @@ public final class Linearizability {
         next.add(append);
       }
     }
-    return next;
+    return Collections.unmodifiableList(next);
   }
 
   private boolean possible(int append, int event, BitSet done, BitSet free) {

@@ -18,6 +18,7 @@ import io.leasefs.simulator.world.ChunkNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -83,7 +84,7 @@ final class DiskScan {
         found.add(examine(node, packed.report(), packed));
       }
     }
-    return found;
+    return Collections.unmodifiableList(found);
   }
 
   /** The store runs no background task. */

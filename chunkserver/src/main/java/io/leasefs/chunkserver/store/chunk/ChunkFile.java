@@ -31,6 +31,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
@@ -499,7 +500,7 @@ public final class ChunkFile {
   List<Mutation> readBack(long fromSerial, long maxBytes) throws IOException {
     List<Mutation> records = new ArrayList<>();
     if (fromSerial <= base) {
-      return records;
+      return List.of();
     }
     long bytes = 0;
     for (long serial = fromSerial; serial <= lastSerial && bytes < maxBytes; serial++) {
@@ -519,7 +520,7 @@ public final class ChunkFile {
       records.add(mutation);
       bytes += 128 + mutation.payloadBytes();
     }
-    return records;
+    return Collections.unmodifiableList(records);
   }
 
   /**

@@ -4,6 +4,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Zeros;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -78,6 +79,6 @@ public final class SendRate {
     for (int at = part.position(); at < part.limit(); at += size) {
       frames.add(part.slice(at, Math.min(size, part.limit() - at)));
     }
-    return frames;
+    return Collections.unmodifiableList(frames);
   }
 }

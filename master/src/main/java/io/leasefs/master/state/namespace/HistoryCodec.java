@@ -4,6 +4,7 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -140,7 +141,7 @@ final class HistoryCodec {
       names.forEach(name -> name.to = from + duration);
       history.lastEnd = Math.max(history.lastEnd, from + duration);
     }
-    return names;
+    return Collections.unmodifiableList(names);
   }
 
   /** As in a running master, versions share a name with each other and with the live link. */
