@@ -10,6 +10,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -65,18 +66,24 @@ final class Observer {
     names.addAll(listed.keySet());
     Map<String, Long> stats = new TreeMap<>();
     Map<String, Content> contents = new TreeMap<>();
-    long openChunkBytes = 0;
+    Map<String, FileLayout> layouts = new TreeMap<>();
     for (String name : names) {
       Optional<FileStatus> status = client.find(path(name));
       if (status.isPresent()) {
         stats.put(name, completeLength(status.get()));
         contents.put(name, read(client, status.get()));
-        openChunkBytes +=
-            status.get().chunkCount() == 0 || isSealed(name) ? 0 : status.get().chunkBytes();
+        if (status.get().chunkCount() > 0) {
+          layouts.put(path(name), client.layout(path(name)));
+        }
       }
     }
     QuotaUsage all = client.quota(root);
     QuotaUsage sub = client.quota(path(Tree.SUBDIRECTORY));
+    long openChunkBytes =
+        layouts.entrySet().stream()
+            .filter(file -> !stayedSealed(file.getValue(), client.layout(file.getKey())))
+            .mapToLong(file -> file.getValue().status().chunkBytes())
+            .sum();
     List<Totals> totals =
         List.of(
             totals("", all.usedBytes(), all.usedFiles() - 1, openChunkBytes),
@@ -174,7 +181,20 @@ final class Observer {
   }
 
   boolean isSealed(String name) {
-    return client.layout(path(name)).chunks().stream().allMatch(chunk -> chunk.seal().isPresent());
+    return isSealed(client.layout(path(name)));
+  }
+
+  private static boolean isSealed(FileLayout file) {
+    return file.chunks().stream().allMatch(chunk -> chunk.seal().isPresent());
+  }
+
+  /** A reopening that had to wait for servers can still happen after its writer has given up. */
+  private static boolean stayedSealed(FileLayout before, FileLayout after) {
+    return isSealed(before) && isSealed(after) && versions(before).equals(versions(after));
+  }
+
+  private static List<?> versions(FileLayout file) {
+    return file.storedChunks().stream().map(chunk -> chunk.configuration().version()).toList();
   }
 
   private Totals totals(String prefix, long quotaBytes, long quotaFiles, long openChunkBytes) {
