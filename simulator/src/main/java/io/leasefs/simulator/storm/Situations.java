@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -165,9 +166,14 @@ final class Situations {
     if (damagedFirst) {
       damage.flipBit(members.getLast(), target.dataFile());
     }
+    // The master may replace the replica that refused before the writer reports the refusal.
+    AtomicBoolean mayRefuse = new AtomicBoolean();
     driver
-        .failureOf("a copy on write", writers.overwrite(random.nextBoolean() ? clone : target.file))
-        .filter(why -> why.code() != ErrorCode.NO_SPACE || !hasCopyOn(unable, before))
+        .failureOf(
+            "a copy on write",
+            writers.overwrite(random.nextBoolean() ? clone : target.file),
+            () -> mayRefuse.set(mayRefuse.get() || hasCopyOn(unable, before)))
+        .filter(why -> why.code() != ErrorCode.NO_SPACE || !mayRefuse.get())
         .ifPresent(
             why -> driver.fail(Aftermath.NAME, "a copy on write fails: " + why.getMessage()));
     unable.forEach(world.disks()::restoreCapacity);

@@ -100,7 +100,18 @@ public final class Driver {
 
   /** Waits for a call that may fail, but must end. */
   public Optional<LeaseFsException> failureOf(String what, CompletableFuture<?> call) {
-    pass(CALL_LIMIT_NANOS, call::isDone);
+    return failureOf(what, call, () -> {});
+  }
+
+  /** Also runs {@code look} after each step, to observe a state that may not last. */
+  public Optional<LeaseFsException> failureOf(
+      String what, CompletableFuture<?> call, Runnable look) {
+    pass(
+        CALL_LIMIT_NANOS,
+        () -> {
+          look.run();
+          return call.isDone();
+        });
     require(RECOVERY, call.isDone(), what + " does not end");
     return call.isCompletedExceptionally()
         ? Optional.of(Futures.failureOf(call.exceptionNow()))

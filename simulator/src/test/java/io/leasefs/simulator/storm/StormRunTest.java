@@ -81,6 +81,11 @@ class StormRunTest {
   }
 
   @Test
+  void refusalByAFullDiskCountsAlthoughItsReplicaIsReplaced() {
+    assertThat(StormRun.run(2001049006).violation()).isEmpty();
+  }
+
+  @Test
   void theseSeedsHaveEveryFault() {
     assertThat(outcomes.stream().flatMap(run -> run.struck().stream()).map(Fault::valueOf))
         .contains(Fault.values());
