@@ -9,6 +9,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.rules.Checks.FetchObserver;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import java.util.HashMap;
@@ -34,6 +35,17 @@ final class TrafficRules implements RoundRules.Observer {
 
   private record Attempt(MirrorProcess process, int number) {}
 
+  private interface PartObserver {
+    void accept(Attempt attempt, ChunkHandle chunk, Range<Long> range);
+  }
+
+  /** What the source has sent of one chunk, and what of that has reached each attempt. */
+  private record Reads(RangeSet<Long> sent, Map<Attempt, RangeSet<Long>> delivered) {
+    RangeSet<Long> deliveredTo(Attempt attempt) {
+      return delivered.computeIfAbsent(attempt, _ -> TreeRangeSet.create());
+    }
+  }
+
   private final EventLoop loop;
   private final RoundRules rounds;
   private final Losses losses;
@@ -41,8 +53,8 @@ final class TrafficRules implements RoundRules.Observer {
   /** For each chunk of the source, all chunks of the standby's files that contain its bytes. */
   private final SetMultimap<ChunkHandle, ChunkHandle> copies = HashMultimap.create();
 
-  /** What each attempt has read of each chunk since the last round. */
-  private final Map<ChunkHandle, Map<Attempt, RangeSet<Long>>> read = new HashMap<>();
+  /** The reads since the last round. */
+  private final Map<ChunkHandle, Reads> read = new HashMap<>();
 
   /** A chunk can change once the snapshot of an abandoned round is deleted. */
   private final Map<ChunkHandle, ChunkSeal> seals = new HashMap<>();
@@ -60,14 +72,20 @@ final class TrafficRules implements RoundRules.Observer {
   void watch(MirroredDirectory side, List<MirrorProcess> processes) {
     side.world()
         .checks()
-        .observeFetches((host, chunk, offset, bytes) -> {
-          for (MirrorProcess process : processes) {
-            if (process.host == host && side.equals(rounds.epoch().source) && bytes > 0) {
-              var attempt = new Attempt(process, process.attempts());
-              sent(attempt, chunk, Range.closedOpen(offset, offset + bytes));
-            }
-          }
-        });
+        .observeFetches(
+            observer(side, processes, this::sent), observer(side, processes, this::delivered));
+  }
+
+  private FetchObserver observer(
+      MirroredDirectory side, List<MirrorProcess> processes, PartObserver then) {
+    return (host, chunk, offset, bytes) -> {
+      for (MirrorProcess process : processes) {
+        if (process.host == host && side.equals(rounds.epoch().source) && bytes > 0) {
+          var attempt = new Attempt(process, process.attempts());
+          then.accept(attempt, chunk, Range.closedOpen(offset, offset + bytes));
+        }
+      }
+    };
   }
 
   /** Call it at the end of the run. */
@@ -139,20 +157,25 @@ final class TrafficRules implements RoundRules.Observer {
     long bytes = range.upperEndpoint() - range.lowerEndpoint();
     long repeated = bytes;
     if (!standbyHas(chunk)) {
-      Map<Attempt, RangeSet<Long>> attempts = read.computeIfAbsent(chunk, _ -> new HashMap<>());
-      RangeSet<Long> own = attempts.computeIfAbsent(attempt, _ -> TreeRangeSet.create());
-      RangeSet<Long> any = TreeRangeSet.create();
-      attempts.values().forEach(any::addAll);
-      repeated = overlap(own, range);
-      newBytes += bytes - overlap(any, range);
-      var _ = loop.exempts(Exemption.MIRROR_IN_FLIGHT, overlap(any, range) > repeated);
-      own.add(range);
+      Reads reads =
+          read.computeIfAbsent(chunk, _ -> new Reads(TreeRangeSet.create(), new HashMap<>()));
+      long sentBefore = overlap(reads.sent(), range);
+      repeated = overlap(reads.deliveredTo(attempt), range);
+      newBytes += bytes - sentBefore;
+      var _ = loop.exempts(Exemption.MIRROR_IN_FLIGHT, sentBefore > repeated);
+      reads.sent().add(range);
     }
     if (repeated > 0) {
       repeatedBytes += repeated;
       loop.note(
           "MIRROR REPEATS %d bytes of chunk %s, which %s"
               .formatted(repeated, chunk, standbyHas(chunk) ? "the standby has" : "it has read"));
+    }
+  }
+
+  private void delivered(Attempt attempt, ChunkHandle chunk, Range<Long> range) {
+    if (read.get(chunk) instanceof Reads reads) {
+      reads.deliveredTo(attempt).add(range);
     }
   }
 

@@ -23,6 +23,9 @@ public interface MessageObserver {
   /** Called when a part of a read or copy is sent to a host. */
   void fetched(Host by, ChunkHandle chunk, long offset, int bytes);
 
+  /** Called when a part of a read reaches its reader. The network may lose one that was sent. */
+  void delivered(Host to, ChunkHandle chunk, long offset, int bytes);
+
   /** Called when a chunkserver sends a heartbeat. */
   void sent(Heartbeat.Request request);
 

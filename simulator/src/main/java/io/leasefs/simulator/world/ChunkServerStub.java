@@ -258,6 +258,9 @@ final class ChunkServerStub implements ChunkApi {
           return new ReadPart(part.offset(), garble(payload).orElse(part.checksums()), payload);
         },
         ReadPart::payload,
+        part ->
+            watch.delivered(
+                from.host(), request.chunk(), part.offset(), part.payload().remaining()),
         parts);
   }
 
@@ -301,6 +304,7 @@ final class ChunkServerStub implements ChunkApi {
           return new CopyPart(part.image(), part.offset(), checksums, payload);
         },
         CopyPart::payload,
+        _ -> {},
         parts);
   }
 
@@ -320,6 +324,7 @@ final class ChunkServerStub implements ChunkApi {
       BiFunction<ChunkApi, Sink<P>, CompletableFuture<T>> asks,
       UnaryOperator<P> received,
       Function<P, ByteBuffer> payload,
+      Consumer<P> delivered,
       Sink<P> parts) {
     CompletableFuture<T> result = new CompletableFuture<>();
     SimulatedNetwork.Stream<String> stream =
@@ -344,6 +349,7 @@ final class ChunkServerStub implements ChunkApi {
                                   received,
                                   payload,
                                   part -> {
+                                    delivered.accept(part);
                                     parts.accept(part);
                                     pull(line, parts, result);
                                   }))

@@ -57,6 +57,11 @@ class MirrorRunTest {
   }
 
   @Test
+  void partThatTheNetworkHasLostMayBeSentAgain() {
+    assertThat(MirrorRun.run(2001000212).violation()).isEmpty();
+  }
+
+  @Test
   void sameSeedIsTheSameRunUpToItsEventLimit() {
     Outcome traced = MirrorRun.run(1, _ -> {}, Integer.MAX_VALUE, 20_000);
 
