@@ -174,7 +174,8 @@ final class TrafficRules implements RoundRules.Observer {
   }
 
   private void delivered(Attempt attempt, ChunkHandle chunk, Range<Long> range) {
-    if (read.get(chunk) instanceof Reads reads) {
+    Reads reads = read.get(chunk);
+    if (reads != null) {
       reads.deliveredTo(attempt).add(range);
     }
   }
