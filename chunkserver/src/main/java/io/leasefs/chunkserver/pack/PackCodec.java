@@ -98,7 +98,8 @@ final class PackCodec {
         && entry.stateBytes() >= Integer.BYTES
         && length >= 0
         && length <= ChunkSpec.MAX_CAPACITY
-        && length + entry.stateBytes() + ENTRY_BYTES <= Integer.MAX_VALUE;
+        && length + entry.stateBytes() + ENTRY_BYTES + trailerBytes(entry.summary())
+            <= Integer.MAX_VALUE;
   }
 
   private static PackEntry readEntry(ByteBuffer from, int flags, int pack, int slot) {
