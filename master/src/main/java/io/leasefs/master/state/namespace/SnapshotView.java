@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,7 +96,10 @@ final class SnapshotView {
   }
 
   private InodeVersion.OfDirectory directory(long origin) {
-    return (InodeVersion.OfDirectory) Objects.requireNonNull(history.version(origin, ordinal));
+    if (history.version(origin, ordinal) instanceof InodeVersion.OfDirectory directory) {
+      return directory;
+    }
+    throw new IllegalStateException("snapshot " + root.id + " has no directory " + origin);
   }
 
   private void showEntries(Inode.Directory directory, InodeVersion.OfDirectory version) {
