@@ -8,9 +8,9 @@ import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RaftLinks;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,7 +25,7 @@ class FaultInjectorTest {
   void serverThatDoesNotComeUpAgainEndsTheHarmAndNotTheRun(@TempDir Path folder) throws Exception {
     MiniConfig config =
         MiniConfig.in(folder, 1, List.of(), List.of()).withJvmFlags("-XX:TieredStopAtLevel=1");
-    List<String> story = new ArrayList<>();
+    List<String> story = new CopyOnWriteArrayList<>();
     try (RaftLinks links = new RaftLinks();
         MiniCluster cluster = MiniCluster.start(config)) {
       Files.writeString(folder.resolve("master/VERSION"), "rubbish");

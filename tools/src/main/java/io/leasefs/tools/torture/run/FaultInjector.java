@@ -9,7 +9,6 @@ import io.leasefs.testkit.RaftLinks;
 import io.leasefs.testkit.ServerChild;
 import io.leasefs.tools.torture.Frontend;
 import io.leasefs.tools.torture.Rounds;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -17,11 +16,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -112,12 +109,7 @@ final class FaultInjector {
   private static final long MILLION = 1_000_000;
   private static final long MAX_HANG_NANOS = 25_000 * MILLION;
   private static final long SLOW_START_NANOS = 5_000 * MILLION;
-
-  private record Healing(List<String> servers, Runnable act) {
-    Healing(String server, Runnable act) {
-      this(List.of(server), act);
-    }
-  }
+  private static final long POLL_NANOS = 20 * MILLION;
 
   private final MiniCluster cluster;
   private final RaftLinks links;
@@ -126,17 +118,14 @@ final class FaultInjector {
   private final LeaseTerms terms;
   private final Random random;
   private final Consumer<String> story;
-  private final TreeMap<Long, Healing> healings = new TreeMap<>();
-  private final Set<String> faulty = new TreeSet<>();
+  private final Healings healings;
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
-  private final List<Death> deaths = new ArrayList<>();
-  private final List<String> unhealed = new ArrayList<>();
+  private final List<Death> deaths = new CopyOnWriteArrayList<>();
   private List<Kind> kinds;
   private Rounds<Kind> rounds;
   private int healAttempts = 1;
-  private volatile OptionalLong healingSince = OptionalLong.empty();
 
-  /** {@code story} receives a line for each fault. */
+  /** {@code story} receives a line for each fault, from any thread. */
   FaultInjector(
       MiniCluster cluster,
       RaftLinks links,
@@ -155,6 +144,7 @@ final class FaultInjector {
     this.random = new Random(seed);
     this.rounds = new Rounds<>(this.kinds, random);
     this.story = story;
+    this.healings = new Healings(story);
     this.kinds.forEach(kind -> counts.put(kind, 0));
   }
 
@@ -163,26 +153,30 @@ final class FaultInjector {
    * restart. Then reverts all faults that it can.
    */
   void run(long endNanos) throws InterruptedException {
+    try {
+      injectUntil(endNanos);
+      healings.finish();
+    } finally {
+      healings.cancel();
+    }
+  }
+
+  /** No fault begins while another is being reverted, such as during a restart. */
+  private void injectUntil(long endNanos) throws InterruptedException {
     long nextFault = kinds.isEmpty() ? endNanos : System.nanoTime();
-    while (unhealed.isEmpty()) {
+    while (true) {
       long now = System.nanoTime();
       long untilNanos =
           rounds.hasEveryItemRun() ? endNanos : endNanos + MAX_EXTENSION_TTLS * terms.ttlNanos();
-      if (!healings.isEmpty() && healings.firstKey() - now <= 0) {
-        heal();
-      } else if (now - untilNanos >= 0) {
-        break;
-      } else if (nextFault - now <= 0) {
+      boolean due = nextFault - now <= 0 && !healings.hasRunFor(0);
+      if (now - untilNanos >= 0 || !unhealed().isEmpty()) {
+        return;
+      } else if (due) {
         injectNext(now);
         nextFault = now + drawn(terms.ttlNanos() / 10, terms.ttlNanos());
       } else {
-        long wake = Math.min(nextFault, untilNanos);
-        wake = healings.isEmpty() ? wake : Math.min(wake, healings.firstKey());
-        TimeUnit.NANOSECONDS.sleep(wake - now);
+        TimeUnit.NANOSECONDS.sleep(POLL_NANOS);
       }
-    }
-    while (!healings.isEmpty()) {
-      heal();
     }
   }
 
@@ -199,10 +193,10 @@ final class FaultInjector {
 
   private void injectNext(long now) {
     List<ServerChild> healthy =
-        cluster.chunkServers().stream().filter(c -> !faulty.contains(c.name())).toList();
+        cluster.chunkServers().stream().filter(c -> !healings.isFaulty(c.name())).toList();
     boolean tooMany = cluster.chunkServers().size() - healthy.size() >= AT_ONCE;
     boolean masterFaulty =
-        cluster.masters().stream().map(ServerChild::name).anyMatch(faulty::contains);
+        cluster.masters().stream().map(ServerChild::name).anyMatch(healings::isFaulty);
     Optional<Kind> next =
         rounds.remaining().stream()
             .filter(kind ->
@@ -227,24 +221,24 @@ final class FaultInjector {
     switch (kind) {
       case KILL -> {
         kill(victim);
-        healings.put(now + lasts, new Healing(name, () -> cluster.restart(victim)));
+        healings.schedule(now + lasts, List.of(name), () -> cluster.restart(victim));
         recordFault(kind, name, "");
       }
       case MASTER_KILL -> {
         kill(victim);
         long soon = drawn(0, terms.ttlNanos());
-        healings.put(now + soon, new Healing(name, cluster::startMaster));
+        healings.schedule(now + soon, List.of(name), cluster::startMaster);
         recordFault(kind, name, "");
       }
       case FREEZE, MASTER_FREEZE -> {
         victim.freeze();
         long frozenNanos = ofMaster ? drawn(0, terms.ttlNanos()) : lasts;
-        healings.put(now + frozenNanos, new Healing(name, victim::thaw));
+        healings.schedule(now + frozenNanos, List.of(name), victim::thaw);
         recordFault(kind, name, " for " + frozenNanos / MILLION + " ms");
       }
       case MASTER_CUT -> {
         links.isolate(victim);
-        healings.put(now + lasts, new Healing(name, () -> links.reconnect(victim)));
+        healings.schedule(now + lasts, List.of(name), () -> links.reconnect(victim));
         recordFault(kind, name, " for " + lasts / MILLION + " ms");
       }
       case CUT -> {
@@ -283,8 +277,7 @@ final class FaultInjector {
     List<ServerChild> rack =
         SMALL_RACK.stream().map(name -> cluster.chunkServer(name).orElseThrow()).toList();
     rack.forEach(this::kill);
-    faulty.addAll(SMALL_RACK);
-    healings.put(restartAtNanos, new Healing(SMALL_RACK, () -> cluster.restartChunkServers(rack)));
+    healings.schedule(restartAtNanos, SMALL_RACK, () -> cluster.restartChunkServers(rack));
     recordFault(Kind.RACK_OUTAGE, SMALL_RACK.getFirst(), " and " + SMALL_RACK.getLast());
   }
 
@@ -299,12 +292,12 @@ final class FaultInjector {
     String name = victim.name();
     if (kind == Kind.MOUNT_KILL || kind == Kind.S3_KILL) {
       victim.kill();
-      healings.put(now + drawn(0, terms.ttlNanos()), new Healing(name, victim::restart));
+      healings.schedule(now + drawn(0, terms.ttlNanos()), List.of(name), victim::restart);
       recordFault(kind, name, "");
     } else {
       long lasts = drawn(0, (kind.isOfMount() ? 4 : 2) * terms.grantorValidityNanos());
       victim.freeze();
-      healings.put(now + lasts, new Healing(name, victim::thaw));
+      healings.schedule(now + lasts, List.of(name), victim::thaw);
       recordFault(kind, name, " for " + lasts / MILLION + " ms");
     }
   }
@@ -315,11 +308,10 @@ final class FaultInjector {
    */
   private void inject(
       Kind kind, String name, List<String> arguments, long healAtNanos, String details) {
-    faulty.add(name);
-    healings.put(healAtNanos, new Healing(name, () -> healFaults(name)));
     if (sendCommand(name, kind.text(), arguments)) {
       recordFault(kind, name, details);
     }
+    healings.schedule(healAtNanos, List.of(name), () -> healFaults(name));
   }
 
   /** Prefers the leader, whose faults matter most. */
@@ -332,7 +324,6 @@ final class FaultInjector {
   }
 
   private void recordFault(Kind kind, String server, String more) {
-    faulty.add(server);
     counts.merge(kind, 1, Integer::sum);
     var _ = rounds.done(kind);
     story.accept(kind.text() + " " + server + more);
@@ -354,26 +345,11 @@ final class FaultInjector {
     return parties.get(random.nextInt(parties.size()));
   }
 
-  private void heal() {
-    Healing healing = healings.pollFirstEntry().getValue();
-    healingSince = OptionalLong.of(System.nanoTime());
-    try {
-      healing.act().run();
-    } catch (LeaseFsException | UncheckedIOException e) {
-      String line =
-          String.join(" or ", healing.servers()) + " did not come up again: " + e.getMessage();
-      unhealed.add(line);
-      story.accept(line);
-    }
-    healingSince = OptionalLong.empty();
-    faulty.removeAll(healing.servers());
-  }
-
   /**
    * Whether a process has been starting for so long that it probably lacks CPU time. Any thread.
    */
   boolean hasSlowStart() {
-    return healingSince.stream().anyMatch(since -> System.nanoTime() - since > SLOW_START_NANOS)
+    return healings.hasRunFor(SLOW_START_NANOS)
         || Stream.concat(mounts.stream(), gateways.stream())
             .anyMatch(one -> one.startingNanos() > SLOW_START_NANOS);
   }
@@ -412,7 +388,7 @@ final class FaultInjector {
 
   /** Returns a line for each server that failed to restart. */
   List<String> unhealed() {
-    return List.copyOf(unhealed);
+    return healings.failures();
   }
 
   List<Death> deaths() {
