@@ -197,9 +197,7 @@ public final class LeaderState {
     servers =
         new ServerView(
             registry, replicas, leaseTable, slowServers, pauses, metadata, clock, settings.terms());
-    expiry =
-        new ExpiryClock(
-            settings.self(), environment.clock(), servers, environment.log()::peerWallMillis);
+    expiry = new ExpiryClock(settings.self(), environment.clock(), servers, environment.log());
     Outbox outbox = new Outbox(settings.terms().heartbeatNanos() / 2);
     ChunkUpdates chunkUpdates = new ChunkUpdates();
     WriteStreams writeStreams = new WriteStreams();

@@ -66,6 +66,11 @@ public interface OperationLog extends AutoCloseable {
     return Map.of();
   }
 
+  /** Like {@link #peerWallMillis}, with the unreachable masters as they were last heard. */
+  default Map<ServerId, Long> lastPeerWallMillis() {
+    return peerWallMillis();
+  }
+
   /** Ordinal of the last applied entry. */
   long lastApplied();
 

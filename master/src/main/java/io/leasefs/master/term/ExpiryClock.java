@@ -6,14 +6,13 @@ import io.leasefs.master.cluster.ClockVote;
 import io.leasefs.master.cluster.ClockVote.Reading;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
+import io.leasefs.master.log.OperationLog;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 
 /**
  * The time by which things are deleted for their age, which no single clock can advance. Control
@@ -28,36 +27,32 @@ public final class ExpiryClock {
   private final ServerId self;
   private final MasterClock clock;
   private final ServerView servers;
-  private final Supplier<Map<ServerId, Long>> peerWallMillis;
+  private final OperationLog log;
   private List<Reading> masters = List.of();
   private int cursor;
   private Optional<Long> offset = Optional.empty();
   private Optional<Long> majorityOffset = Optional.empty();
   private long comparedNanos;
 
-  public ExpiryClock(
-      ServerId self,
-      MasterClock clock,
-      ServerView servers,
-      Supplier<Map<ServerId, Long>> peerWallMillis) {
+  public ExpiryClock(ServerId self, MasterClock clock, ServerView servers, OperationLog log) {
     this.self = self;
     this.clock = clock;
     this.servers = servers;
-    this.peerWallMillis = peerWallMillis;
+    this.log = log;
   }
 
   /** Compares the clocks. Called once a second. */
   public void tick(long now) {
     long own = clock.hostOffset(now);
     List<Reading> readings = new ArrayList<>(List.of(new Reading(self, own)));
-    peerWallMillis
-        .get()
+    log.peerWallMillis()
         .forEach((master, millis) -> readings.add(new Reading(master, millis - now / 1_000_000)));
     if (masters.isEmpty()) {
-      // Any of the masters may have led until now.
-      readings.stream()
-          .filter(master -> own - master.offsetMillis() > ClockVote.TOLERANCE_MILLIS)
-          .forEach(master -> clock.remember(master.offsetMillis(), now));
+      // Any of the masters may have led until now, and the one that did is usually down.
+      log.lastPeerWallMillis().values().stream()
+          .map(millis -> millis - now / 1_000_000)
+          .filter(other -> own - other > ClockVote.TOLERANCE_MILLIS)
+          .forEach(other -> clock.remember(other, now));
     }
     masters = readings;
     ClockVote result = vote(refreshSample());

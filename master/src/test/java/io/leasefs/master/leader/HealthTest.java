@@ -119,6 +119,21 @@ class HealthTest {
   }
 
   @Test
+  void deadLeaderWhoseClockWasBehindShortensNoRetention() {
+    trashAFile();
+    skip(5 * HOUR);
+    // If that master has dated the entry, only three hours have passed.
+    world.log.unreachableClockErrors.put(new ServerId("m2"), -2 * HOUR / World.MILLIS);
+    world.log.lead();
+    world.pass(5 * SECOND);
+    skip(2 * HOUR);
+    assertThat(status().trashEntries()).isOne();
+    assertThat(problems()).isEmpty();
+    skip(HOUR);
+    assertThat(status().trashEntries()).isZero();
+  }
+
+  @Test
   void failingScheduleIsAWarningUntilItWorks() {
     scheduleSnapshots(120_000);
     world.heapNearlyFull = true;

@@ -3,6 +3,7 @@ package io.leasefs.master.leader;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
 import io.leasefs.common.api.Copies;
@@ -373,6 +374,14 @@ final class World {
   final class FakeLog implements OperationLog {
     /** Whether a master of an earlier release is in the group. */
     boolean hasOlderMember;
+
+    /** The error of each unreachable master's clock. */
+    final Map<ServerId, Long> unreachableClockErrors = new TreeMap<>();
+
+    @Override
+    public Map<ServerId, Long> lastPeerWallMillis() {
+      return Maps.transformValues(unreachableClockErrors, error -> trueWallMillis() + error);
+    }
 
     @Override
     public Map<ServerId, Optional<Release>> peerReleases() {

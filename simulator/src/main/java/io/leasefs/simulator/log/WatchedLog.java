@@ -15,16 +15,19 @@ public final class WatchedLog implements OperationLog {
   private final Consumer<Operation> proposals;
   private final RoleListener roles;
   private final Supplier<Map<ServerId, Long>> peerClocks;
+  private final Supplier<Map<ServerId, Long>> lastPeerClocks;
 
   public WatchedLog(
       OperationLog log,
       Consumer<Operation> proposals,
       RoleListener roles,
-      Supplier<Map<ServerId, Long>> peerClocks) {
+      Supplier<Map<ServerId, Long>> peerClocks,
+      Supplier<Map<ServerId, Long>> lastPeerClocks) {
     this.log = log;
     this.proposals = proposals;
     this.roles = roles;
     this.peerClocks = peerClocks;
+    this.lastPeerClocks = lastPeerClocks;
   }
 
   @Override
@@ -59,6 +62,11 @@ public final class WatchedLog implements OperationLog {
   @Override
   public Map<ServerId, Long> peerWallMillis() {
     return peerClocks.get();
+  }
+
+  @Override
+  public Map<ServerId, Long> lastPeerWallMillis() {
+    return lastPeerClocks.get();
   }
 
   @Override

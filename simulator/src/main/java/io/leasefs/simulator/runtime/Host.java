@@ -111,6 +111,10 @@ public final class Host {
     wallStepMillis = millis;
   }
 
+  public long wallMillis() {
+    return 1_764_000_000_000L + loop.now() / 1_000_000 + wallStepMillis;
+  }
+
   public long wallStepMillis() {
     return wallStepMillis;
   }

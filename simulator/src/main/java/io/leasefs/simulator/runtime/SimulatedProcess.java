@@ -27,7 +27,6 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
   public static final String DISK = "disk";
 
   private static final long MICRO = 1_000;
-  private static final long MILLI = 1_000_000;
 
   private final Host host;
   private final EventLoop loop;
@@ -90,7 +89,7 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
 
   @Override
   public long wallMillis() {
-    return 1_764_000_000_000L + loop.now() / MILLI + host.wallStepMillis();
+    return host.wallMillis();
   }
 
   @Override

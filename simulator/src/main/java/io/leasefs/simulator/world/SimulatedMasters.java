@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The masters of a world and their log, which is replicated if there are several. */
@@ -282,7 +283,8 @@ public final class SimulatedMasters {
             itsLog,
             operation -> proposed.accept(host, operation),
             role -> checks.sessions().told(self, role),
-            () -> peerClocks(host));
+            () -> peerClocks(host, peer -> peer.process() != null),
+            () -> peerClocks(host, _ -> true));
     ControlSettings settings =
         new ControlSettings(
             self,
@@ -333,17 +335,16 @@ public final class SimulatedMasters {
     }
   }
 
-  /** Lets each master see the wall clocks of the others that are running. */
+  /** Lets each master see the wall clocks of the others. */
   public void enableClockComparison() {
     comparingClocks = true;
   }
 
-  private Map<ServerId, Long> peerClocks(Host asking) {
+  private Map<ServerId, Long> peerClocks(Host asking, Predicate<Host> included) {
     Map<ServerId, Long> clocks = new TreeMap<>();
     for (MasterNode node : nodes.values()) {
-      SimulatedProcess process = node.host.process();
-      if (comparingClocks && node.host != asking && process != null) {
-        clocks.put(node.id, process.wallMillis());
+      if (comparingClocks && node.host != asking && included.test(node.host)) {
+        clocks.put(node.id, node.host.wallMillis());
       }
     }
     return clocks;

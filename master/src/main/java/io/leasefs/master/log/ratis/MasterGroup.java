@@ -124,6 +124,10 @@ public final class MasterGroup {
     return peers.wallMillis();
   }
 
+  Map<ServerId, Long> lastPeerWallMillis() {
+    return peers.lastWallMillis();
+  }
+
   /** Runs a write to this master's disk. If it hangs, a leader steps down. One at a time. */
   public void watchWrite(Runnable write) {
     watchdog.watch(write);

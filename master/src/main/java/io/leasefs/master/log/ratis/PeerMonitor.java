@@ -154,9 +154,16 @@ final class PeerMonitor implements AutoCloseable {
 
   /** What the wall clocks of the reachable peers show now. */
   Map<ServerId, Long> wallMillis() {
+    Map<ServerId, Long> clocks = lastWallMillis();
+    clocks.keySet().removeIf(id -> !peer(id).reachable);
+    return clocks;
+  }
+
+  /** What the wall clock of each peer shows now, unless it has been set since its last answer. */
+  Map<ServerId, Long> lastWallMillis() {
     Map<ServerId, Long> clocks = new TreeMap<>();
     peers.forEach((id, peer) -> {
-      if (peer.reachable && peer.status.wallMillis() != 0) {
+      if (peer.status.wallMillis() != 0) {
         clocks.put(
             id, peer.status.wallMillis() + (System.nanoTime() - peer.lastContactNanos) / 1_000_000);
       }

@@ -404,6 +404,11 @@ public final class RatisOperationLog implements OperationLog {
   }
 
   @Override
+  public Map<ServerId, Long> lastPeerWallMillis() {
+    return group.lastPeerWallMillis();
+  }
+
+  @Override
   public long lastApplied() {
     return state.lastApplied();
   }

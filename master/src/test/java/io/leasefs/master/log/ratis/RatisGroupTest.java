@@ -282,9 +282,13 @@ class RatisGroupTest {
   void deadLeaderIsReplacedAndTheLastMasterStepsDownWithoutWaitingForTheTimeout() throws Exception {
     electionTimeout = Duration.ofHours(1);
     openAll();
+    logs.forEach(log -> log.group().reportClock(System::currentTimeMillis));
     mkdir(1);
     awaitThreeVoters();
     lead("a");
+    while (log("b").peerWallMillis().size() < 2) {
+      Thread.sleep(20);
+    }
     awaitThreeVoters();
     close("a");
     mkdir(2);
@@ -294,6 +298,10 @@ class RatisGroupTest {
       Thread.sleep(20);
     }
     assertThat(last.group().redirect(Endpoints::internal)).hasMessageContaining("no quorum");
+    while (!last.peerWallMillis().isEmpty()) {
+      Thread.sleep(20);
+    }
+    assertThat(last.lastPeerWallMillis()).as("the clocks of the dead masters").hasSize(2);
   }
 
   @Test
