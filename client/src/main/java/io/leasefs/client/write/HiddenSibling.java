@@ -1,5 +1,6 @@
 package io.leasefs.client.write;
 
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,15 @@ public final class HiddenSibling {
       LeaseFsException failure, FilePath sibling, FilePath target) {
     return failure.saying(
         String.valueOf(failure.getMessage()).replace(sibling.name(), target.name()));
+  }
+
+  /** Replaces NOT_FOUND, which would tell the user that repeating the put is useless. */
+  static LeaseFsException discarded(FilePath sibling, LeaseFsException notFound) {
+    return new LeaseFsException(
+        ErrorCode.TIMED_OUT,
+        sibling + ": the master has discarded the unfinished file",
+        "repeat the upload; the master discards it when it has not heard from the client for 60 s",
+        notFound);
   }
 
   private static int bytes(String text) {

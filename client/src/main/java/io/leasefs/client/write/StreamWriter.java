@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +79,9 @@ public final class StreamWriter implements AutoCloseable {
 
   /** Set if this belongs to a put, whose commit or abort alone closes the file. */
   private @Nullable FilePath putTarget;
+
+  /** Asks the master whether it has discarded the hidden file of the put. */
+  private BooleanSupplier putWasDiscarded = () -> false;
 
   /** The application has called {@link #close()}. */
   private boolean streamClosed;
@@ -398,6 +402,10 @@ public final class StreamWriter implements AutoCloseable {
     long startNanos = counter.now();
     try {
       return Waits.change(future);
+    } catch (LeaseFsException failed) {
+      boolean discarded =
+          failed.code() == ErrorCode.NOT_FOUND && failure == null && putWasDiscarded.getAsBoolean();
+      throw discarded ? HiddenSibling.discarded(status().path(), failed) : failed;
     } finally {
       counter.waitedSince(startNanos);
       waiting = false;
@@ -465,8 +473,9 @@ public final class StreamWriter implements AutoCloseable {
   }
 
   /** Leaves closing the file to a put. */
-  synchronized void stage(FilePath target) {
+  synchronized void stage(FilePath target, BooleanSupplier wasDiscarded) {
     putTarget = target;
+    putWasDiscarded = wasDiscarded;
   }
 
   /**

@@ -14,6 +14,7 @@ import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
@@ -152,11 +153,24 @@ public final class WriterFactory {
     try {
       SmallFiles.Create file = request.apply(sibling);
       StreamWriter writer = token == 0 ? create(file, false) : createFenced(file, token);
-      writer.stage(target);
+      writer.stage(target, () -> wasDiscarded(writer.status().id(), target));
       return new Put(target, sibling, writer);
     } catch (LeaseFsException failure) {
       throw HiddenSibling.withTarget(failure, sibling, target);
     }
+  }
+
+  /** Whether a put's hidden file is gone, although its directory is not. */
+  private boolean wasDiscarded(FileId hidden, FilePath target) {
+    try {
+      return !exists(FilePath.ofId(hidden)) && exists(target.parent());
+    } catch (LeaseFsException unknown) {
+      return false; // The failure of the put is reported as it is.
+    }
+  }
+
+  private boolean exists(FilePath path) {
+    return Lookups.ifFound(() -> lookups.uncachedStatus(path.text())).isPresent();
   }
 
   private StreamWriter createFenced(SmallFiles.Create file, long token) {

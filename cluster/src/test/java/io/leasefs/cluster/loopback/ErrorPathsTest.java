@@ -8,12 +8,20 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsChannel;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Errors name the user's path once, and neither a file id nor the temporary name of a put. */
 class ErrorPathsTest {
@@ -102,5 +110,39 @@ class ErrorPathsTest {
       assertThatThrownBy(put::commit)
           .hasMessageMatching("/directory/f: upload failed, nothing was stored: " + GONE);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3_000_000})
+  void putThatExpectsAMissingFileIsNotTakenForDiscarded(int bytes) {
+    FileStatus old = files.touch("/expected/f", OPTIONS, 0);
+    try (AtomicPut put = files.put("/expected/f", OPTIONS, true)) {
+      files.delete("/expected/f", false, true);
+      put.writer().write(ByteBuffer.allocate(bytes));
+      assertThatThrownBy(() -> put.commit(Optional.empty(), PublishOptions.NONE.ifUnchanged(old)))
+          .hasFieldOrPropertyWithValue("code", ErrorCode.NOT_FOUND);
+    }
+  }
+
+  /** The master deletes the hidden file in the same way when the client's session expires. */
+  @ParameterizedTest
+  @CsvSource({"1, false", "1, true", "3000000, false", "3000000, true"})
+  void putWhoseHiddenFileWasDiscardedMayBeRepeated(int bytes, boolean flushedBefore) {
+    try (AtomicPut put = files.put("/discarded/f", OPTIONS, false)) {
+      if (flushedBefore) {
+        put.writer().write(1);
+        put.writer().flush();
+      }
+      files.delete(FilePath.ofId(put.writer().status().id()).text(), false, true);
+      assertThatThrownBy(
+              () -> {
+                put.writer().write(ByteBuffer.allocate(bytes));
+                var _ = put.commit();
+              })
+          .hasFieldOrPropertyWithValue("code", ErrorCode.TIMED_OUT)
+          .hasMessageStartingWith("/discarded/f: ")
+          .hasMessageContaining("the master has discarded the unfinished file");
+    }
+    assertThat(files.exists("/discarded/f")).isFalse();
   }
 }
