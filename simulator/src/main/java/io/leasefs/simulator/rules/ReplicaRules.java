@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.replica.ReplicaCore;
-import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
@@ -318,15 +317,19 @@ public final class ReplicaRules {
   }
 
   /**
-   * Whether the replica's pack record is unreadable. Its history is then a placeholder, which is
-   * never used: a corrupt replica takes no part in recovery.
+   * Whether the replica's pack record was unreadable when it was loaded. Its history is then a
+   * placeholder, which is never used: a corrupt replica takes no part in recovery. It keeps that
+   * history even if a promise has since moved it out of the pack.
    */
   private static boolean hasLostHistory(ChunkServer.Copy copy) {
     ReplicaCore core = copy.core();
-    return !(copy.stored() instanceof StoredChunk)
-        && core.certainty() == Heartbeat.Certainty.DAMAGED
-        && !core.isRepairable()
-        && core.snapshot().history().size() == 1;
+    if (core.certainty() != Heartbeat.Certainty.DAMAGED || core.isRepairable()) {
+      return false;
+    }
+    List<VersionStart> history = core.snapshot().history();
+    return history.size() == 1
+        && history.getFirst().version() > 1
+        && history.getFirst().firstSerial() == 0;
   }
 
   /** I4: versions start at the same serial in every history. */

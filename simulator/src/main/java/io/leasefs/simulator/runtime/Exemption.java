@@ -33,7 +33,7 @@ public enum Exemption {
   I3_DAMAGED("I3.damaged", 0.36, 0.6),
   /** A fault has wiped, rolled back or corrupted the disk that stored promises. */
   I3_LOST_DISK("I3.lost-disk", 0.26),
-  /** A replica's pack record is unreadable, so it has no history to compare. */
+  /** A replica's pack record was unreadable, so it has no history to compare. */
   I4_LOST_HISTORY("I4.lost-history", 0.02, 0.3),
   /** A crash check finds bad blocks while a failed fsync is still being handled. */
   I6_BUSY_QUEUE("I6.busy-queue", 0.01),

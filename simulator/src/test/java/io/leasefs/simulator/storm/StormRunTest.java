@@ -81,6 +81,11 @@ class StormRunTest {
   }
 
   @Test
+  void unreadableReplicaHasNoHistoryAfterAPromiseEither() {
+    assertThat(StormRun.run(2002007454).violation()).isEmpty();
+  }
+
+  @Test
   void refusalByAFullDiskCountsAlthoughItsReplicaIsReplaced() {
     assertThat(StormRun.run(2001049006).violation()).isEmpty();
   }
