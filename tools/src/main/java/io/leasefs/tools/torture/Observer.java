@@ -189,7 +189,7 @@ final class Observer {
   }
 
   /** A reopening that had to wait for servers can still happen after its writer has given up. */
-  private static boolean stayedSealed(FileLayout before, FileLayout after) {
+  static boolean stayedSealed(FileLayout before, FileLayout after) {
     return isSealed(before) && isSealed(after) && versions(before).equals(versions(after));
   }
 
