@@ -4,6 +4,7 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
@@ -188,16 +189,30 @@ public final class ReplicaHealth {
         && members.stream().allMatch(member -> of(entry, member, now) == Health.GOOD);
   }
 
-  /** Repeats the commit point to members that have been behind for more than a moment. */
+  /**
+   * Repeats the commit point to members that have been behind for more than a moment. After the
+   * grace period, only a member that can still confirm the seal gets it. The chunk may have no
+   * other source for a copy, and may not have been checked during that period.
+   */
   void remindLagging(ChunkEntry entry, long now) {
     for (Member member : entry.active().members()) {
-      long lag = now - timers(entry).getOrDefault(member, now);
+      long lag = lagNanos(entry, member, now);
       if (lag >= settings.terms().heartbeatNanos()
-          && lag <= settings.terms().ttlNanos()
-          && report(entry, member).isPresent()) {
+          && report(entry, member)
+              .filter(report -> lag <= settings.terms().ttlNanos() || canConfirmSeal(entry, report))
+              .isPresent()) {
         seals.settleAgain(entry, member.server());
       }
     }
+  }
+
+  /** Whether the replica has every record, but has yet to commit the seal or to checksum it. */
+  private static boolean canConfirmSeal(ChunkEntry entry, ReplicaReport report) {
+    return entry.isSealed()
+        && report.state() != ReplicaState.DAMAGED
+        && report.accepted() >= entry.active().version()
+        && report.lastSerial() >= entry.committedSerial()
+        && report.seal().map(ChunkSeal::serial).orElse(-1L) < entry.seal().orElseThrow().serial();
   }
 
   void forget(ChunkHandle chunk) {
