@@ -121,6 +121,13 @@ class SimulationTest {
     assertReached(72_303_268, "SLOW_CALL storeChunks");
   }
 
+  /** The restored log lists a learner that the lost part of the log had made a member. */
+  @Test
+  @Tag("slow")
+  void learnerThatIsDroppedAfterARestoreIsNotTakenForAMember() {
+    assertPassed(outcomeOf(2_003_000_496));
+  }
+
   private static void assertReached(long seed, String situation) {
     assertThat(outcomeOf(seed).coverage().reached())
         .as("seed %d has changed its meaning: find another, or write a scripted test", seed)

@@ -6,6 +6,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
@@ -86,6 +87,15 @@ final class MarginRules {
               .forEach(one -> learners.remove(ReplicaName.of(one.member(), activate.chunk())));
       case Operation.RemoveReplica removal -> removed(removal, view);
       default -> {}
+    }
+  }
+
+  /** A replica that became a member after the backup is a learner again. */
+  void logReplaced(ReplicatedState saved) {
+    learners.clear();
+    for (ChunkEntry entry :
+        saved.read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE))) {
+      entry.learners().forEach(one -> learners.add(ReplicaName.of(one.member(), entry.handle())));
     }
   }
 

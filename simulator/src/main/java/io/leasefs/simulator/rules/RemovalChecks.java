@@ -7,6 +7,7 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
@@ -130,7 +131,8 @@ public final class RemovalChecks implements Checks.LogObserver {
     deletions.started(server);
   }
 
-  void logReplaced() {
+  void logReplaced(ReplicatedState saved) {
     deletions.logReplaced();
+    margins.logReplaced(saved);
   }
 }
