@@ -9,6 +9,12 @@ final class TrashWorkload implements Workload {
   static final String NAME = "trash";
   private static final int FILE_BYTES = 512 << 10;
 
+  private final Upgrade upgrade;
+
+  TrashWorkload(Upgrade upgrade) {
+    this.upgrade = upgrade;
+  }
+
   @Override
   public List<Step> steps() {
     return List.of(
@@ -39,7 +45,8 @@ final class TrashWorkload implements Workload {
     restore(directory, name);
   }
 
-  private void restoreEntry(CheckedDirectory directory) {
+  private void restoreEntry(CheckedDirectory directory) throws InterruptedException {
+    upgrade.finish();
     String name = directory.newFile(FILE_BYTES);
     String path = directory.path(name);
     directory.delete(name, false);
@@ -51,7 +58,8 @@ final class TrashWorkload implements Workload {
         });
   }
 
-  private void purgeEntry(CheckedDirectory directory) {
+  private void purgeEntry(CheckedDirectory directory) throws InterruptedException {
+    upgrade.finish();
     String name = directory.newFile(FILE_BYTES);
     directory.delete(name, false);
     History history = directory.client().history();

@@ -90,7 +90,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(ErasureWorkload.NAME, new ErasureWorkload());
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
     workloads.put(RenameWorkload.NAME, new RenameWorkload(clients, upgrade));
-    workloads.put(TrashWorkload.NAME, new TrashWorkload());
+    workloads.put(TrashWorkload.NAME, new TrashWorkload(upgrade));
     workloads.put(VersioningWorkload.NAME, new VersioningWorkload(clients, upgrade));
     workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload(clients, upgrade));
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
