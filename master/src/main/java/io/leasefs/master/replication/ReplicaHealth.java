@@ -317,7 +317,9 @@ public final class ReplicaHealth {
           damaged++;
           repairable += report.mendable() ? 1 : 0;
         }
-      } else if (live && !ReplicaFacts.hasDiverged(entry, report)) {
+      } else if (live
+          && !ReplicaFacts.hasDiverged(entry, report)
+          && !hasLostRecords(entry, member, report, now)) {
         good++;
       }
     }
@@ -335,6 +337,14 @@ public final class ReplicaHealth {
     int requested = reconstructible ? 1 : requested(entry);
     return new ReplicaCount(
         requested, attainable(entry, requested), good, damaged, repairable, stale, reconstructible);
+  }
+
+  /** Whether the grace period has ended for a member that can never confirm the logged seal. */
+  private boolean hasLostRecords(ChunkEntry entry, Member member, ReplicaReport report, long now) {
+    return entry.isSealed()
+        && !ReplicaFacts.isWhole(entry, report)
+        && !canConfirmSeal(entry, report)
+        && lagNanos(entry, member, now) > settings.terms().ttlNanos();
   }
 
   /** Such a replica is missing rather than corrupt: it may be intact when its disk returns. */

@@ -3,6 +3,7 @@ package io.leasefs.master.leader;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.leader.World.Copy;
@@ -39,13 +40,29 @@ class UnconfirmedSealTest {
 
   @Test
   void memberThatLostRecordsIsNotRemindedForEver() {
-    List<Heartbeat.Command> commands =
-        lateCommandsAfterPowerCut(copy -> {
-          forgetCommit(copy);
-          copy.lastSerial = copy.committedSerial;
-        });
+    assertThat(lateCommandsAfterPowerCut(UnconfirmedSealTest::loseRecord))
+        .doesNotContain(reminder());
+  }
 
-    assertThat(commands).doesNotContain(reminder());
+  @Test
+  void chunkIsUnavailableIfEveryMemberLostRecords() {
+    cutPower(UnconfirmedSealTest::loseRecord);
+
+    ClusterStatus status = world.get(world.operator.status());
+    assertThat(status.unavailable()).isOne();
+    assertThat(status.underReplicated()).isOne();
+  }
+
+  @Test
+  void chunkIsAvailableIfItsMembersHaveEveryRecord() {
+    cutPower(UnconfirmedSealTest::forgetCommit);
+
+    assertThat(world.get(world.operator.status()).unavailable()).isZero();
+  }
+
+  private static void loseRecord(Copy copy) {
+    forgetCommit(copy);
+    copy.lastSerial = copy.committedSerial;
   }
 
   private static void forgetCommit(Copy copy) {
@@ -57,6 +74,15 @@ class UnconfirmedSealTest {
    * What one member is told long after its grace period, if all have missed the first reminders.
    */
   private List<Heartbeat.Command> lateCommandsAfterPowerCut(Consumer<Copy> loss) {
+    cutPower(loss);
+    FakeServer member = world.server("cs1");
+    member.commands.clear();
+    world.pass(world.terms.ttlNanos());
+    return member.commands;
+  }
+
+  /** Restarts every member without its seal, and lets the grace period end. */
+  private void cutPower(Consumer<Copy> loss) {
     for (FakeServer server : world.servers.values()) {
       server.kill();
       server.reportsSeldom = true;
@@ -65,10 +91,6 @@ class UnconfirmedSealTest {
       server.start();
     }
     world.pass(3 * world.terms.ttlNanos());
-    FakeServer member = world.server("cs1");
-    member.commands.clear();
-    world.pass(world.terms.ttlNanos());
-    return member.commands;
   }
 
   private Heartbeat.Command reminder() {
