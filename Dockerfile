@@ -46,7 +46,7 @@ ARG LEASEFS_NO_AOT=
 RUN leasefs version
 
 ARG LEASEFS_COMMIT=
-LABEL org.opencontainers.image.version=0.7.0 org.opencontainers.image.revision=$LEASEFS_COMMIT
+LABEL org.opencontainers.image.version=0.8.0 org.opencontainers.image.revision=$LEASEFS_COMMIT
 
 USER 10001:10001
 VOLUME /data

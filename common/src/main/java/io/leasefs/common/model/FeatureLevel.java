@@ -18,7 +18,7 @@ public record FeatureLevel(int number) {
   public static final FeatureLevel AUTOMATIC = new FeatureLevel(1);
 
   /** The highest level that this release supports. */
-  public static final FeatureLevel NEWEST = new FeatureLevel(4);
+  public static final FeatureLevel NEWEST = new FeatureLevel(5);
 
   public FeatureLevel {
     if (number < 0) {

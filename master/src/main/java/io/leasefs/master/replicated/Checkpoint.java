@@ -37,6 +37,7 @@ public final class Checkpoint {
       case 2 -> 11;
       case 3 -> 12;
       case 4 -> 13;
+      case 5 -> 14;
       default -> throw new IllegalArgumentException("feature level " + level + " has no format");
     };
   }

@@ -46,10 +46,10 @@ public record DirectoryIdentity(int format, String role, String server, Optional
    * <p>Master formats: in 2, a close names the chunk that it seals; in 3, raising the generation
    * ends sessions and advances versions; in 4, registrations have a lineage; 5 has batched log
    * entries and checkpoint format 3; 6 has callers in the log and checkpoint format 5; 7 has
-   * checkpoint format 6; 8 has checkpoint format 7; 9 to 11 have feature levels 2 to 4.
+   * checkpoint format 6; 8 has checkpoint format 7; 9 to 12 have feature levels 2 to 5.
    *
    * <p>Chunkserver formats: in 2, the file {@code server} has an ordinal; 3 stores sealed replicas
-   * in packs; 4 to 6 have feature levels 2 to 4.
+   * in packs; 4 to 7 have feature levels 2 to 5.
    */
   static int formatAt(FeatureLevel level, String role) {
     boolean master = role.equals(MASTER);
@@ -58,6 +58,7 @@ public record DirectoryIdentity(int format, String role, String server, Optional
       case 2 -> master ? 9 : 4;
       case 3 -> master ? 10 : 5;
       case 4 -> master ? 11 : 6;
+      case 5 -> master ? 12 : 7;
       default -> throw new IllegalArgumentException("feature level " + level + " has no format");
     };
   }
