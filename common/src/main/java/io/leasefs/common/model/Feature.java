@@ -48,7 +48,14 @@ public enum Feature {
   SITE_LEASE_WITHDRAWAL(4, "turning a site lease off before the first round is complete"),
   CLIENTS_OF_LOCKS(4, "recording which client has a lock session"),
   CLIENT_EVICTION(4, "evicting clients"),
-  OBJECT_VERSIONS(4, "versioned buckets and object lock");
+  OBJECT_VERSIONS(4, "versioned buckets and object lock"),
+  SYNC_ON_CLOSE(5, "the durability on-close"),
+  ARRIVAL_TIMES(5, "recording when an entry was moved"),
+  HIDDEN_ANCESTORS(5, "recording which removed directories could not be listed"),
+  CONDITIONAL_ACLS(5, "changing an ACL only if it is unchanged"),
+  ELAPSED_EXPIRY(5, "expiry by the time that the cluster has run"),
+  LOCK_FENCING(5, "fencing a mount that has lost its locks"),
+  GROWING_REPLICATION(5, "files that gain replicas as the cluster grows");
 
   private final int level;
   private final String description;
