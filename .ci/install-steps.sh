@@ -229,8 +229,8 @@ step_install_previous() {
   step_add_user
 }
 
-expect_new_servers() { # how many masters and chunkservers support feature level 4
-  on desk "[[ \$({ leasefs node ls; leasefs masters ls -o wide; } | grep -c 'up to level 4') == $1 ]]"
+expect_new_servers() { # how many masters and chunkservers support feature level 5
+  on desk "[[ \$({ leasefs node ls; leasefs masters ls -o wide; } | grep -c 'up to level 5') == $1 ]]"
 }
 
 step_upgrade() {
@@ -282,7 +282,7 @@ step_finalize() {
     refused "too old" leasefs upgrade finalize'
   page reference/deployment "Restart all servers"
   page operating/upgrade Finalize
-  on desk 'leasefs status | grep "^features level 4"'
+  on desk 'leasefs status | grep "^features level 5"'
   check_writer
 }
 

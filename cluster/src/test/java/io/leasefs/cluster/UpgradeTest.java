@@ -18,8 +18,10 @@ import io.leasefs.common.edge.Disk;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.ServerAddress;
@@ -88,6 +90,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>Those of 35440dbd are at feature level 3. They add two snapshots that share directories, one
  * of them locked, and a mirror whose standby is one round behind.
+ *
+ * <p>Those of bf904ef61 are at feature level 4. They add a versioned bucket with locked versions,
+ * and a directory with ACLs, file defaults and a schedule of two tiers.
  */
 @Tag("slow")
 class UpgradeTest {
@@ -95,7 +100,8 @@ class UpgradeTest {
   private static final int S_IFIFO = 0010000;
 
   /** When the archive of each feature level was written, as the names of its snapshots begin. */
-  private static final Map<Integer, String> WRITTEN_AT = Map.of(2, "20270101T", 3, "20270104T13");
+  private static final Map<Integer, String> WRITTEN_AT =
+      Map.of(2, "20270101T", 3, "20270104T13", 4, "20270109T03");
 
   @TempDir Path directory;
   private final Map<String, byte[]> expected = new TreeMap<>();
@@ -241,6 +247,26 @@ class UpgradeTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void levelFourClusterKeepsVersionsAclsAndFileDefaults(int masters) throws Exception {
+    unpackXz("bf904ef61");
+    assertThat(expected).hasSize(10);
+    try (MiniCluster cluster =
+            MiniCluster.start(config("masters" + masters, 4).withMasters(masters));
+        LeaseFs files = cluster.connect()) {
+      assertLevelTwoContents(cluster, files, 4, "token" + masters);
+      assertThat(LeaseFs.join(files.admin().finalizeUpgrade())).isEqualTo(FeatureLevel.NEWEST);
+      for (String root : List.of("/checkpoint", "/log")) {
+        assertSharedSnapshots(files, root + "-shared");
+        assertMirrorContinues(cluster, files, root + "-shared", root + "-standby");
+        assertLockedVersions(files, root + "-vault");
+        assertAclsAndFileDefaults(files, root + "-team");
+      }
+      assertCodedFilesSurviveTwoFailures(cluster, files);
+    }
+  }
+
   @Test
   void releasedBackupCanBeRestored() throws IOException {
     unpackC0b36ec();
@@ -266,7 +292,8 @@ class UpgradeTest {
     "786f821c, masters3/master2, /log",
     "790188f3, masters3/master2, /log-coded/f",
     "4a161c83, masters3/master2, /log-private",
-    "35440dbd, masters3/master3, /log-standby"
+    "35440dbd, masters3/master3, /log-standby",
+    "bf904ef61, masters3/master3, /log-team/kept"
   })
   void releasedDirectoryGivesABackupWithItsLog(String commit, String master, String logged)
       throws IOException {
@@ -375,6 +402,27 @@ class UpgradeTest {
         .isInstanceOf(LeaseFsException.class)
         .hasMessageContaining("locked");
     assertTree(files, root + "/.snapshot/one", "/old");
+  }
+
+  private void assertLockedVersions(LeaseFs files, String bucket) throws IOException {
+    assertFile(files, bucket + "/key", "/part");
+    assertThat(files.stat(bucket + "/key").objectLock().legalHold()).isTrue();
+    assertThat(files.exists(bucket + "/gone")).isFalse();
+    List<ObjectVersion> old =
+        files.versions().listOld(bucket, "", "", "", Optional.empty(), 10).versions();
+    assertThat(old).extracting(ObjectVersion::marker).containsExactly(true, false, false);
+    assertThatThrownBy(() -> files.versions().delete(bucket + "/gone", old.get(1).id(), true))
+        .isInstanceOf(LeaseFsException.class)
+        .hasMessageContaining("compliance");
+  }
+
+  private static void assertAclsAndFileDefaults(LeaseFs files, String root) {
+    assertThat(files.stat(root).fileDefaults())
+        .extracting(FileDefaults::replication, FileDefaults::chunkBytes)
+        .containsExactly(2, 2L << 20);
+    assertThat(files.snapshots().schedules(root).getFirst().tiers().tiers()).hasSize(2);
+    assertThat(files.stat(root + "/kept").acl().toString()).contains("user:nobody:");
+    assertThat(xattr(files, root + "/kept", "trusted.colour")).asString(UTF_8).isEqualTo("green");
   }
 
   private void assertMirrorContinues(

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(120)
 class UpgradeCommandTest {
   @ParameterizedTest
-  @CsvSource({"1, 8, 3", "2, 9, 4", "3, 10, 5"})
+  @CsvSource({"1, 8, 3", "2, 9, 4", "3, 10, 5", "4, 11, 6"})
   void finalizingRaisesTheLevelAndEveryDirectoryFormat(
       String level, int masterFormat, int chunkserverFormat) throws Exception {
     try (InProcessCluster cluster = InProcessCluster.start(1, "--initial-feature-level", level)) {
@@ -21,19 +21,19 @@ class UpgradeCommandTest {
       shell.run("mkdir", "/d").mustBe(0);
       assertThat(shell.run("status").mustBe(0).out())
           .contains("level " + level, "ready for 'leasefs upgrade finalize'");
-      assertThat(shell.run("node", "ls").mustBe(0).out()).contains("(up to level 4)");
+      assertThat(shell.run("node", "ls").mustBe(0).out()).contains("(up to level 5)");
       assertThat(master).content().startsWith("format: " + masterFormat + "\n");
       awaitFormat(chunkserver, chunkserverFormat);
 
       assertThat(shell.run("upgrade", "finalize").mustBe(0).out())
-          .contains("from " + level + " to 4");
+          .contains("from " + level + " to 5");
 
-      assertThat(shell.run("upgrade", "finalize").mustBe(0).out()).contains("already 4");
+      assertThat(shell.run("upgrade", "finalize").mustBe(0).out()).contains("already 5");
       assertThat(shell.run("status").mustBe(0).out())
-          .contains("level 4")
+          .contains("level 5")
           .doesNotContain("finalize");
-      assertThat(master).content().startsWith("format: 11\n");
-      awaitFormat(chunkserver, 6);
+      assertThat(master).content().startsWith("format: 12\n");
+      awaitFormat(chunkserver, 7);
     }
   }
 

@@ -75,7 +75,7 @@ class FeatureLevelTest {
 
     assertThat(atTwo.state.server(old.id).orElseThrow().session()).isPresent();
     assertThatThrownBy(() -> atTwo.get(atTwo.operator.finalizeUpgrade()))
-        .hasMessageEndingWith("to 4 (chunkservers too old: cs1)");
+        .hasMessageEndingWith("to 5 (chunkservers too old: cs1)");
     assertThat(atTwo.state.featureLevel()).isEqualTo(LEVEL_2);
   }
 
@@ -111,8 +111,11 @@ class FeatureLevelTest {
     world.log.follow(new Operation.RaiseFeatureLevel(new FeatureLevel(3)));
     assertLevel(new FeatureLevel(3), 12);
 
+    world.log.follow(new Operation.RaiseFeatureLevel(new FeatureLevel(4)));
+    assertLevel(new FeatureLevel(4), 13);
+
     world.get(world.operator.finalizeUpgrade());
-    assertLevel(FeatureLevel.NEWEST, 13);
+    assertLevel(FeatureLevel.NEWEST, 14);
   }
 
   @Test

@@ -160,6 +160,6 @@ class DataDirectoryTest {
     try (var directory = DataDirectory.open(temporary, "master", "m1", Optional.empty())) {
       directory.raiseFormat(FeatureLevel.AUTOMATIC);
     }
-    assertThat(version).content().startsWith("format: 11\n");
+    assertThat(version).content().startsWith("format: 12\n");
   }
 }

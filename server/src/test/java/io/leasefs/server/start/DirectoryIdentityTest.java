@@ -56,7 +56,7 @@ class DirectoryIdentityTest {
 
   @Test
   void newerFormatIsRefusedWhateverElseItHolds() {
-    String body = "format: 12\nwhatever the future wants\n";
+    String body = "format: 13\nwhatever the future wants\n";
     CRC32C crc = new CRC32C();
     crc.update(body.getBytes(UTF_8));
     byte[] newer = (body + String.format("crc32c: %08x\n", crc.getValue())).getBytes(UTF_8);
@@ -65,14 +65,14 @@ class DirectoryIdentityTest {
             LeaseFsException.class, () -> DirectoryIdentity.fromBytes(newer, FILE));
     assertThat(e)
         .hasMessage(
-            "/data/VERSION: the directory has format 12, this program knows formats up to 11");
+            "/data/VERSION: the directory has format 13, this program knows formats up to 12");
     assertThat(e.hint()).contains("newer");
   }
 
   @Test
   void chunkserversFolderOfTheMastersFormatIsNewer() {
-    byte[] newer = new DirectoryIdentity(7, "chunkserver", "cs1", Optional.empty()).toBytes();
+    byte[] newer = new DirectoryIdentity(8, "chunkserver", "cs1", Optional.empty()).toBytes();
     assertThatThrownBy(() -> DirectoryIdentity.fromBytes(newer, FILE))
-        .hasMessageContaining("format 7, this program knows formats up to 6");
+        .hasMessageContaining("format 8, this program knows formats up to 7");
   }
 }
