@@ -7,6 +7,7 @@ import io.leasefs.server.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,17 @@ class TrashExpiryFileTest {
 
     assertThat(expiry.at(2_099)).isEqualTo(100);
     assertThat(expiry.at(2_100)).isEqualTo(10);
+  }
+
+  @Test
+  void formerSettingOutlastsTimeOffForItsEntries() throws IOException {
+    start(100, 1_000);
+    start(10, 2_000);
+
+    TrashExpiry expiry = start(10, 9_000);
+
+    assertThat(expiry.at(9_000, OptionalLong.of(1_999))).isEqualTo(100);
+    assertThat(expiry.at(9_000, OptionalLong.of(2_000))).isEqualTo(10);
   }
 
   @Test

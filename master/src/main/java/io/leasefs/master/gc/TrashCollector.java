@@ -2,8 +2,10 @@ package io.leasefs.master.gc;
 
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation.EmptyTrash;
+import io.leasefs.master.log.Operation.EvictVersions;
 import io.leasefs.master.log.Operation.PurgeFiles;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.log.OperationLog.Committed;
@@ -18,6 +20,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.Proposer;
@@ -45,6 +48,7 @@ public final class TrashCollector {
   private boolean paused;
   private final ControlSettings settings;
   private final ExpiryClock expiry;
+  private final ElapsedTimer elapsed;
   private final StateReads metadata;
   private final Proposer log;
   private final TermTasks tasks;
@@ -59,6 +63,7 @@ public final class TrashCollector {
   public TrashCollector(
       TermContext context,
       ExpiryClock expiry,
+      ElapsedTimer elapsed,
       Proposer log,
       ServerView servers,
       Reconfigurator reconfigurator,
@@ -71,6 +76,7 @@ public final class TrashCollector {
     this.requests = requests;
     this.settings = context.settings();
     this.expiry = expiry;
+    this.elapsed = elapsed;
     this.metadata = context.metadata();
     this.log = log;
     this.tasks = context.tasks();
@@ -91,7 +97,8 @@ public final class TrashCollector {
     sealDeletedChunks();
     evictor.tick();
     long keptMillis = keptMillis();
-    expireBatch(expiry.millis(keptMillis) - keptMillis);
+    long lastOrdinal = metadata.read(view -> elapsed.lastOrdinalOlderThan(view, keptMillis));
+    expireBatch(expiry.millis(keptMillis) - keptMillis, lastOrdinal);
     purgeBatch();
   }
 
@@ -102,10 +109,12 @@ public final class TrashCollector {
 
   private long keptMillis() {
     TrashExpiry trash = settings.retention().trash();
-    return trash.at(expiry.millis(trash.formerMillis()));
+    return trash.at(
+        expiry.millis(trash.formerMillis()), metadata.read(StateView::oldestTrashMillis));
   }
 
-  private void expireBatch(long beforeMillis) {
+  /** Expires entries that are old enough both by the time of day and by the elapsed time. */
+  private void expireBatch(long beforeMillis, long lastOrdinal) {
     if (expiring
         || metadata.read(StateView::oldestTrashMillis).orElse(beforeMillis) >= beforeMillis) {
       return;
@@ -113,15 +122,22 @@ public final class TrashCollector {
     List<Trash.Entry> oldest =
         metadata.read(view -> view.oldestTrash(beforeMillis, Optional.empty(), BATCH));
     boolean more = oldest.size() == BATCH;
+    List<Long> aged =
+        oldest.stream().map(Trash.Entry::ordinal).filter(one -> one <= lastOrdinal).toList();
+    if (aged.isEmpty()) {
+      return;
+    }
     expiring = true;
     log.propose(
-        new EmptyTrash(
-            Optional.empty(), more ? oldest.getLast().deletedMillis() + 1 : beforeMillis),
+        metadata.read(StateView::featureLevel).has(Feature.ELAPSED_EXPIRY)
+            ? new EvictVersions(aged, /* anyKind= */ true)
+            : new EmptyTrash(
+                Optional.empty(), more ? oldest.getLast().deletedMillis() + 1 : beforeMillis),
         (committed, _) -> {
           expiring = false;
           purgeUnlessBehind();
           if (more && removedAny(committed)) {
-            tasks.background(() -> expireBatch(beforeMillis));
+            tasks.background(() -> expireBatch(beforeMillis, lastOrdinal));
           }
         });
   }

@@ -69,7 +69,6 @@ import io.leasefs.master.replication.ServerWatcher;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.restore.RollbackGuard;
 import io.leasefs.master.snapshot.CopyOnWrite;
-import io.leasefs.master.snapshot.SnapshotLockTimer;
 import io.leasefs.master.snapshot.SnapshotScheduler;
 import io.leasefs.master.snapshot.TreeCopies;
 import io.leasefs.master.state.StateView;
@@ -77,6 +76,7 @@ import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.FeatureGate;
@@ -164,7 +164,7 @@ public final class LeaderState {
   public final MirrorStatuses mirrors;
   public final TreeCopies copies;
   public final SnapshotScheduler schedules;
-  private final SnapshotLockTimer snapshotLocks;
+  private final ElapsedTimer elapsed;
   private long nextExpiryNanos = Long.MAX_VALUE;
   private long nextRepeatNanos = Long.MIN_VALUE;
 
@@ -346,10 +346,12 @@ public final class LeaderState {
             edits,
             sessions,
             parts.restored());
+    elapsed = new ElapsedTimer(context, log);
     trash =
         new TrashCollector(
             context,
             expiry,
+            elapsed,
             log,
             servers,
             reconfigurator,
@@ -540,9 +542,9 @@ public final class LeaderState {
             replication,
             parts.restored(),
             parts.waiters());
-    snapshotLocks = new SnapshotLockTimer(context, log);
     schedules =
-        new SnapshotScheduler(context, expiry, log, caches.gate(), copies, environment.random());
+        new SnapshotScheduler(
+            context, expiry, elapsed, log, caches.gate(), copies, environment.random());
   }
 
   /** Begins to serve; the first entry of the term has been applied. */
@@ -632,7 +634,7 @@ public final class LeaderState {
     parts.leases().revokeUnusedSpares();
     edits.tick();
     copies.tick();
-    snapshotLocks.tick();
+    elapsed.tick();
     schedules.tick();
     trash.tick();
     decommissioner.handOverLeases();

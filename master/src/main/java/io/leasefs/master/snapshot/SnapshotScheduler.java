@@ -19,6 +19,7 @@ import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.ScheduleTable;
+import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
@@ -72,6 +73,7 @@ public final class SnapshotScheduler {
   private final long clientTtlNanos;
   private final Clock clock;
   private final ExpiryClock expiry;
+  private final ElapsedTimer elapsed;
   private final StateReads metadata;
   private final Proposer log;
   private final TermTasks tasks;
@@ -86,12 +88,14 @@ public final class SnapshotScheduler {
   public SnapshotScheduler(
       TermContext context,
       ExpiryClock expiry,
+      ElapsedTimer elapsed,
       Proposer log,
       CacheGate gate,
       TreeCopies copies,
       RandomSource random) {
     this.clock = context.clock();
     this.expiry = expiry;
+    this.elapsed = elapsed;
     this.metadata = context.metadata();
     this.log = log;
     this.tasks = context.tasks();
@@ -207,7 +211,11 @@ public final class SnapshotScheduler {
   /** Expiry comes first, because it may make room within a quota. */
   private void start(ScheduleTable.Due due, long wallMillis) {
     Optional<ScheduleTable.Expired> expired =
-        metadata.read(view -> view.snapshots().schedules().expired(due.id(), expiry::millis));
+        metadata.read(view ->
+            view.snapshots()
+                .schedules()
+                .expired(
+                    due.id(), expiry::millis, kept -> elapsed.lastOrdinalOlderThan(view, kept)));
     if (expired.isPresent()) {
       busy = true;
       log.propose(

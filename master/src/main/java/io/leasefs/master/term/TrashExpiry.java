@@ -1,5 +1,7 @@
 package io.leasefs.master.term;
 
+import java.util.OptionalLong;
+
 /**
  * How long the trash keeps its entries. A lower setting takes effect only when the entries from
  * before it have had their time, so that a restart with a mistaken setting deletes nothing.
@@ -18,8 +20,19 @@ public record TrashExpiry(long millis, long formerMillis, long untilMillis) {
     return wallMillis < untilMillis ? Math.max(millis, formerMillis) : millis;
   }
 
+  /**
+   * The same for a trash whose oldest entry has this date. The former setting lasts as long as its
+   * entries, because the time of day may have passed while the cluster was off.
+   */
+  public long at(long wallMillis, OptionalLong oldestMillis) {
+    return at(Math.min(wallMillis, oldestMillis.orElse(wallMillis) + formerMillis));
+  }
+
   /** The state after a start with this setting. */
   public TrashExpiry with(long setting, long wallMillis) {
+    if (setting == millis) {
+      return this;
+    }
     if (setting >= at(wallMillis)) {
       return of(setting);
     }

@@ -106,7 +106,7 @@ class HealthTest {
     world.pass(2 * SECOND);
     trashAFile();
     world.wallErrorMillis = DAY_MILLIS;
-    assertTrashLastsSixHours();
+    assertTrashLastsItsTime();
   }
 
   @Test
@@ -115,22 +115,30 @@ class HealthTest {
     world.wallErrorMillis = -DAY_MILLIS;
     trashAFile();
     world.wallErrorMillis = 0;
-    assertTrashLastsSixHours();
+    assertTrashLastsItsTime();
   }
 
   @Test
   void deadLeaderWhoseClockWasBehindShortensNoRetention() {
+    skip(48 * HOUR);
+    world.wallErrorMillis = -DAY_MILLIS;
+    world.log.lead();
+    world.pass(5 * SECOND);
     trashAFile();
+    world.wallErrorMillis = 0;
+    world.log.lead();
+    assertTrashLastsItsTime();
+  }
+
+  @Test
+  void deadLeaderWhoseClockWasBehindHoldsBackTheTimeForGateways() {
     skip(5 * HOUR);
-    // If that master has dated the entry, only three hours have passed.
     world.log.unreachableClockErrors.put(new ServerId("m2"), -2 * HOUR / World.MILLIS);
     world.log.lead();
     world.pass(5 * SECOND);
-    skip(2 * HOUR);
-    assertThat(status().trashEntries()).isOne();
+    assertThat(status().timeForExpiry(Long.MAX_VALUE))
+        .isLessThanOrEqualTo(world.trueWallMillis() - 2 * HOUR / World.MILLIS);
     assertThat(problems()).isEmpty();
-    skip(HOUR);
-    assertThat(status().trashEntries()).isZero();
   }
 
   @Test
@@ -206,11 +214,10 @@ class HealthTest {
         .isEqualTo(ClusterHealth.State.HEALTHY);
   }
 
-  private void assertTrashLastsSixHours() {
-    world.pass(2 * SECOND);
-    skip(5 * HOUR);
+  private void assertTrashLastsItsTime() {
+    world.pass(World.TRASH - SECOND);
     assertThat(status().trashEntries()).isOne();
-    skip(HOUR);
+    world.pass(60 * SECOND);
     assertThat(status().trashEntries()).isZero();
   }
 

@@ -96,7 +96,8 @@ class SnapshotScenariosTest {
     world.pass(12_000 * MILLIS);
     world.get(world.client.setSnapshotSchedule(world.request(), moved, Optional.empty()));
     var kept = world.get(world.client.listSnapshots(moved, false, "", 9));
-    assertThat(kept).hasSize(3).noneMatch(one -> one.name().equals(first));
+    // The oldest has reached its age by the time of day, but not yet by the elapsed time.
+    assertThat(kept).hasSize(4).noneMatch(one -> one.name().equals(first));
     world.pass(12_000 * MILLIS);
     assertThat(world.get(world.client.listSnapshots(moved, false, "", 9))).isEqualTo(kept);
   }
@@ -136,7 +137,10 @@ class SnapshotScenariosTest {
 
     world.log.lead();
     world.pass(5 * SECOND);
-    assertThat(snapshotNames()).hasSize(1).doesNotContainAnyElementsOf(first);
+    // The time without a leader does not count towards the age of the first.
+    assertThat(snapshotNames()).hasSize(2).containsAll(first);
+    world.pass(35 * SECOND);
+    assertThat(snapshotNames()).isNotEmpty().doesNotContainAnyElementsOf(first);
   }
 
   private void schedule(long intervalMillis, long expiryMillis) {

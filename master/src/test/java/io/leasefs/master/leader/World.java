@@ -98,6 +98,7 @@ import org.jspecify.annotations.Nullable;
 final class World {
   static final long MILLIS = 1_000_000;
   static final long SECOND = 1_000_000_000;
+  static final long TRASH = 600 * SECOND;
   static final long QUARANTINE = 3600 * SECOND;
   static final int COPY_SLICE = 20;
 
@@ -159,7 +160,7 @@ final class World {
             64 << 20,
             3,
             new ControlSettings.Retention(
-                TrashExpiry.of(6 * 3_600_000L),
+                TrashExpiry.of(TRASH / MILLIS),
                 QUARANTINE,
                 ControlSettings.MAX_SNAPSHOT_LOCK,
                 ObjectLockLimits.DEFAULT),

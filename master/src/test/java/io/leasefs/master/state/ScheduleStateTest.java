@@ -58,9 +58,19 @@ class ScheduleStateTest {
     assertThat(expire(72, START + 8 * DAY - 1)).isEqualTo("INVALID_ARGUMENT");
     FileId id = admin.stat("/a").id();
     ScheduleTable loaded = reloaded().snapshots().schedules();
-    assertThat(loaded.expired(id, _ -> START + 8 * DAY - 1).orElseThrow().snapshot().name())
+    assertThat(
+            loaded
+                .expired(id, _ -> START + 8 * DAY - 1, _ -> Long.MAX_VALUE)
+                .orElseThrow()
+                .snapshot()
+                .name())
         .isEqualTo("121");
-    assertThat(loaded.expired(id, _ -> START + 8 * DAY).orElseThrow().snapshot().name())
+    assertThat(
+            loaded
+                .expired(id, _ -> START + 8 * DAY, _ -> Long.MAX_VALUE)
+                .orElseThrow()
+                .snapshot()
+                .name())
         .isEqualTo("72");
   }
 

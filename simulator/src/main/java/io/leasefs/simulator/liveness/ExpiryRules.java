@@ -14,7 +14,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Nothing leaves the trash, and no scheduled snapshot expires, before its time has truly passed.
+ * Nothing leaves the trash, and no scheduled snapshot expires, before the cluster has truly run for
+ * its time.
  */
 final class ExpiryRules implements Checks.LogObserver {
   static final String NAME = "EXPIRY";
@@ -30,6 +31,11 @@ final class ExpiryRules implements Checks.LogObserver {
   ExpiryRules(EventLoop loop, SnapshotSchedule schedule) {
     this.loop = loop;
     this.expiryNanos = schedule.expiryMillis() * Driver.MILLI;
+  }
+
+  /** The cluster has been without power for this long, in which nothing has aged. */
+  void wasOff(long nanos) {
+    takenNanos.replaceAll((_, taken) -> taken + nanos);
   }
 
   @Override

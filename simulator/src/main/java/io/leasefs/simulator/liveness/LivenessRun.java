@@ -43,6 +43,7 @@ public final class LivenessRun {
   private final Survivors survivors;
   private final PermanentFaults faults;
   private final TruthRules truth;
+  private final ExpiryRules expiry;
   private final RecoveryRules recovery;
   private final Procedures procedures;
   private final SituationRecorder situations;
@@ -65,7 +66,8 @@ public final class LivenessRun {
         new RecoveryRules(
             driver, new Remedies(driver, operator, survivors, faults), files, survivors, truth);
     this.procedures = new Procedures(driver, operator, survivors, truth, recovery);
-    world.checks().observe(new ExpiryRules(loop, plan.schedule()));
+    this.expiry = new ExpiryRules(loop, plan.schedule());
+    world.checks().observe(expiry);
     this.situations = new SituationRecorder(driver, survivors);
     world.checks().observe(situations);
     loop.note(plan.toString());
@@ -183,7 +185,7 @@ public final class LivenessRun {
       case LOST_MASTER -> faults.loseMaster();
       case LOST_DISK -> faults.breakDisk(EnumSet.allOf(SimulatedDisk.Operation.class));
       case UNREADABLE_DISK -> faults.breakDisk(EnumSet.of(SimulatedDisk.Operation.READ));
-      case POWER_CUT -> faults.cutPower();
+      case POWER_CUT -> faults.cutPower(expiry::wasOff);
       case STORAGE_PAUSE -> faults.pauseStorage();
       case UNREACHABLE_SERVER -> faults.makeUnreachable();
       case WRONG_CLOCK -> faults.setWrongClock();

@@ -16,12 +16,15 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** Injects the faults of {@link Step}, and never undoes them. */
 final class PermanentFaults {
   private static final long DAY_MILLIS = 86_400_000;
 
   /** Longer than the default of {@code disk.timeout}. */
+  private static final long MAX_OFF_NANOS = 150 * Driver.SECOND;
+
   private static final long PAUSE_NANOS = 130 * Driver.SECOND;
 
   private final Driver driver;
@@ -60,7 +63,8 @@ final class PermanentFaults {
     world.disks().breakDisk(node, driver.pick(node.stores()).diskId(), failing);
   }
 
-  void cutPower() {
+  /** Tells {@code wasOff} for how many nanoseconds the power was gone, before it returns. */
+  void cutPower(LongConsumer wasOff) {
     if (random.nextBoolean()) {
       loseMaster();
     }
@@ -72,6 +76,9 @@ final class PermanentFaults {
     if (random.nextInt(4) > 0) {
       nodes.remove(driver.pick(nodes));
     }
+    long offNanos = random.nextBoolean() ? random.nextLong(MAX_OFF_NANOS) : 0;
+    driver.pass(offNanos);
+    wasOff.accept(offNanos);
     masters.forEach(world.masters()::start);
     for (ChunkNode node : nodes) {
       driver.pass(random.nextLong(Driver.SECOND));

@@ -10,7 +10,7 @@ enum Step {
   LOST_DISK,
   /** Every read from one disk fails. */
   UNREADABLE_DISK,
-  /** All machines lose power, and usually one does not boot again. */
+  /** All machines lose power, often for minutes, and usually one does not boot again. */
   POWER_CUT,
   /** The disks of one server or of all hang for longer than {@code disk.timeout}. */
   STORAGE_PAUSE,

@@ -64,6 +64,7 @@ public final class ScheduleWorkload implements Workload {
     Snapshots snapshots = directory.client().snapshots();
     String root = directory.root();
     try {
+      long begunNanos = System.nanoTime();
       snapshots.setTiers(root, TIERS);
       Set<String> seen = new HashSet<>();
       Set<String> seenFirst = new HashSet<>();
@@ -77,6 +78,10 @@ public final class ScheduleWorkload implements Workload {
             seen.addAll(names);
             return seen.size() > names.size();
           });
+      // The first snapshot stays, so the one that has expired was taken after the call above.
+      Violation.unless(
+          System.nanoTime() - begunNanos >= TIERS.tiers().getFirst().expiryMillis() * 1_000_000,
+          "a snapshot has expired before the cluster had run for its time");
       snapshots.clearSchedule(root);
       List<SnapshotStatus> kept = snapshots.list(root);
       Violation.unless(!kept.isEmpty(), "the newest snapshot has expired");

@@ -79,7 +79,8 @@ public final class ScheduleTable {
       return Optional.empty();
     }
     Inode directory = namespace.known(id.value());
-    Optional<FilePath> expired = expired(id, _ -> wallMillis).map(Expired::snapshot);
+    Optional<FilePath> expired =
+        expired(id, _ -> wallMillis, _ -> Long.MAX_VALUE).map(Expired::snapshot);
     return (row.isDue(wallMillis) || expired.isPresent())
             && namespace.placeOf(directory) == FileEntry.Place.VISIBLE
         ? Optional.of(
@@ -97,12 +98,15 @@ public final class ScheduleTable {
    * The directory's first snapshot that has expired and is not locked.
    *
    * @param clock gives the time by which to judge a snapshot that is kept for so many milliseconds
+   * @param lastOrdinal gives the highest ordinal since which the cluster has run for that long
    */
-  public Optional<Expired> expired(FileId directory, LongUnaryOperator clock) {
+  public Optional<Expired> expired(
+      FileId directory, LongUnaryOperator clock, LongUnaryOperator lastOrdinal) {
     ScheduleRow row = rows.get(directory.value());
     for (Taken taken : row == null ? List.<Taken>of() : row.expirable()) {
       long wallMillis = clock.applyAsLong(taken.expiryMillis());
-      if (taken.isTooOld(wallMillis)) {
+      long last = lastOrdinal.applyAsLong(taken.expiryMillis());
+      if (taken.isTooOld(wallMillis) && namespace.shared.ordinalOf(taken.id()) <= last) {
         Inode snapshot = namespace.known(taken.id());
         if (namespace.snapshotLocks().leftMillis(snapshot) == 0) {
           return Optional.of(new Expired(namespace.pathOf(snapshot), wallMillis));

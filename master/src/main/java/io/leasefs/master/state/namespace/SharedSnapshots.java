@@ -59,6 +59,12 @@ public final class SharedSnapshots {
         : history.changes.exceeds(limit);
   }
 
+  /** The ordinal of the entry that took the snapshot with this root; 0 if it is not shared. */
+  long ordinalOf(long root) {
+    SnapshotView snapshot = byRoot.get(root);
+    return snapshot == null ? 0 : snapshot.ordinal;
+  }
+
   public boolean hasIdsLeft() {
     return !ids.isExhausted();
   }

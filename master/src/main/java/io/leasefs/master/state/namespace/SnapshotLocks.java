@@ -159,6 +159,9 @@ public final class SnapshotLocks {
       deadlines.capture(snapshot);
       snapshot.add(this::writeSchedules);
     }
+    if (namespace.has(Feature.ELAPSED_EXPIRY)) {
+      clock.captureMarks(snapshot);
+    }
   }
 
   private void writeSchedules(StateSink sink) {
@@ -176,6 +179,9 @@ public final class SnapshotLocks {
       for (long left = source.number(); left > 0; left--) {
         lockingSchedules.put(checkedDirectory(source.number()), source.number());
       }
+    }
+    if (source.format() >= 14) {
+      clock.readMarks(source);
     }
   }
 

@@ -28,6 +28,9 @@ public final class SnapshotLockApplier {
   public OperationResult.Value advance(Operation.AdvanceLockClock operation) {
     namespace.featureLevel().require(Feature.LOCKED_SNAPSHOTS);
     namespace.lockClock().advance(operation.readingMillis(), operation.readAfter());
+    if (namespace.has(Feature.ELAPSED_EXPIRY)) {
+      namespace.lockClock().mark(operation.readAfter());
+    }
     return OperationResult.Done.DONE;
   }
 }
