@@ -64,6 +64,7 @@ import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.AclSpec;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -86,6 +87,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +105,9 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseFs implements AutoCloseable {
   /** The timeout of a single RPC, after which it is retried. */
   private static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
+
+  /** An attempt to edit an ACL fails only if another client's change has succeeded. */
+  private static final int ACL_ATTEMPTS = 100;
 
   private static final long STREAM_AFTER_BYTES = 8L << 20;
 
@@ -736,7 +741,8 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Like {@link #setAcl}, for an ACL that was computed from a status. It replaces only the lists
-   * that differ from those of the status, and fails if another file has taken the path.
+   * that differ from those of the status, and fails with the reason CONDITION_FAILED if another
+   * file has taken the path or, from feature level 5, if the mode or the ACL has changed since.
    */
   public FileStatus changeAcl(FileStatus entry, Acl acl) {
     List<AclEntry> access = entry.acl().accessOr(entry.mode());
@@ -745,7 +751,31 @@ public final class LeaseFs implements AutoCloseable {
         new PathChange.SetAcl(
             Optional.of(acl.access()).filter(entries -> !entries.equals(access)),
             Optional.of(acl.defaults()).filter(entries -> !entries.equals(entry.acl().defaults())));
-    return apply(List.of(same.at(entry.path()), change.at(entry.path()))).orElseThrow();
+    var unchanged = new PathChange.RequirePermissions(entry.mode(), entry.acl());
+    boolean conditional =
+        greeting().featureLevel().has(Feature.CONDITIONAL_ACLS)
+            || Waits.join(router.featureLevel()).has(Feature.CONDITIONAL_ACLS);
+    Stream<PathChange> group =
+        conditional ? Stream.of(same, unchanged, change) : Stream.of(same, change);
+    return apply(group.map(member -> member.at(entry.path())).toList()).orElseThrow();
+  }
+
+  /**
+   * Like {@link #changeAcl}, but computes the ACL again from a new status if the entry has changed,
+   * so that concurrent edits all take effect.
+   */
+  public FileStatus editAcl(FileStatus entry, Function<FileStatus, Acl> edit) {
+    FileStatus seen = entry;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return changeAcl(seen, edit.apply(seen));
+      } catch (LeaseFsException failure) {
+        if (failure.reason() != ErrorReason.CONDITION_FAILED || attempt == ACL_ATTEMPTS) {
+          throw failure;
+        }
+        seen = lookups.uncachedStatus(entry.path().text());
+      }
+    }
   }
 
   /**

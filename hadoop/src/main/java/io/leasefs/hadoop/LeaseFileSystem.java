@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.apache.hadoop.HadoopIllegalArgumentException;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.BlockLocation;
@@ -673,18 +674,16 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     onEntry(absolute(path), name -> write().setAcl(name, Acl.NONE));
   }
 
-  /** Takes two requests, so of two concurrent edits of one list, only one may have an effect. */
   private void editAcl(Path path, BiFunction<Acl, Integer, Acl> edit) throws IOException {
-    onEntry(
-        absolute(path),
-        name -> {
-          io.leasefs.common.model.FileStatus entry = read().stat(name);
+    Function<io.leasefs.common.model.FileStatus, Acl> checked =
+        entry -> {
           Acl acl = edit.apply(entry.acl(), entry.mode());
           if (!entry.isDirectory() && !acl.defaults().isEmpty()) {
-            throw LeaseFsException.invalid(name + ": only a directory has default entries");
+            throw LeaseFsException.invalid(entry.path() + ": only a directory has default entries");
           }
-          return write().changeAcl(entry, acl);
-        });
+          return acl;
+        };
+    onEntry(absolute(path), name -> write().editAcl(read().stat(name), checked));
   }
 
   // Extended attributes

@@ -52,6 +52,9 @@ class AclsTest {
     assertThat(files.listLocatedStatus(directory).next().hasAcl()).isTrue();
     assertThat(mode(file)).hasToString("rw-rwx---");
 
+    assertThatThrownBy(() -> files.removeAclEntries(file, AclEntry.parseAclSpec("mask:", false)))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("mask::");
     files.removeAclEntries(file, AclEntry.parseAclSpec("group:staff", false));
     assertThat(whole(file))
         .isEqualTo(entries("user::rw-,user:alice:rw-,group::r--,mask::rw-,other::---"));

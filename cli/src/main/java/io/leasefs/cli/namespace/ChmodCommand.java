@@ -31,7 +31,7 @@ final class ChmodCommand extends PermissionsCommand {
   @Parameters(
       index = "0",
       paramLabel = "MODE",
-      description = "Octal, such as 644, or symbolic, such as u+x,go-w.")
+      description = "Octal, such as 644 or 2770, or symbolic, such as u+x,go-w or g+s.")
   private String mode = "";
 
   @Parameters(
@@ -63,7 +63,7 @@ final class ChmodCommand extends PermissionsCommand {
     public boolean preprocess(
         Stack<String> arguments, CommandSpec command, ArgSpec none, Map<String, Object> info) {
       for (int i = arguments.size() - 1; i >= 0 && !arguments.get(i).equals("--"); i--) {
-        if (arguments.get(i).matches("-[rwxXt][-+=,ugoarwxXt]*")) {
+        if (arguments.get(i).matches("-[rwxXst][-+=,ugoarwxXst]*")) {
           arguments.set(i, "a" + arguments.get(i));
         }
       }

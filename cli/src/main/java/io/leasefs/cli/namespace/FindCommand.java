@@ -3,7 +3,6 @@ package io.leasefs.cli.namespace;
 import static io.leasefs.cli.namespace.FindExpression.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.namespace.FindTerms.Term;
@@ -92,7 +91,7 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
         };
     int exit = each(glob.expand(this, paths), path -> search(client().stat(path.text()), visitor));
     listing.finish();
-    return exit == ExitCode.DONE && undecided != null ? ExitCode.FAILED : exit;
+    return exit;
   }
 
   private void search(FileStatus top, ObjIntConsumer<FileStatus> visitor) {

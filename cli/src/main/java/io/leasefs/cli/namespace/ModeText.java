@@ -9,12 +9,14 @@ import java.util.regex.Pattern;
 
 /** Parses the octal and symbolic modes of {@code chmod}. */
 final class ModeText {
-  private static final Pattern OCTAL = Pattern.compile("0?[01]?[0-7]{1,3}");
-  private static final Pattern CLAUSE = Pattern.compile("([ugoa]*)((?:[-+=](?:[ugo]|[rwxXt]*))+)");
-  private static final Pattern OPERATION = Pattern.compile("([-+=])([ugo]|[rwxXt]*)");
+  private static final Pattern OCTAL = Pattern.compile("0?[0-7]{1,4}");
+  private static final Pattern CLAUSE = Pattern.compile("([ugoa]*)((?:[-+=](?:[ugo]|[rwxXst]*))+)");
+  private static final Pattern OPERATION = Pattern.compile("([-+=])([ugo]|[rwxXst]*)");
 
   /** What a clause that names no class does not grant. New files get the same restriction. */
   private static final int UMASK = 0022;
+
+  private static final int SET_ID = FileMode.SETUID | FileMode.SETGID;
 
   private ModeText() {}
 
@@ -23,13 +25,15 @@ final class ModeText {
     if (OCTAL.matcher(mode).matches()) {
       return Integer.parseInt(mode, 8);
     }
+    // As with GNU chmod, '=' leaves a directory's setuid and setgid bits.
+    int kept = directory ? SET_ID : 0;
     int result = current;
     for (String text : mode.split(",", -1)) {
       Matcher clause = CLAUSE.matcher(text);
       if (!clause.matches()) {
         throw invalid("not a mode: '" + mode + "'", "write it as 644 or u+x,go-w");
       }
-      int who = clause.group(1).isEmpty() ? 01777 : mask(clause.group(1));
+      int who = clause.group(1).isEmpty() ? 07777 : mask(clause.group(1));
       int granted = clause.group(1).isEmpty() ? who & ~UMASK : who;
       for (MatchResult operation : OPERATION.matcher(clause.group(2)).results().toList()) {
         int bits = bits(operation.group(2), result, directory);
@@ -37,7 +41,7 @@ final class ModeText {
             switch (operation.group(1)) {
               case "+" -> result | (bits & granted);
               case "-" -> result & ~(bits & who);
-              default -> (result & ~who) | (bits & granted);
+              default -> (result & (~who | kept)) | (bits & granted);
             };
       }
     }
@@ -53,10 +57,10 @@ final class ModeText {
   }
 
   private static int mask(String letters) {
-    int[] masks = {0700, 0070, 01007, 01777, 0444, 0222, 0111, FileMode.STICKY};
+    int[] masks = {04700, 02070, 01007, 07777, 0444, 0222, 0111, SET_ID, FileMode.STICKY};
     return letters
         .chars()
-        .map(letter -> masks["ugoarwxt".indexOf(letter)])
+        .map(letter -> masks["ugoarwxst".indexOf(letter)])
         .reduce(0, (a, b) -> a | b);
   }
 }

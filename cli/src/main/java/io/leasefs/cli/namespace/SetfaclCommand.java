@@ -103,7 +103,7 @@ final class SetfaclCommand extends PermissionsCommand {
 
   @Override
   FileStatus change(FileStatus entry) {
-    return client().changeAcl(entry, newAcl(entry));
+    return client().editAcl(entry, this::newAcl);
   }
 
   private Acl newAcl(FileStatus entry) {

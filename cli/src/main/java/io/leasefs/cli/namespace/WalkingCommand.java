@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command that reports the parts of a tree that it cannot process, and does the rest. It exits
- * with 5 if access was denied, and with 1 if an entry vanished during the walk.
+ * with 5 if access was denied, and with 1 if an entry vanished during the walk or its size is not
+ * known.
  */
 abstract class WalkingCommand extends BaseCommand {
   private int skipped = ExitCode.DONE;
@@ -59,6 +60,7 @@ abstract class WalkingCommand extends BaseCommand {
 
   final void warnOfIncompleteLength(FilePath path) {
     warn(path + ": the size is a lower bound, because an open chunk could not be measured");
+    skipped = Math.max(skipped, ExitCode.FAILED);
   }
 
   private void skip(LeaseFsException failure) {

@@ -2,8 +2,15 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclSpec;
+import io.leasefs.common.model.FileStatus;
 import java.net.URI;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -12,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -60,6 +68,51 @@ class AclCommandsTest {
     ok("setfacl -m u:alice:rwx,m::r,d:u:bob:r /original");
     cluster.shell().run("setfacl", "--set", ok("getfacl /original").out(), "/twin").mustBe(0);
     assertThat(acl("/twin")).isEqualTo(acl("/original"));
+  }
+
+  @Test
+  void aMaskThatLimitsNamedEntriesCannotBeRemoved() {
+    ok("mkdir /masked");
+    ok("setfacl -m u:bob:rwx,m::r,d:u:bob:rwx,d:m::r /masked");
+
+    run("setfacl -x m:: /masked").mustFail(2, "needs the entry mask::");
+    run("setfacl -x d:m:: /masked").mustFail(2, "needs the entry mask::");
+
+    assertThat(acl("/masked")).contains(",mask::r--", "default:mask::r--");
+    ok("setfacl -x u:bob,m:: /masked");
+  }
+
+  @Test
+  void anAclThatWasComputedBeforeARemovalDoesNotUndoIt() {
+    ok("mkdir /raced");
+    ok("setfacl -m u:eve:rwx /raced");
+    try (LeaseFs files = cluster.client()) {
+      FileStatus seen = files.stat("/raced");
+      Function<FileStatus, Acl> addBob =
+          entry -> AclSpec.parse("u:bob:r").addTo(entry.acl(), entry.mode());
+      ok("setfacl -x u:eve /raced");
+
+      assertThatThrownBy(() -> files.changeAcl(seen, addBob.apply(seen)))
+          .isInstanceOfSatisfying(
+              LeaseFsException.class,
+              e -> assertThat(e.reason()).isEqualTo(ErrorReason.CONDITION_FAILED));
+      files.editAcl(seen, addBob);
+    }
+
+    assertThat(acl("/raced")).contains("user:bob:r--").doesNotContain("eve");
+  }
+
+  @Test
+  void modesHaveSetuidSetgidAndStickyBits() {
+    ok("mkdir --mode 2770 /special");
+    ok("touch /special/f");
+    ok("chmod 4755 /special/f");
+    assertThat(ok("stat -c %a /special /special/f").outLines()).containsExactly("2770", "4755");
+    assertThat(ok("ls -d /special").out()).startsWith("drwxrws--- ");
+
+    ok("chmod u-s,g+s /special/f");
+    ok("chmod g=rx,+t /special");
+    assertThat(ok("stat -c %a /special /special/f").outLines()).containsExactly("3750", "2755");
   }
 
   @Test

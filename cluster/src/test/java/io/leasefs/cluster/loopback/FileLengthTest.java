@@ -101,6 +101,8 @@ class FileLengthTest {
       CommandLineRun find = cluster.shell().run("--timeout", "700ms", "find", "--max-size", "1050");
       assertThat(find.mustBe(1).out()).isEmpty();
       assertThat(find.err()).contains("/log: the size is a lower bound");
+      cluster.shell().run("--timeout", "700ms", "ls", "/").mustBe(1);
+      cluster.shell().run("--timeout", "700ms", "du", "-s", "/").mustBe(1);
     }
   }
 

@@ -167,7 +167,7 @@ class QuotaCommandsTest {
     run("quota set --files many /").mustFail(2, "--files");
     run("quota set --bytes -1 /").mustBe(2);
     run("chown a/b /file").mustFail(2, "not a user or group name");
-    run("chmod 4755 /file").mustFail(2, "not a mode");
+    run("chmod 14755 /file").mustFail(2, "not a mode");
   }
 
   private static CommandLineRun run(String line) {

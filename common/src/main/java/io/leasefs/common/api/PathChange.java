@@ -64,6 +64,18 @@ public sealed interface PathChange {
    */
   record RequireUnused() implements PathChange {}
 
+  /**
+   * A precondition that fails like {@link Require} unless the path has this mode and this ACL, as a
+   * status shows them. Needs feature level 5.
+   */
+  @Internal
+  record RequirePermissions(int mode, Acl acl) implements PathChange {
+    @Override
+    public int pathChars() {
+      return acl.sizeBytes();
+    }
+  }
+
   /** Creates a directory. With {@code parents}, also its ancestors, and it may exist already. */
   record Mkdir(boolean parents, int mode) implements PathChange {}
 

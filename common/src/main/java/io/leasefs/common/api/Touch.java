@@ -105,6 +105,7 @@ public sealed interface Touch {
       return List.of(new Limits(path));
     } else if (change instanceof PathChange.Require
         || change instanceof PathChange.RequireUnused
+        || change instanceof PathChange.RequirePermissions
         || change instanceof PathChange.PurgeEntry
         || change instanceof PathChange.HoldOpen
         || change instanceof PathChange.Hold) {

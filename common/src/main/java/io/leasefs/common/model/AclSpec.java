@@ -109,7 +109,10 @@ public record AclSpec(List<AclEntry> access, List<AclEntry> defaults) {
             : masked(completed(merged(acl.defaults(), defaults), newAccess), defaults));
   }
 
-  /** Returns an ACL without the entries for these users and groups, as by {@code setfacl -x}. */
+  /**
+   * Returns an ACL without the entries for these users and groups, as by {@code setfacl -x}. Fails
+   * with INVALID_ARGUMENT for the mask of a list that still names anyone.
+   */
   public Acl removeFrom(Acl acl, int mode) {
     return new Acl(without(acl.accessOr(mode), access), without(acl.defaults(), defaults));
   }
@@ -136,7 +139,7 @@ public record AclSpec(List<AclEntry> access, List<AclEntry> defaults) {
     TreeSet<AclEntry> rest = new TreeSet<>(AclEntry.ORDER);
     rest.addAll(old);
     removed.forEach(rest::remove);
-    return rest.size() == old.size() ? old : masked(List.copyOf(rest), List.of());
+    return rest.size() == old.size() ? old : masked(List.copyOf(rest), removed);
   }
 
   private static List<AclEntry> completed(List<AclEntry> defaults, List<AclEntry> access) {

@@ -13,6 +13,9 @@ public final class FileMode {
   /** On a directory: new directories inherit the bit, and a mount's new entries its group. */
   public static final int SETGID = 02000;
 
+  /** On a program: a local file system runs it with the rights of its owner. */
+  public static final int SETUID = 04000;
+
   /** The umask of what is created without a mode. */
   public static final int DEFAULT_UMASK = 022;
 
@@ -46,8 +49,16 @@ public final class FileMode {
 
   /** Formats a mode as {@code ls} does, such as {@code rwxr-x---}. */
   public static String format(int mode) {
-    String text = letters(mode >> 6) + letters(mode >> 3) + letters(mode);
-    return (mode & STICKY) == 0 ? text : text.substring(0, 8) + ((mode & EXECUTE) == 0 ? "T" : "t");
+    return letters(mode >> 6, mode & SETUID, "Ss")
+        + letters(mode >> 3, mode & SETGID, "Ss")
+        + letters(mode, mode & STICKY, "Tt");
+  }
+
+  /** {@code marks} has the letters of a special bit without and with execute permission. */
+  private static String letters(int bits, int special, String marks) {
+    return special == 0
+        ? letters(bits)
+        : letters(bits).substring(0, 2) + marks.charAt(bits & EXECUTE);
   }
 
   /** Formats the lowest three bits, such as {@code r-x}. */

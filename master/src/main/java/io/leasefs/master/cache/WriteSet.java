@@ -70,7 +70,9 @@ final class WriteSet {
         ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
         for (SmallFiles.Change change : o.batch().members()) {
           if (change instanceof PathChange.At(FilePath path, PathChange kind)
-              && (kind instanceof PathChange.Require || kind instanceof PathChange.RequireUnused)) {
+              && (kind instanceof PathChange.Require
+                  || kind instanceof PathChange.RequireUnused
+                  || kind instanceof PathChange.RequirePermissions)) {
             reaches(view, path, false);
           } else if (change instanceof PathChange.At(_, PathChange.CopyVersion copy)
               && copy.entry() == 0) {

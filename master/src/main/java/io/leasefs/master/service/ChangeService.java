@@ -209,6 +209,7 @@ final class ChangeService {
         return admit(leader, whiteout.move().at(at.path()));
       }
       case PathChange.RequireUnused _ -> leader.features.require(Feature.UNUSED_CONDITION);
+      case PathChange.RequirePermissions _ -> leader.features.require(Feature.CONDITIONAL_ACLS);
       case PathChange.SetOwner set -> {
         set.owner().ifPresent(name -> checkOwner(leader, name));
         set.group().ifPresent(name -> checkOwner(leader, name));

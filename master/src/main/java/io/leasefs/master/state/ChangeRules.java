@@ -110,6 +110,8 @@ public final class ChangeRules {
               (to, in) -> to.paths.require(path, c, in));
       case PathChange.RequireUnused _ ->
           reversible(may -> may.checkAccess(path, 0), (to, _) -> to.paths.requireUnused(path));
+      case PathChange.RequirePermissions c ->
+          reversible(may -> may.checkAccess(path, 0), (to, _) -> to.paths.require(path, c));
       case PathChange.Mkdir c ->
           rule(may -> may.checkCreate(path, false), (to, in) -> to.paths.mkdir(path, c, in))
               .reversibleIf(!c.parents());

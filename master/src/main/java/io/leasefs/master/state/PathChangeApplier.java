@@ -63,6 +63,15 @@ final class PathChangeApplier {
     return entry(path, inode);
   }
 
+  Inode require(FilePath path, PathChange.RequirePermissions condition) {
+    Inode inode = namespace.require(path);
+    if (inode.attributes.mode() != condition.mode()
+        || !inode.attributes.acl().equals(condition.acl())) {
+      throw ErrorReason.CONDITION_FAILED.at(path.text());
+    }
+    return entry(path, inode);
+  }
+
   private Inode require(FilePath path, FileId file, Optional<Long> contentVersion) {
     Inode inode = namespace.require(path);
     long version = reads.status(path, inode).details().contentVersion();

@@ -10,6 +10,7 @@ import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
@@ -174,6 +175,15 @@ class FeatureLevelTest {
         .hasMessageContaining("'leasefs upgrade finalize'")
         .isInstanceOfSatisfying(
             LeaseFsException.class, e -> assertThat(e.reason()).isEqualTo(ErrorReason.UNSUPPORTED));
+  }
+
+  @Test
+  void theConditionOnPermissionsIsNotLoggedBeforeFinalizing() {
+    PathChange condition = new PathChange.RequirePermissions(0755, Acl.NONE);
+    var batch = new SmallFiles.Batch(List.of(condition.at(FilePath.ROOT)), List.of(), false);
+
+    assertThatThrownBy(() -> world.get(world.client.writeFiles(world.request(), batch)))
+        .hasMessageContaining("'leasefs upgrade finalize'");
   }
 
   @Test

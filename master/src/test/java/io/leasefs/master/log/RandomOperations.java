@@ -706,7 +706,7 @@ public final class RandomOperations {
               .at(path);
       case 4 -> new PathChange.Restore().at(trashedPath());
       case 5 -> require(path).at(path);
-      case 17 -> new PathChange.RequireUnused().at(existingEntry());
+      case 17 -> condition(existingEntry());
       case 6 -> inBatch(setAttributes());
       case 7 -> inBatch(ownerOrQuota());
       case 8, 9 -> inBatch(changePath());
@@ -734,6 +734,16 @@ public final class RandomOperations {
         ? Optional.empty()
         : Optional.of(
             new Choices(random.nextBoolean(), random.nextBoolean(), random.nextBoolean()));
+  }
+
+  private static SmallFiles.Change condition(FilePath path) {
+    return switch (path.text().length() % 4) {
+      case 0 -> new PathChange.RequirePermissions(0755, Acl.NONE).at(path);
+      case 1 ->
+          new PathChange.RequirePermissions(0640, Acl.parse("u::6,u:etl:4,g::0,o::0,d:o::0"))
+              .at(path);
+      default -> new PathChange.RequireUnused().at(path);
+    };
   }
 
   private SmallFiles.Change setAcl() {

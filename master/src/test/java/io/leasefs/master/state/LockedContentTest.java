@@ -292,6 +292,7 @@ class LockedContentTest {
           List.of(
               new PathChange.Require(file, empty(), empty()),
               new PathChange.RequireUnused(),
+              new PathChange.RequirePermissions(0644, Acl.NONE),
               new PathChange.Mkdir(true, 0755),
               new PathChange.CreateSymlink("elsewhere"),
               new PathChange.CreateLink(OTHER),

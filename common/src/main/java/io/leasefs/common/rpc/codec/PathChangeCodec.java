@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RenameMode;
@@ -49,6 +50,11 @@ public final class PathChangeCodec {
           .ifPresent(all -> proto.setCheckXattrs(true).addAllXattrs(DetailsCodec.toProto(all)));
     } else if (value instanceof PathChange.RequireUnused) {
       to.setRequireUnused(PathChangeProto.RequireUnused.getDefaultInstance());
+    } else if (value instanceof PathChange.RequirePermissions require) {
+      to.getRequirePermissionsBuilder()
+          .setMode(require.mode())
+          .setAccess(AclCodec.toProto(require.acl().access()))
+          .setDefaults(AclCodec.toProto(require.acl().defaults()));
     } else if (value instanceof PathChange.Mkdir mkdir) {
       to.getMkdirBuilder().setParents(mkdir.parents()).setMode(mkdir.mode());
     } else if (value instanceof PathChange.Rename rename) {
@@ -123,6 +129,7 @@ public final class PathChangeCodec {
               DetailsCodec.toModel(from.getPublish().getOptions()));
       case REQUIRE -> toModel(from.getRequire());
       case REQUIRE_UNUSED -> new PathChange.RequireUnused();
+      case REQUIRE_PERMISSIONS -> toModel(from.getRequirePermissions());
       case MKDIR -> new PathChange.Mkdir(from.getMkdir().getParents(), from.getMkdir().getMode());
       case RENAME -> toModel(from.getRename());
       case DELETE ->
@@ -186,6 +193,12 @@ public final class PathChangeCodec {
         from.hasReplication() ? Optional.of(from.getReplication()) : Optional.empty(),
         from.hasMode() ? Optional.of(from.getMode()) : Optional.empty(),
         from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty());
+  }
+
+  private static PathChange toModel(PathChangeProto.RequirePermissions from) {
+    return new PathChange.RequirePermissions(
+        from.getMode(),
+        new Acl(AclCodec.toModel(from.getAccess()), AclCodec.toModel(from.getDefaults())));
   }
 
   private static PathChange toModel(PathChangeProto.SetAcl from) {

@@ -91,6 +91,7 @@ public final class ObjectLockGuard {
           PathChange.RestoreEntry _ -> {}
       case PathChange.Require _,
           PathChange.RequireUnused _,
+          PathChange.RequirePermissions _,
           PathChange.Mkdir _,
           PathChange.CreateSymlink _,
           PathChange.CreateLink _,
