@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A client has seen both chunks of a file open, and then another client changes the file. Each call
- * uses a new reader, which must see the change.
+ * uses a new reader, or one that has a cached layout, and must see the change.
  *
  * <pre>
  * 0                 CHUNK       END
@@ -159,6 +159,24 @@ class OpenChunkReadsScenariosTest {
   }
 
   @Test
+  void openReaderSeesAnAppendAfterAnEarlySeal() {
+    AsyncReader reader = readerWithLayout();
+    long end = appendAfterAnEarlySeal();
+
+    assertThat(await(reader.read(END, ByteBuffer.allocate(1000)))).isEqualTo(end - END);
+  }
+
+  @Test
+  void openReaderFindsTheEndWithoutTheMaster() {
+    AsyncReader reader = readerWithLayout();
+    script.cut(script.clientHost(1), script.world.masters().first());
+    write(END, 3);
+
+    assertThat(await(reader.read(END, ByteBuffer.allocate(1000)))).isOne();
+    assertThat(await(reader.read(END + 1, ByteBuffer.allocate(1000)))).isEqualTo(-1);
+  }
+
+  @Test
   void silentPrimaryDelaysOneCallByASecond() {
     script.cut(script.clientHost(1), script.primary(script.chunk()).host());
     await(editor.extend(END, 5 * CHUNK));
@@ -203,17 +221,23 @@ class OpenChunkReadsScenariosTest {
   }
 
   private AsyncReader reader() {
-    var source =
-        new AsyncReader.Source(
-            reading,
-            router,
-            new LocationCache(1),
-            reads,
-            RetryPolicy.DEFAULT,
-            0,
-            30 * SECOND,
-            null);
-    return new AsyncReader(file, FILE, source, ReadMode.DEFAULT);
+    return new AsyncReader(file, FILE, source(/* cachedNanos= */ 0), ReadMode.DEFAULT);
+  }
+
+  private AsyncReader readerWithLayout() {
+    return await(AsyncReader.open(FILE, source(10 * SECOND), ReadMode.DEFAULT));
+  }
+
+  private AsyncReader.Source source(long cachedNanos) {
+    return new AsyncReader.Source(
+        reading,
+        router,
+        new LocationCache(1),
+        reads,
+        RetryPolicy.DEFAULT,
+        cachedNanos,
+        30 * SECOND,
+        null);
   }
 
   private ClientEdges edges(int host) {

@@ -47,6 +47,9 @@ final class Replica {
    */
   private long joined;
 
+  /** Whether the replica was loaded from its disk, and has joined no version since. */
+  private boolean restarted;
+
   private boolean learner;
   private Certainty certainty;
   private @Nullable String failure;
@@ -76,6 +79,7 @@ final class Replica {
     this.waiters = new Waiters(this::emit);
     this.promised = Math.max(image.promised(), log.version());
     this.joined = joined;
+    this.restarted = joined == 0;
     this.learner = image.learner();
     this.certainty = image.certainty();
     this.unreadable = image.certainty() == Certainty.DAMAGED;
@@ -140,6 +144,11 @@ final class Replica {
    */
   void join(long version) {
     joined = version;
+    restarted = false;
+  }
+
+  boolean restarted() {
+    return restarted;
   }
 
   /**

@@ -428,7 +428,8 @@ public final class ReplicaCore {
         log.lastLength(),
         log.seal() != null,
         log.overwritesAboveCommitted(),
-        certainty());
+        certainty(),
+        replica.restarted());
   }
 
   private void answerSeal(Heartbeat.SealAnswer answer) {
@@ -859,6 +860,11 @@ public final class ReplicaCore {
    */
   public Heartbeat.Certainty certainty() {
     return replica.healthy() ? replica.certainty() : Heartbeat.Certainty.DAMAGED;
+  }
+
+  /** Whether the replica was loaded from its disk, and has started no version since. */
+  public boolean hasRestarted() {
+    return replica.restarted();
   }
 
   /**

@@ -107,7 +107,7 @@ final class NodeCommand extends CommandGroup {
         ErrorCode.NOT_FOUND, "no node named '" + name + "'", "see them with 'leasefs node ls'");
   }
 
-  /** Why open chunks wait for the node after a power cut; empty if none does. */
+  /** Why open chunks wait for the node after an outage; empty if none does. */
   private static Optional<String> whyAwaited(BaseCommand command, String name) {
     AdminApi.ClusterStatus status = command.await(command.client().admin().status());
     return status.leaderProblems().stream()
@@ -157,7 +157,7 @@ final class NodeCommand extends CommandGroup {
           A drain needs --force if it would fill the other nodes, or leave fewer than two of them.
           While the others are too few, draining nodes take new data, unless they are empty.
 
-          If open chunks wait for a dead node after a power cut, draining it lets them recover. That
+          If open chunks wait for a dead node after an outage, draining it lets them recover. That
           gives up the writes that only this node has, so the command asks first, or needs --yes.
 
           Examples:
@@ -284,7 +284,7 @@ final class NodeCommand extends CommandGroup {
 
           Drain the node, stop its process, then run this command with --yes. A dead node needs no
           drain once repair has finished. Removing it gives up blocks that are corrupt everywhere else.
-          If open chunks wait for it after a power cut, the command drains it first, which gives up
+          If open chunks wait for it after an outage, the command drains it first, which gives up
           the writes that only this node has.
 
           Examples:

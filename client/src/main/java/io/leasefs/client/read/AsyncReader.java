@@ -369,9 +369,25 @@ public final class AsyncReader {
         // successor then (its length is logged first), so the file ended with this chunk at some
         // instant during the read.
         endsAsOf(askedAt);
+      } else if (mode == ReadMode.DEFAULT && askedAt < startedAt) {
+        confirmEnd(askedAt);
       } else {
         result.complete(total() > 0 ? total() : -1);
       }
+    }
+
+    /**
+     * An open chunk has ended, but it may have been sealed early since the layout was requested,
+     * without its old primary knowing. Asks all its members, or else the master.
+     */
+    private void confirmEnd(long askedAt) {
+      notBefore = startedAt;
+      source
+          .reads()
+          .openChunks()
+          .find(file, from + total())
+          .ifPresentOrElse(
+              open -> readOpenChunk(open, modeToFindEnd(open)), () -> endsAsOf(askedAt));
     }
 
     /** Finds the end of the last chunk, or of an earlier one that reaches the limit. */

@@ -155,7 +155,12 @@ public final class Heartbeat {
     UNKNOWN_CHUNK
   }
 
-  /** A replica's reply to a {@link SealCommand}: its promise and the state of its history. */
+  /**
+   * A replica's reply to a {@link SealCommand}: its promise and the state of its history.
+   *
+   * @param restarted whether the replica was loaded from its disk, and has started no version
+   *     since. It cannot tell whether its files were put back to an older state meanwhile.
+   */
   public record SealAnswer(
       ChunkHandle chunk,
       ReplicaId replica,
@@ -167,7 +172,8 @@ public final class Heartbeat {
       long lengthBytes,
       boolean endsInSeal,
       boolean overwritesAboveCommitted,
-      Certainty certainty) {
+      Certainty certainty,
+      boolean restarted) {
     /** The answer of a server that does not have the replica. */
     public static SealAnswer unknownChunk(SealCommand seal) {
       return withoutHistory(
@@ -192,7 +198,8 @@ public final class Heartbeat {
           /* lengthBytes= */ 0,
           /* endsInSeal= */ false,
           /* overwritesAboveCommitted= */ false,
-          certainty);
+          certainty,
+          /* restarted= */ false);
     }
   }
 

@@ -131,6 +131,9 @@ public final class ReportProcessor {
           fullReports.heartbeat(server, request.session(), request.inventoryEpoch(), page);
       record(server, listed);
       applied.addAll(listed);
+      if (request.session().value() > term.startOrdinal()) {
+        failures.listedAfterRegistration(listed);
+      }
       registry.reportedInFull(server, fullReports.isComplete(server));
     } else if (request.fullReport() && isOfThisTerm(request)) {
       fullReports.unpaged(server, request.replicas());

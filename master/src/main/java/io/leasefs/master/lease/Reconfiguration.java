@@ -307,13 +307,19 @@ public final class Reconfiguration {
 
   /**
    * Whether the member's replica is useless to a reconfiguration whose seed has all acknowledged
-   * data. That is so if its current incarnation does not have the chunk, or lost records in a power
-   * failure and needs a full copy. A DAMAGED replica does not count, because it may be intact on a
-   * full disk.
+   * data. That is so if its current incarnation does not have the chunk, or lost records before its
+   * last start and needs a full copy. A DAMAGED replica does not count, because it may be intact on
+   * a full disk.
    */
   public boolean isLost(Member member, Servers servers) {
-    return replies.is(Certainty.UNKNOWN_CHUNK, member, servers)
-        || (replies.is(Certainty.UNCERTAIN, member, servers) && needsCopy(member));
+    Promise promise = replies.current(member, servers);
+    return promise != null
+        && switch (promise.answer().certainty()) {
+          case UNKNOWN_CHUNK -> true;
+          case UNCERTAIN -> needsCopy(member);
+          case CERTAIN -> promise.answer().restarted() && needsCopy(member);
+          case DAMAGED -> false;
+        };
   }
 
   /**

@@ -233,7 +233,9 @@ public final class Replies {
     return switch (reply.answer.certainty()) {
       case CERTAIN -> false;
       case UNCERTAIN ->
-          chunk.active().members().stream().anyMatch(one -> is(Certainty.CERTAIN, one, servers));
+          chunk.active().members().stream()
+              .map(member -> current(member, servers))
+              .anyMatch(other -> other != null && SeedChoice.isConclusive(other.answer, chunk));
       case DAMAGED, UNKNOWN_CHUNK -> true;
     };
   }

@@ -21,6 +21,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,12 @@ final class SealPhase {
   /** When a member first qualified as the seed. */
   private @Nullable Long usableSince;
 
+  /**
+   * The incarnation in which each member has counted as certain. Carried over to the next version,
+   * because the member that it was compared with may be gone by then.
+   */
+  private final Map<ServerId, Long> compared = new HashMap<>();
+
   SealPhase(Replies replies) {
     this.replies = replies;
   }
@@ -57,6 +64,7 @@ final class SealPhase {
   SealPhase forVersion(Replies next) {
     SealPhase phase = new SealPhase(next);
     phase.deadSince = deadSince;
+    phase.compared.putAll(compared);
     return phase;
   }
 
@@ -65,6 +73,7 @@ final class SealPhase {
     boolean waitedForDead =
         deadSince != null && now - deadSince >= Reconfiguration.DEAD_MEMBER_NANOS;
     SeedChoice choice = SeedChoice.among(candidates(chunk, servers, givenUp), chunk, waitedForDead);
+    choice.certain().forEach(one -> compared.put(one, servers.incarnation(one).orElseThrow()));
     if (choice.lacksOnlyDead() && deadSince == null) {
       deadSince = now;
     }
@@ -152,6 +161,11 @@ final class SealPhase {
               case DRAINING -> isDraining(server, servers);
               case GIVEN_UP -> givenUp.test(server);
               case BLAMED -> replies.blamed().contains(server);
+              case COMPARED ->
+                  servers
+                      .incarnation(server)
+                      .filter(now -> now.equals(compared.get(server)))
+                      .isPresent();
             });
         Optional<SealAnswer> promise =
             Optional.ofNullable(replies.current(member, servers)).map(Promise::answer);

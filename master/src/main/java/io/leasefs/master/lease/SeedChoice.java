@@ -20,12 +20,17 @@ import java.util.function.Predicate;
  * acknowledged data and can be the seed. A member is <em>uncertain</em> if a power failure may have
  * taken records from it.
  *
+ * <p>A member that has restarted calls itself certain even if its files are an old copy. It counts
+ * as certain only if it has at least the history of a second certain member, and as uncertain
+ * otherwise. One old copy can therefore never be the seed in the place of an intact member.
+ *
  * <p>If no member is certain, the choice waits for every member of the active configuration,
  * because a silent one may have kept its power. It continues without dead members if they cannot
  * have more acknowledged data, or an operator has given them up. The seed never lacks a serial that
  * any member knows to be committed.
  *
  * @param seed empty if no member qualifies yet
+ * @param certain the members that are known to have all acknowledged data
  * @param silent the members that have not promised, or whose promise is of no use
  * @param lacksOnlyDead whether an uncertain member would be the seed but for dead members
  * @param awaitedDead the dead members that must return or be given up
@@ -33,6 +38,7 @@ import java.util.function.Predicate;
  */
 record SeedChoice(
     Optional<Candidate> seed,
+    List<ServerId> certain,
     List<ServerId> silent,
     boolean lacksOnlyDead,
     List<ServerId> awaitedDead,
@@ -47,7 +53,9 @@ record SeedChoice(
     /** An operator accepts the loss of the writes that only it has. */
     GIVEN_UP,
     /** A peer has reported it as failed. */
-    BLAMED
+    BLAMED,
+    /** It has counted as certain earlier in this reconfiguration, and has not restarted since. */
+    COMPARED
   }
 
   /**
@@ -88,6 +96,9 @@ record SeedChoice(
           .thenComparingLong(one -> one.answer().lastSerial())
           .reversed();
 
+  private static final Comparator<Candidate> MOST_COMPLETE_FIRST =
+      FURTHEST_FIRST.thenComparing(one -> one.is(Certainty.UNCERTAIN));
+
   /** Certain members all have the acknowledged data, so the one most likely to work comes first. */
   private static final Comparator<Candidate> MOST_RELIABLE_FIRST =
       Comparator.comparing((Candidate one) -> one.is(Trait.UNREACHABLE))
@@ -102,8 +113,16 @@ record SeedChoice(
   static SeedChoice among(List<Candidate> members, ChunkEntry chunk, boolean waitedForDead) {
     List<Candidate> silent = select(members, Candidate::isSilent);
     List<Candidate> heard = select(members, one -> !one.isSilent());
-    List<Candidate> certain = select(heard, one -> one.is(Certainty.CERTAIN));
-    List<Candidate> uncertain = select(heard, one -> one.is(Certainty.UNCERTAIN));
+    List<Candidate> claimants = select(heard, one -> one.is(Certainty.CERTAIN));
+    List<Candidate> certain = select(claimants, one -> isConfirmed(one, claimants, chunk));
+    List<Candidate> uncertain =
+        select(
+            heard,
+            one ->
+                one.is(Certainty.UNCERTAIN)
+                    || (claimants.contains(one)
+                        && !certain.contains(one)
+                        && hasLogged(one, chunk)));
 
     boolean lacksOnlyDead =
         certain.isEmpty() && canRecoverWithout(silent, chunk, uncertain, committed(heard));
@@ -118,16 +137,14 @@ record SeedChoice(
     }
 
     boolean useUncertain = certain.isEmpty() && silent.isEmpty();
-    // Every member has stored the logged seal or version start. One that claims to be certain but
-    // has less has lost data without noticing.
     long needed =
         useUncertain ? committed(heard) : Math.max(committed(members), chunk.committedSerial());
     Optional<Candidate> seed =
         (useUncertain ? uncertain : certain)
             .stream()
-                .filter(one -> useUncertain || one.answer().accepted() >= chunk.active().version())
+                .filter(one -> useUncertain || hasLogged(one, chunk))
                 .filter(one -> one.answer().lastSerial() >= needed)
-                .min(useUncertain ? FURTHEST_FIRST : MOST_RELIABLE_FIRST);
+                .min(useUncertain ? MOST_COMPLETE_FIRST : MOST_RELIABLE_FIRST);
 
     List<ServerId> names = silent.stream().map(Candidate::server).toList();
     Optional<Waiting> missing =
@@ -137,7 +154,44 @@ record SeedChoice(
                 awaitedDead.isEmpty()
                     ? noUsableSeed(certain, uncertain, names, needed)
                     : deadMemberWait(awaitedDead.getFirst()));
-    return new SeedChoice(seed, names, lacksOnlyDead, awaitedDead, missing);
+    List<ServerId> confirmed = certain.stream().map(Candidate::server).toList();
+    return new SeedChoice(seed, confirmed, names, lacksOnlyDead, awaitedDead, missing);
+  }
+
+  /**
+   * Whether the answer proves by itself that the member has all acknowledged data. That of a
+   * restarted member does if nothing can have been acknowledged after its last record, which is so
+   * after a seal, and after the start of a version that is not active.
+   */
+  static boolean isConclusive(SealAnswer answer, ChunkEntry chunk) {
+    long active = chunk.active().version();
+    return answer.certainty() == Certainty.CERTAIN
+        && (!answer.restarted()
+            || chunk.isSealed()
+            || answer.accepted() > active
+            || (answer.accepted() == active && answer.endsInSeal()));
+  }
+
+  /**
+   * If one of two members is an old copy, the other is intact. The one with the longer history
+   * therefore has all acknowledged data.
+   *
+   * @param claimants the members that call themselves certain
+   */
+  private static boolean isConfirmed(Candidate one, List<Candidate> claimants, ChunkEntry chunk) {
+    return isConclusive(one.answer(), chunk)
+        || one.is(Trait.COMPARED)
+        || claimants.stream()
+            .anyMatch(other -> !other.equals(one) && FURTHEST_FIRST.compare(one, other) <= 0);
+  }
+
+  /**
+   * Every member has stored the logged seal or version start. One that calls itself certain but has
+   * less has lost data without noticing.
+   */
+  private static boolean hasLogged(Candidate one, ChunkEntry chunk) {
+    return one.answer().accepted() >= chunk.active().version()
+        && one.answer().lastSerial() >= chunk.committedSerial();
   }
 
   /** The highest serial that one of them knows to be committed. */
@@ -186,7 +240,7 @@ record SeedChoice(
    */
   private static List<ServerId> toGiveUp(List<Candidate> silent, List<Candidate> uncertain) {
     List<Candidate> named = new ArrayList<>(silent);
-    Candidate seed = uncertain.stream().min(FURTHEST_FIRST).orElseThrow();
+    Candidate seed = uncertain.stream().min(MOST_COMPLETE_FIRST).orElseThrow();
     if (silent.stream().anyMatch(one -> one.is(Trait.DRAINING))
         && seed.is(Trait.UNREACHABLE)
         && !seed.is(Trait.GIVEN_UP)
@@ -207,8 +261,8 @@ record SeedChoice(
   private static Waiting deadMemberWait(ServerId server) {
     return new Waiting(
         server
-            + ", which is down or unreachable and may have writes that the other replicas lost in a"
-            + " power cut: bring it back, or give those writes up with 'leasefs node drain "
+            + ", which is down or unreachable and may have writes that the other replicas lack after"
+            + " a restart or power cut: bring it back, or give those writes up with 'leasefs node drain "
             + server
             + "'",
         Optional.of(server),
@@ -222,7 +276,7 @@ record SeedChoice(
       what = "an undamaged member to answer";
     } else if (certain.isEmpty() && !silent.isEmpty()) {
       what =
-          "every member to answer: the replicas reached so far lost power and may lack acknowledged bytes";
+          "every member to answer: the replicas reached so far restarted or lost power, and may lack acknowledged bytes";
     }
     return Waiting.forFirstOf(silent, what, Long.MAX_VALUE);
   }

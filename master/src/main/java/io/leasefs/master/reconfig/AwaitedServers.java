@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The dead or unreachable servers that open chunks wait for after a power cut (protocol, section
- * 6).
+ * The dead or unreachable servers that open chunks wait for after a restart or power cut (protocol,
+ * section 6).
  *
  * <p>An operator gives such a server up by draining it while it is awaited. The logged draining
- * state alone is not enough, because an ordinary drain may have begun before the power cut, with no
+ * state alone is not enough, because an ordinary drain may have begun before the outage, with no
  * warning of a loss. The decision is not logged, so a new leader asks again if a chunk still waits.
  *
  * <p>Control loop only.
@@ -91,7 +91,7 @@ public final class AwaitedServers {
             + server
             + ", which is "
             + (servers.status(server).isUnreachable() ? "unreachable" : "down")
-            + " and may have writes that the other replicas lost in a power cut"
+            + " and may have writes that the other replicas lack after a restart or power cut"
             + " ('leasefs fsck' lists the files)";
     return new Awaited(server, chunks.size(), cause, "leasefs node drain " + server);
   }

@@ -2,6 +2,8 @@ package io.leasefs.master.reconfig;
 
 import io.leasefs.common.api.Heartbeat.FailedMember;
 import io.leasefs.common.api.Heartbeat.MemberFailure;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -186,6 +188,30 @@ public final class FailureReports {
       // No new replica will come, and the seal that precedes a purge does not need one.
       requests.want(entry.handle(), ReconfigurationReason.DELETE, true, true, Set.copyOf(failed));
     }
+  }
+
+  /**
+   * A server that has registered with this leader lists its replicas. An open chunk with only two
+   * members gets a new version now, even if it is idle. The restarted member could otherwise not
+   * continue after the loss of the other (protocol, section 6).
+   */
+  public void listedAfterRegistration(List<ReplicaReport> reports) {
+    for (ReplicaReport report : reports) {
+      ChunkEntry entry =
+          report.state() == ReplicaState.OPEN ? metadata.chunk(report.spec().handle()) : null;
+      if (entry != null && isIdlePair(entry)) {
+        requests.want(entry.handle(), ReconfigurationReason.MEMBER_FAILED, false, false, Set.of());
+      }
+    }
+  }
+
+  private boolean isIdlePair(ChunkEntry entry) {
+    List<Member> members = entry.active().members();
+    return !entry.isSealed()
+        && entry.pending().isEmpty()
+        && members.size() == 2
+        && members.stream().allMatch(member -> servers.status(member.server()).isResponsive())
+        && !metadata.read(view -> view.restores().isRestored(entry));
   }
 
   /** A writer cannot reach the primary of this version. */

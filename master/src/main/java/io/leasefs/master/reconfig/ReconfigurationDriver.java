@@ -527,7 +527,7 @@ public final class ReconfigurationDriver {
         && moving(entry.handle()).filter(one -> one.search().seed().isEmpty()).isPresent();
   }
 
-  /** The cause and the remedy, if the chunk waits for a dead server after a power cut. */
+  /** The cause and the remedy, if the chunk waits for a dead server that may have more writes. */
   public Optional<String> deadServerWait(ChunkHandle chunk) {
     return waiting(chunk).filter(_ -> awaited.blocks(chunk)).map(on -> "waiting for " + on.what());
   }
@@ -536,6 +536,15 @@ public final class ReconfigurationDriver {
   public boolean lacks(ChunkHandle chunk, Member member) {
     Reconfiguration reconfiguration = moving.get(chunk);
     return reconfiguration != null && reconfiguration.lacks(member, servers);
+  }
+
+  /** Whether the member has told the pending reconfiguration that it lacks committed records. */
+  public boolean lacksLoggedRecords(ChunkEntry entry, Member member) {
+    return moving(entry.handle())
+        .flatMap(reconfiguration -> reconfiguration.answerOf(member.server()))
+        .filter(answer -> answer.replica().equals(member.replica()))
+        .filter(answer -> answer.lastSerial() < entry.committedSerial())
+        .isPresent();
   }
 
   /** Whether the member's replica is useless to the pending reconfiguration. */

@@ -339,12 +339,16 @@ public final class ReplicaHealth {
         requested, attainable(entry, requested), good, damaged, repairable, stale, reconstructible);
   }
 
-  /** Whether the grace period has ended for a member that can never confirm the logged seal. */
+  /**
+   * Whether the member can never confirm the logged seal. It has a grace period, unless a reopening
+   * has asked it.
+   */
   private boolean hasLostRecords(ChunkEntry entry, Member member, ReplicaReport report, long now) {
     return entry.isSealed()
         && !ReplicaFacts.isWhole(entry, report)
         && !canConfirmSeal(entry, report)
-        && lagNanos(entry, member, now) > settings.terms().ttlNanos();
+        && (lagNanos(entry, member, now) > settings.terms().ttlNanos()
+            || driver.lacksLoggedRecords(entry, member));
   }
 
   /** Such a replica is missing rather than corrupt: it may be intact when its disk returns. */
@@ -363,7 +367,7 @@ public final class ReplicaHealth {
 
   /**
    * Whether the member has not confirmed the logged version or seal, as after a disk replacement or
-   * power loss. Version 1 of an open chunk needs no confirmation.
+   * power loss. In version 1 of an open chunk, a member may still be waiting for the first write.
    */
   private boolean lacks(ChunkEntry entry, Member member, Optional<ReplicaReport> memberReport) {
     Server known = servers.find(member.server());
@@ -382,7 +386,18 @@ public final class ReplicaHealth {
     }
     // The seal may predate the logged version, which a member needs to be a recovery source.
     long version = entry.active().version();
-    return version > 1 && replicas.accepted(entry.handle(), member) < version;
+    return version > 1
+        ? replicas.accepted(entry.handle(), member) < version
+        : memberReport.isEmpty() && missedCreation(entry, member);
+  }
+
+  /** Whether another member has a replica, and a write no longer creates one for this member. */
+  private boolean missedCreation(ChunkEntry entry, Member member) {
+    Optional<Long> incarnation = servers.incarnation(member.server());
+    return entry.initialMembers().stream()
+            .filter(initial -> initial.member().equals(member))
+            .anyMatch(initial -> incarnation.filter(now -> now > initial.incarnation()).isPresent())
+        && entry.active().members().stream().anyMatch(other -> report(entry, other).isPresent());
   }
 
   /** A chunk with too few replicas left need not wait for a stopped server's session to end. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.master.leader.World.Copy;
 import io.leasefs.master.leader.World.FakeServer;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -58,6 +59,24 @@ class UnconfirmedSealTest {
     cutPower(UnconfirmedSealTest::forgetCommit);
 
     assertThat(world.get(world.operator.status()).unavailable()).isZero();
+  }
+
+  @Test
+  void memberThatLostRecordsIsMissingDuringAReopening() {
+    world.servers.values().forEach(server -> server.answersRecover = false);
+    Copy lossy = world.server("cs1").copy(sealed.handle());
+    world.server("cs1").kill();
+    lossy.seal = Optional.empty();
+    lossy.sealed = false;
+    lossy.state = Heartbeat.ReplicaState.OPEN;
+    loseRecord(lossy);
+    world.server("cs1").start();
+    world.pass(SECOND / 2);
+    var _ = world.client.openForWrite(world.request(), FilePath.parse("/f"), 0);
+    world.pass(3 * world.terms.ttlNanos());
+
+    assertThat(world.chunk(sealed.handle()).pending()).isPresent();
+    assertThat(world.get(world.operator.status()).underReplicated()).isOne();
   }
 
   private static void loseRecord(Copy copy) {

@@ -525,6 +525,7 @@ final class World {
     boolean mendable;
 
     boolean awaitsRoom;
+    boolean restarted;
 
     Certainty certainty = Certainty.CERTAIN;
     Heartbeat.ReplicaState state = Heartbeat.ReplicaState.OPEN;
@@ -903,7 +904,8 @@ final class World {
                   0,
                   false,
                   false,
-                  Certainty.UNKNOWN_CHUNK));
+                  Certainty.UNKNOWN_CHUNK,
+                  /* restarted= */ false));
           return true;
         }
         if (copy == null || seal.version() < copy.promised) {
@@ -922,7 +924,8 @@ final class World {
                 copy.length,
                 copy.sealed,
                 false,
-                copy.certainty));
+                copy.certainty,
+                copy.restarted));
         return true;
       }
       if (command instanceof Heartbeat.VerifyCommand verify && answersVerify) {

@@ -314,7 +314,7 @@ class ReconfigurationTest {
             id("y"),
             1,
             new SealAnswer(
-                CHUNK, copy.replica(), 5, 5, 1, 9, 0, 0, false, false, Certainty.CERTAIN));
+                CHUNK, copy.replica(), 5, 5, 1, 9, 0, 0, false, false, Certainty.CERTAIN, false));
     RecoverReconfiguration recover = recover(reconfiguration.plan(replacing, servers, caughtUp, 0));
     assertThat(recover.seed().server()).isEqualTo(id("x"));
     assertThat(recover.targets()).extracting(Participant::member).containsExactly(copy);
@@ -476,7 +476,18 @@ class ReconfigurationTest {
                     id("x"),
                     1,
                     new SealAnswer(
-                        CHUNK, X.replica(), 5, 6, 4, 10, 0, 0, false, false, Certainty.CERTAIN)))
+                        CHUNK,
+                        X.replica(),
+                        5,
+                        6,
+                        4,
+                        10,
+                        0,
+                        0,
+                        false,
+                        false,
+                        Certainty.CERTAIN,
+                        false)))
         .isFalse();
   }
 
@@ -694,7 +705,8 @@ class ReconfigurationTest {
         .sealed(
             id("x"),
             1,
-            new SealAnswer(CHUNK, X.replica(), 5, 5, 4, 10, 8, 0, false, true, Certainty.CERTAIN));
+            new SealAnswer(
+                CHUNK, X.replica(), 5, 5, 4, 10, 8, 0, false, true, Certainty.CERTAIN, false));
     startedSealed("x", 11, 1000);
     startedSealed("y", 11, 1000);
 
@@ -925,7 +937,8 @@ class ReconfigurationTest {
         0,
         false,
         false,
-        certainty);
+        certainty,
+        /* restarted= */ false);
   }
 
   private void started(String server, long serial) {

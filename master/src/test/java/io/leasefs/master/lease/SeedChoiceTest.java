@@ -21,13 +21,14 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The chunk is open in version 2, which began at serial 5. A member is written as its certainty,
  * then VERSION/LAST SERIAL/COMMITTED SERIAL, then its traits. FAILED means that it has reached no
- * target as the seed.
+ * target as the seed. RESTARTED and SEALED are parts of its answer.
  */
 class SeedChoiceTest {
   private static final ChunkHandle CHUNK = new ChunkHandle(1);
@@ -69,8 +70,63 @@ class SeedChoiceTest {
         .isEqualTo(awaitedDead == null ? List.of() : List.of(new ServerId(awaitedDead)));
   }
 
+  /** A third member is dead, and has the traits of the last column. */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # case                       | a                                 | b                                  | seed | awaited dead | c
+          alone it waits               | CERTAIN 2/7/6 RESTARTED           | SILENT DEAD                        |      | b c          |
+          until the dead are given up  | CERTAIN 2/7/6 RESTARTED           | SILENT DEAD GIVEN_UP               | a    |              | GIVEN_UP
+          of two the longer wins       | CERTAIN 2/7/6 RESTARTED           | CERTAIN 2/8/6 RESTARTED BLAMED     | b    |              |
+          an outdated one is a second  | CERTAIN 1/3/3 RESTARTED           | CERTAIN 2/8/6 RESTARTED            | b    |              |
+          behind one that kept running | CERTAIN 2/7/6 RESTARTED           | CERTAIN 2/8/6 BLAMED               | b    |              |
+          level with one that did      | CERTAIN 2/8/6 RESTARTED           | CERTAIN 2/8/6 BLAMED               | a    |              |
+          uncertain is no second       | CERTAIN 2/7/6 RESTARTED           | UNCERTAIN 2/7/6                    |      | c            |
+          missing is no second         | CERTAIN 2/7/6 RESTARTED           | UNKNOWN_CHUNK 0/0/0                |      | c            |
+          a longer uncertain one wins  | CERTAIN 2/7/6 RESTARTED           | UNCERTAIN 2/8/6                    | b    |              | GIVEN_UP
+          an equal uncertain one loses | UNCERTAIN 2/7/6                   | CERTAIN 2/7/6 RESTARTED            | b    |              | GIVEN_UP
+          outdated is never the seed   | CERTAIN 1/3/3 RESTARTED           | UNKNOWN_CHUNK 0/0/0                |      |              | GIVEN_UP
+          no write follows its seal    | CERTAIN 2/7/6 RESTARTED SEALED    | SILENT DEAD                        | a    |              |
+          unless that seal is outdated | CERTAIN 1/3/3 RESTARTED SEALED    | SILENT DEAD                        |      |              |
+          it has a later version start | CERTAIN 3/8/6 RESTARTED           | SILENT DEAD                        | a    |              |
+          it was compared before       | CERTAIN 2/7/6 RESTARTED COMPARED  | SILENT DEAD                        | a    |              |
+          """)
+  void restartedMemberNeedsASecond(
+      String name, String a, String b, String seed, String awaitedDead, String c) {
+    List<Candidate> members =
+        List.of(member("a", a), member("b", b), member("c", "SILENT DEAD " + c));
+
+    SeedChoice choice = SeedChoice.among(members, chunk(Durability.REPLICATED), true);
+
+    assertThat(choice.seed().map(one -> one.server().name())).isEqualTo(Optional.ofNullable(seed));
+    assertThat(choice.awaitedDead().stream().map(ServerId::name))
+        .isEqualTo(awaitedDead == null ? List.of() : Splitter.on(' ').splitToList(awaitedDead));
+  }
+
+  @Test
+  void onlyMemberIsTheSeedAfterARestart() {
+    List<Candidate> members = List.of(member("a", "CERTAIN 2/7/6 RESTARTED"));
+
+    assertThat(SeedChoice.among(members, chunk(Durability.REPLICATED), false).seed()).isPresent();
+  }
+
+  @Test
+  void restartedMemberWithTheLoggedSealIsEnough() {
+    ChunkEntry sealed =
+        chunk(Durability.REPLICATED)
+            .withContent(ChunkContent.fromSeal(Optional.of(new ChunkSeal(7, 0, 0))), false);
+    List<Candidate> members =
+        List.of(member("a", "CERTAIN 2/7/6 RESTARTED"), member("b", "SILENT DEAD"));
+
+    assertThat(SeedChoice.among(members, sealed, false).seed()).isPresent();
+  }
+
   @ParameterizedTest
   @CsvSource({
+    "SYNCED, CERTAIN 2/7/6 RESTARTED, true, true",
+    "SYNCED, CERTAIN 2/7/6 RESTARTED, false, false",
     "SYNCED, UNCERTAIN 2/7/6, true, true",
     "SYNCED, UNCERTAIN 2/7/6, false, false",
     "SYNCED, UNCERTAIN 1/3/3, true, false",
@@ -98,7 +154,18 @@ class SeedChoiceTest {
     long[] at = Splitter.on('/').splitToStream(words.get(1)).mapToLong(Long::parseLong).toArray();
     Certainty certainty = Certainty.valueOf(words.getFirst());
     return new SealAnswer(
-        CHUNK, new ReplicaId(1), 4, 4, at[0], at[1], at[2], 0, false, false, certainty);
+        CHUNK,
+        new ReplicaId(1),
+        4,
+        4,
+        at[0],
+        at[1],
+        at[2],
+        0,
+        words.contains("SEALED"),
+        false,
+        certainty,
+        words.contains("RESTARTED"));
   }
 
   private static ChunkEntry chunk(Durability durability) {

@@ -51,6 +51,8 @@ public enum Exemption {
   I6_NO_CRASH_CHECK("I6.no-crash-check", 0.29),
   /** An fsync has failed on a server, so its crash checks do not crash a second time. */
   I6_NO_SECOND_CRASH("I6.no-second-crash", 0.055),
+  /** A lone restarted member becomes the seed without the answer of a member that is drained. */
+  I6_RESTARTED_DRAINED("I6.restarted-drained", 0.01, 0.1),
   /** An uncertain member becomes the seed without the answer of a member that is drained. */
   I6_SILENT_DRAINED("I6.silent-drained", 0.01, 0.1),
   /** An uncertain member becomes the seed, and a silent one cannot have more acknowledged data. */
@@ -63,8 +65,6 @@ public enum Exemption {
   I7_PERMIT("I7.permit", 0.01),
   /** A sealed replica answers a late request after a promise. */
   I7_SEALED("I7.sealed", 0.01),
-  /** A reader keeps its layout, and a chunk may be sealed while its old primary has a lease. */
-  I8_SHORT_READ("I8.short-read", 0.17),
   /** A read sees less than was acknowledged, but no less than a truncation has left. */
   I8_TRUNCATED("I8.truncated", 0.35),
   /** The search for a linearization has exceeded its budget. */

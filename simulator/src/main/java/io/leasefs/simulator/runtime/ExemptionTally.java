@@ -26,6 +26,7 @@ public final class ExemptionTally {
           Exemption.I3_LOST_DISK, 0.35,
           Exemption.I4_LOST_HISTORY, 0.08,
           Exemption.I6_FORGOTTEN, 0.65,
+          Exemption.I6_RESTARTED_DRAINED, 0.04,
           Exemption.I10_REBUILT, 0.33,
           Exemption.I19_CONDEMNED, 0.03,
           Exemption.I29_UNEXAMINED, 0.2);

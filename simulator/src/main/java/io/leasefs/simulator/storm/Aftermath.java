@@ -3,12 +3,16 @@ package io.leasefs.simulator.storm;
 import static io.leasefs.simulator.workload.Driver.MILLI;
 import static io.leasefs.simulator.workload.Driver.SECOND;
 
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.ToleranceRules;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.workload.Driver;
@@ -116,7 +120,7 @@ final class Aftermath {
         if (unrest().isEmpty()) {
           return;
         }
-        giveUpLateChunks();
+        giveUpLostServer();
         quietSince = now;
       }
     }
@@ -207,17 +211,30 @@ final class Aftermath {
   }
 
   /**
-   * A client's last request may place a chunk on the server that has just been lost. If its other
-   * members restart, that chunk waits for the command that the status names.
+   * An open chunk of the lost server waits for the command that the status names if its only other
+   * certain member has restarted. So does one that a client's last request has placed on that
+   * server, if its other members restart before they have a replica.
    */
-  private void giveUpLateChunks() {
+  private void giveUpLostServer() {
     ChunkNode lost = dead;
     if (lost != null
         && Inventory.chunks(world).stream()
-            .filter(chunk -> chunk.handle().value() > lastOrdinalOfLoss && !chunk.isSealed())
+            .filter(chunk -> !chunk.isSealed())
+            .filter(chunk -> chunk.handle().value() > lastOrdinalOfLoss || hasLoneRestarted(chunk))
             .anyMatch(chunk -> chunk.active().memberAt(lost.id()).isPresent())) {
       world.masters().drain(lost, /* undo= */ false);
     }
+  }
+
+  private boolean hasLoneRestarted(ChunkEntry chunk) {
+    List<ReplicaCore> certain =
+        survivors.stream()
+            .flatMap(node -> StoredReplica.inMemory(node, chunk.handle()).stream())
+            .map(ChunkServer.Copy::core)
+            .filter(core -> chunk.active().members().stream().anyMatch(core.self()::isSameReplica))
+            .filter(core -> core.certainty() == Certainty.CERTAIN)
+            .toList();
+    return certain.size() == 1 && certain.getFirst().hasRestarted();
   }
 
   /** Returns whether there was nothing to change. */

@@ -19,10 +19,8 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
-import io.leasefs.simulator.rules.EarlySeals;
 import io.leasefs.simulator.rules.LayoutRules;
 import io.leasefs.simulator.runtime.EventLoop;
-import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
@@ -32,7 +30,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -91,7 +88,6 @@ public final class SimulatedClient {
   private final Swarm swarm;
   private final RecordLedger records;
   private final LayoutRules layouts;
-  private final EarlySeals earlySeals;
   private final int writer;
   private final ClientStack stack;
   private final MasterRouter router;
@@ -148,7 +144,6 @@ public final class SimulatedClient {
     this.swarm = swarm;
     this.records = records;
     this.layouts = world.checks().layouts;
-    this.earlySeals = world.checks().earlySeals;
     this.writer = writer;
     Random random = loop.random();
     this.stack = new ClientStack(world, process, swarm);
@@ -595,22 +590,16 @@ public final class SimulatedClient {
   public void read(FilePath path, ReadMode mode, boolean whole, Runnable done) {
     reading++;
     boolean byClocks = mode == ReadMode.DEFAULT && !whole;
-    // After an early seal, a reader with an older layout may see the chunk end too early (section
-    // 4).
     boolean keeps = readers != null && swarm.writesOn();
     boolean unbounded = byClocks && !swarm.clocksInBound();
     long acknowledged = unbounded ? 0 : records.mustReach(path);
-    OptionalLong shortFrom =
-        byClocks && keeps && !unbounded ? earlySeals.firstOffset(path) : OptionalLong.empty();
-    boolean mayBeOld = unbounded || loop.exempts(Exemption.I8_SHORT_READ, shortFrom.isPresent());
     boolean again = !whole && (swarm.clocksInBound() ? byClocks : !swarm.writesOn());
-    long minLength = Math.min(acknowledged, shortFrom.orElse(acknowledged));
     int bufferBytes = (byClocks && keeps ? 0 : (int) acknowledged) + READ_AHEAD;
-    int number = records.readBegins(path, mode + " read by " + process.host(), mayBeOld);
+    int number = records.readBegins(path, mode + " read by " + process.host(), unbounded);
     AsyncReader kept = again && readers != null ? readers.get(path) : null;
     if (kept != null && loop.random().nextBoolean()) {
       // Its layout may be up to T old. It requests a new one when it reaches the end.
-      readOn(kept, number, ByteBuffer.allocate(bufferBytes), minLength, false, done);
+      readOn(kept, number, ByteBuffer.allocate(bufferBytes), acknowledged, false, done);
       return;
     }
     Futures.onDone(
@@ -619,7 +608,7 @@ public final class SimulatedClient {
           if (again && readers != null) {
             readers.put(path, reader);
           }
-          readOn(reader, number, ByteBuffer.allocate(bufferBytes), minLength, whole, done);
+          readOn(reader, number, ByteBuffer.allocate(bufferBytes), acknowledged, whole, done);
         },
         failure -> notRead(path, whole, failure.toString(), done));
   }

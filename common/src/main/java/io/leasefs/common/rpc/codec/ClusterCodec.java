@@ -277,6 +277,7 @@ public final class ClusterCodec {
         .setEndsInSeal(value.endsInSeal())
         .setOverwritesAboveCommitted(value.overwritesAboveCommitted())
         .setCertainty(CERTAINTY.toProto(value.certainty()))
+        .setRestarted(value.restarted())
         .build();
   }
 
@@ -292,7 +293,8 @@ public final class ClusterCodec {
         value.getLengthBytes(),
         value.getEndsInSeal(),
         value.getOverwritesAboveCommitted(),
-        CERTAINTY.toModel(value.getCertainty()));
+        CERTAINTY.toModel(value.getCertainty()),
+        value.getRestarted());
   }
 
   public static VersionStartedProto toProto(Heartbeat.VersionStarted value) {

@@ -97,7 +97,8 @@ final class SyntheticCommands {
                 replica.lengthBytes(),
                 replica.seal().isPresent(),
                 false,
-                known ? Heartbeat.Certainty.CERTAIN : Heartbeat.Certainty.UNKNOWN_CHUNK)));
+                known ? Heartbeat.Certainty.CERTAIN : Heartbeat.Certainty.UNKNOWN_CHUNK,
+                /* restarted= */ false)));
   }
 
   private void recover(RecoverCommand command, SyntheticReplica seed) {
