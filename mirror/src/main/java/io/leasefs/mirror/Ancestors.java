@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /**
  * Compares the directories above a source with those above its standby. Rounds do not copy them,
@@ -122,14 +123,54 @@ final class Ancestors {
   }
 
   /**
-   * Returns a warning if users reach the standby who cannot reach the source. It names a path, so
-   * it is only for administrators. A cluster that does not answer causes no warning.
+   * The widest mode, up to this directory's, with which the standby's root admits nobody whom the
+   * source's parents keep out. It drops the rights of others, then the group's, then the owner's.
    */
-  static CompletableFuture<Optional<String>> exposure(Site source, Site standby) {
-    return compare(source, standby)
-        .thenApply(
-            found -> found.excess().map(one -> found.problem(one) + "; " + found.advice(one)))
-        .exceptionally(_ -> Optional.empty());
+  int modeOfRoot(FileStatus directory) {
+    Access access = Access.of(directory);
+    return IntStream.of(0, 07, 077)
+        .map(dropped -> directory.mode() & ~dropped)
+        .filter(mode ->
+            unmatched.stream().allMatch(one -> access.withMode(mode).isAsStrictAs(Access.of(one))))
+        .findFirst()
+        .orElse(directory.mode() & ~0777);
+  }
+
+  /** Narrows the standby's root at once, because the round may take long or fail. */
+  CompletableFuture<Void> narrowRoot() {
+    if (unmatched.isEmpty()) {
+      return Async.done();
+    }
+    return standby
+        .ask(master -> master.stat(standby.directory()))
+        .thenCompose(root -> {
+          int mode = modeOfRoot(root);
+          var change =
+              new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
+          return mode == root.mode()
+              ? Async.done()
+              : standby
+                  .named(standby.files().apply(List.of(change.at(standby.directory()))))
+                  .thenAccept(_ -> {});
+        });
+  }
+
+  /**
+   * Says why the standby's root cannot have the mode of the source's, if that is so. The text names
+   * a path, so it is only for administrators.
+   */
+  CompletableFuture<Optional<String>> narrowing() {
+    if (unmatched.isEmpty()) {
+      return completedFuture(Optional.empty());
+    }
+    return source
+        .ask(master -> master.stat(source.directory()))
+        .thenApply(root ->
+            Optional.of(unmatched.getLast())
+                .filter(_ -> modeOfRoot(root) != root.mode())
+                .map(one ->
+                    "%s, so it gets the mode %03o; %s"
+                        .formatted(problem(one), modeOfRoot(root), advice(one))));
   }
 
   /** Fails unless {@link #createMissing} can make the standby as private as the source. */

@@ -135,6 +135,11 @@ public final class Mirror {
         .thenAccept(_ -> {});
   }
 
+  /** Says why the standby's root has a narrower mode than the source's, which prevents a switch. */
+  public static CompletableFuture<Optional<String>> narrowing(Site source, Site standby) {
+    return Ancestors.compare(source, standby).thenCompose(Ancestors::narrowing);
+  }
+
   /** Asks the procedure to end, from any thread. Its future completes when its lock is free. */
   public void stop() {
     stopped = true;

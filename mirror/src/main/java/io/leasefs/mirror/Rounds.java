@@ -42,7 +42,7 @@ final class Rounds {
   private final LateTickets lateTickets;
   private final StallPolicy stalls;
   private final GapLog gapLog;
-  private Optional<String> exposure = Optional.empty();
+  private Optional<String> narrowing = Optional.empty();
 
   Rounds(
       Attempt attempt,
@@ -174,16 +174,32 @@ final class Rounds {
     return attempt
         .check()
         .thenCompose(_ -> new Rollback(attempt, standby).run())
-        .thenCompose(_ -> Ancestors.exposure(source.site, standby.site))
-        .thenAccept(this::warnIfNew)
+        .thenCompose(_ -> narrowRoot())
         .thenCompose(_ -> UnsealableFiles.requireNoneLost(source.site))
         .thenCompose(_ -> start())
         .thenCompose(this::snapshotAndSend);
   }
 
+  private CompletableFuture<Ancestors> narrowRoot() {
+    return Ancestors.compare(source.site, standby.site)
+        .thenCompose(ancestors ->
+            ancestors
+                .narrowRoot()
+                .thenCompose(_ -> ancestors.narrowing())
+                .thenAccept(this::warnIfNew)
+                .thenApply(_ -> ancestors));
+  }
+
+  /** After a switch, rounds would copy a narrowed mode back, and the real one would be lost. */
+  void requireRootNotNarrowed() {
+    if (narrowing.isPresent()) {
+      throw LeaseFsException.invalid(narrowing.get(), "then switch again");
+    }
+  }
+
   private void warnIfNew(Optional<String> found) {
-    found.filter(_ -> !found.equals(exposure)).ifPresent(attempt::notice);
-    exposure = found;
+    found.filter(_ -> !found.equals(narrowing)).ifPresent(attempt::notice);
+    narrowing = found;
   }
 
   private CompletableFuture<Start> start() {
@@ -222,13 +238,15 @@ final class Rounds {
         .thenCompose(lost ->
             gapLog
                 .job(sent.snapshot(), lost)
-                .thenCompose(job -> copy(job, progress))
+                // A parent may have become private just before the snapshot was taken.
+                .thenCompose(job -> narrowRoot().thenCompose(above -> copy(job, progress, above)))
                 .thenCompose(transfer -> finish(sent, transfer, start))
                 .thenApply(gaps ->
                     new Outcome(gaps, !Set.copyOf(lost).containsAll(gaps.unreadable().lost()))));
   }
 
-  private CompletableFuture<TreeTransfer> copy(TreeTransfer.Job job, StandbyProgress progress) {
+  private CompletableFuture<TreeTransfer> copy(
+      TreeTransfer.Job job, StandbyProgress progress, Ancestors above) {
     TreeTransfer transfer =
         TreeTransfer.between(
             source.site.files(), standby.site.files(), job, attempt.options.bytesPerSecond());
@@ -237,7 +255,7 @@ final class Rounds {
     return attempt
         .await(
             transfer
-                .run(progress.phase(), next -> save(progress.at(next)))
+                .run(progress.phase(), next -> save(progress.at(next)), above::modeOfRoot)
                 .exceptionallyCompose(
                     failure -> TransferFailures.named(source.site, standby.site, failure)),
             transfer::cancel)

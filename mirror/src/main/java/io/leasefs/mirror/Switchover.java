@@ -40,6 +40,7 @@ final class Switchover {
 
   private void requireComplete(Gaps gaps) {
     gaps.requireNone(direction.standby().site);
+    rounds.requireRootNotNarrowed();
   }
 
   private CompletableFuture<Void> demote() {

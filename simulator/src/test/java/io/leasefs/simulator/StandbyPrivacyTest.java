@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new standby and its parents admit no user whom the source keeps out. */
@@ -110,6 +111,40 @@ class StandbyPrivacyTest {
 
     setAcl(dr, "/home/bob", original);
     script.await(mirror(WORK, false));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"bob, 750, 750", "bob, 700, 700", "carol, 700, 0"})
+  void rootIsNarrowedWhileAParentOfTheSourceIsPrivate(String owner, String mode, String narrowed) {
+    directory(main, WORK, "bob", 0755);
+    script.await(mirror(WORK, false));
+
+    directory(main, "/home/bob", owner, Integer.parseInt(mode, 8));
+    script.await(main.put(new FilePath(WORK + "/secret"), ByteBuffer.allocate(10_000)));
+    CompletableFuture<Void> round = mirror(WORK, false);
+    script.main.pass(4 * Script.SECOND);
+    assertThat(round).isNotDone();
+    assertThat(access(WORK)).isEqualTo("bob:staff " + narrowed);
+    script.await(round);
+    assertThat(access(WORK)).isEqualTo("bob:staff " + narrowed);
+
+    directory(dr, "/home/bob", owner, Integer.parseInt(mode, 8));
+    script.await(mirror(WORK, false));
+    assertThat(access(WORK)).isEqualTo("bob:staff 755");
+  }
+
+  @Test
+  void aNarrowedStandbyIsNotSwitchedToAndStaysNarrowWhenPromoted() {
+    script.await(mirror(WORK, false));
+    directory(main, "/home/bob", "bob", 0700);
+    SimulatedProcess process = script.sharedProcess();
+    Site from = site(script.main, process, WORK);
+    Site to = site(script.dr, process, WORK);
+
+    assertThat(script.failureOf(new Mirror(MirrorOptions.DEFAULT, _ -> {}).switchOver(from, to)))
+        .hasMessageContaining("so it gets the mode 700");
+    script.await(new Mirror(MirrorOptions.DEFAULT, _ -> {}).promote(to));
+    assertThat(access(WORK)).isEqualTo("bob:staff 700");
   }
 
   @Test

@@ -53,6 +53,10 @@ final class SwitchSurvey {
     LeaseFs.join(Mirror.checkPair(from.site(), to.site()));
     checkState(from, status(from));
     checkState(to, status(to));
+    if (status(to).state().role().receives()) {
+      LeaseFs.join(Mirror.narrowing(from.site(), to.site()))
+          .ifPresent(why -> report.refuses(Kind.MIRROR, to.site().label(), why));
+    }
     ClusterStatus standby = LeaseFs.join(to.fs().admin().status());
     walk(from.fs().stat(from.directory().text()), FileDefaults.NONE, standby);
     compareSchedules();

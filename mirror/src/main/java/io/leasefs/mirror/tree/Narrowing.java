@@ -78,6 +78,27 @@ final class Narrowing {
     return kept;
   }
 
+  /** The status that the entry would have after a chmod. */
+  static FileStatus withMode(FileStatus entry, int mode) {
+    return new FileStatus(
+        entry.path(),
+        entry.id(),
+        entry.isDirectory(),
+        entry.lengthBytes(),
+        entry.replication(),
+        entry.chunkBytes(),
+        entry.durability(),
+        mode,
+        entry.modifiedMillis(),
+        entry.createdMillis(),
+        entry.openWriters(),
+        entry.chunkCount(),
+        entry.owner(),
+        entry.group(),
+        entry.lengthIncomplete(),
+        entry.details().withAcl(entry.acl().withMode(mode)));
+  }
+
   static PathChange change(int mode) {
     return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
   }

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 
 /**
  * One run of a job that makes a directory equal to a snapshot. Thread-safe and non-blocking.
@@ -192,8 +193,19 @@ public final class TreeTransfer {
    * @param save stores a phase durably, before that phase begins
    */
   public CompletableFuture<Void> run(Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
-    return steps.start(
-        () -> source.stat(job.newRoot()).thenCompose(root -> copy(root, resumeAt, save)));
+    return run(resumeAt, save, FileStatus::mode);
+  }
+
+  /** The same, but the target's root gets the mode that {@code rootMode} gives for the source's. */
+  public CompletableFuture<Void> run(
+      Phase resumeAt,
+      Function<Phase, CompletableFuture<?>> save,
+      ToIntFunction<FileStatus> rootMode) {
+    return steps.start(() ->
+        source
+            .stat(job.newRoot())
+            .thenApply(root -> Narrowing.withMode(root, rootMode.applyAsInt(root)))
+            .thenCompose(root -> copy(root, resumeAt, save)));
   }
 
   /** Makes the run fail with BUSY, unless it ends first. */
