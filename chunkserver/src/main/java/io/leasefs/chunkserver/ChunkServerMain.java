@@ -78,6 +78,7 @@ import io.leasefs.server.start.ClusterFile;
 import io.leasefs.server.start.DataDirectory;
 import io.leasefs.server.start.DirectoryWatchdog;
 import io.leasefs.server.start.Reachability;
+import io.leasefs.server.start.RevocationFile;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
 import io.leasefs.server.threads.SecureRandomSource;
@@ -106,6 +107,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -333,7 +335,7 @@ public final class ChunkServerMain {
                 .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
                 .withDisks(diskSettings(config))
                 .forHeap(Runtime.getRuntime().maxMemory()),
-            edges(process, host, storage.record(), tokens),
+            edges(process, host, storage, tokens),
             storage.volumes(),
             storage.record(),
             storage.events(),
@@ -621,7 +623,8 @@ public final class ChunkServerMain {
 
   /** Opens the channels to the masters and to other chunkservers. */
   private static ChunkServer.Edges edges(
-      ServerProcess process, Host host, ServerRecord record, Optional<TokenVerifier> tokens) {
+      ServerProcess process, Host host, Storage storage, Optional<TokenVerifier> tokens) {
+    ServerRecord record = storage.record();
     Threads threads = host.threads();
     Channels heartbeats = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
     process.onStop("heartbeat channels", heartbeats);
@@ -649,7 +652,7 @@ public final class ChunkServerMain {
         PeerConnector.withDirectReads(toPeers, _ -> direct),
         new Observer(
             host.name(),
-            masters(process, heartbeats, host.clock(), tokens),
+            masters(process, heartbeats, host.clock(), storage.machine()::paths, tokens),
             toPeers,
             host.clock(),
             threads.chunk()),
@@ -727,8 +730,17 @@ public final class ChunkServerMain {
   }
 
   private static ClusterConnector masters(
-      ServerProcess process, Channels channels, Clock clock, Optional<TokenVerifier> tokens) {
-    RevocationUpdater revocations = new RevocationUpdater(process.access(), clock);
+      ServerProcess process,
+      Channels channels,
+      Clock clock,
+      Supplier<List<Path>> directories,
+      Optional<TokenVerifier> tokens) {
+    RevocationUpdater revocations =
+        new RevocationUpdater(
+            process.access(),
+            clock,
+            RevocationFile.read(directories.get()),
+            RevocationFile.writer(directories));
     return address -> {
       RemoteMaster master = new RemoteMaster(channels, address, MASTER_TIMEOUT_NANOS);
       return tokens.isPresent()

@@ -30,6 +30,7 @@ import io.leasefs.master.service.KeySender;
 import io.leasefs.master.service.Layouts;
 import io.leasefs.master.service.PermitService;
 import io.leasefs.master.service.ReservationReplies;
+import io.leasefs.master.service.Revocations;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -123,8 +124,8 @@ public final class Master {
   }
 
   /** Requests about identities. The members of {@code group} cannot be revoked. */
-  public IdentityApi identities(MastersApi group) {
-    return new IdentityService(loop, state, group);
+  public IdentityApi identities(MastersApi group, Revocations revocations) {
+    return new IdentityService(loop, state, group, revocations);
   }
 
   /** The API for chunkservers. */

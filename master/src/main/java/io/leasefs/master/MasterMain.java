@@ -27,7 +27,7 @@ import io.leasefs.master.log.ratis.MasterGroup;
 import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
-import io.leasefs.master.service.IdentityService;
+import io.leasefs.master.service.Revocations;
 import io.leasefs.master.state.SpaceReads;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
@@ -141,7 +141,8 @@ public final class MasterMain {
     ReplicatedState state = new ReplicatedState();
     state.observe(new DirectoryFormatListener(directory));
     process.startAudit(data);
-    IdentityService.enforceRevocations(state, process.access());
+    Revocations revocations = new Revocations(process.access()::setRevoked);
+    state.observe(revocations::applied);
     Supplier<String> cluster =
         () ->
             state.read(
@@ -171,7 +172,7 @@ public final class MasterMain {
         listen(
             process,
             side ->
-                service(master, group, side)
+                service(master, group, revocations, side)
                     .with(
                         new MasterDiagnostics(
                             process,
@@ -528,12 +529,15 @@ public final class MasterMain {
   }
 
   private static MasterGroupServer service(
-      Master master, MasterGroup group, Function<Endpoints, ServerAddress> side) {
+      Master master,
+      MasterGroup group,
+      Revocations revocations,
+      Function<Endpoints, ServerAddress> side) {
     AdminApi operators = master.operators(side);
     return new MasterGroupServer(
         new MasterServer(master.clients(side), operators, master.chunkservers()),
         group.api(side),
-        master.identities(group.api(side)),
+        master.identities(group.api(side), revocations),
         master.staleReaders(side),
         () -> group.redirect(side),
         () -> group.members(side));

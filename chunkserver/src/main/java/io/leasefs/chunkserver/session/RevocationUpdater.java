@@ -13,23 +13,30 @@ import java.util.function.Consumer;
 
 /**
  * Keeps a chunkserver's list of revoked identities current. It fetches the list before the server
- * first registers, and then from whichever master answers heartbeats as the leader. Thread-safe.
+ * first registers, and then from whichever master answers. It never goes back to an older list, but
+ * offers its own to such a master, which may have been restored from a backup. Thread-safe.
  */
 public final class RevocationUpdater {
   private static final long INTERVAL_NANOS = 250_000_000;
 
   private final AccessControl access;
   private final Clock clock;
+  private final Consumer<RevocationList> store;
 
   // Guarded by this.
-  private long version;
-  private long requests;
-  private long newestAnswered;
+  private RevocationList held;
+  private boolean answered;
   private long nextNanos = Long.MIN_VALUE;
 
-  public RevocationUpdater(AccessControl access, Clock clock) {
+  /**
+   * Starts from the stored list, and gives each newer one to {@code store}, which must not block.
+   */
+  public RevocationUpdater(
+      AccessControl access, Clock clock, RevocationList stored, Consumer<RevocationList> store) {
     this.access = access;
     this.clock = clock;
+    this.held = stored;
+    this.store = store;
   }
 
   /** Wraps the connection to one master so that it also fetches the list. */
@@ -37,9 +44,9 @@ public final class RevocationUpdater {
     return new ForwardingClusterApi(master) {
       @Override
       public CompletableFuture<Registration.Response> register(Registration.Request request) {
-        return hasList()
-            ? super.register(request)
-            : fetch(identities).thenCompose(_ -> super.register(request));
+        boolean first = !hasList();
+        CompletableFuture<Void> fetched = fetch(identities);
+        return first ? fetched.thenCompose(_ -> super.register(request)) : super.register(request);
       }
 
       @Override
@@ -48,7 +55,7 @@ public final class RevocationUpdater {
         return super.heartbeat(
             response -> {
               responses.accept(response);
-              if (response.ttlNanos() > 0 && isDue()) {
+              if (isDue()) {
                 var _ = fetch(identities); // After a failure, a later heartbeat tries again.
               }
             },
@@ -58,7 +65,7 @@ public final class RevocationUpdater {
   }
 
   private synchronized boolean hasList() {
-    return newestAnswered > 0;
+    return answered;
   }
 
   private synchronized boolean isDue() {
@@ -71,19 +78,26 @@ public final class RevocationUpdater {
   }
 
   private synchronized CompletableFuture<Void> fetch(IdentityApi identities) {
-    long request = ++requests;
-    long known = version;
-    return identities.revoked(known).thenAccept(list -> received(request, known, list));
+    RevocationList own = held;
+    return identities
+        .revoked(own.version())
+        .thenAccept(list -> {
+          received(list);
+          if (list.version() < own.version()) {
+            var _ = identities.offer(own); // After a failure, the next fetch tries again.
+          }
+        });
   }
 
-  private synchronized void received(long request, long known, RevocationList list) {
-    if (request < newestAnswered) {
-      return;
+  private synchronized void received(RevocationList list) {
+    boolean newer = list.version() > held.version();
+    if (newer) {
+      held = list;
+      store.accept(list);
     }
-    if (list.version() != known || !hasList()) {
-      version = list.version();
-      access.setRevoked(list.names());
+    if (newer || !answered) {
+      access.setRevoked(held.names());
     }
-    newestAnswered = request;
+    answered = true;
   }
 }

@@ -171,6 +171,8 @@ final class RetentionCommand extends CommandGroup {
       footer =
           """
 
+          With the path of a bucket, it releases the hold that the restore of a backup has put on it.
+
           Examples:
             leasefs mkdir -p /vault && leasefs versioning enable --yes --object-lock /vault
             date | leasefs put -f - /vault/log && leasefs retention release /vault/log

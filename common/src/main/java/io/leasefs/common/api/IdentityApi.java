@@ -29,4 +29,13 @@ public interface IdentityApi {
 
   /** Lists the revoked names, unless the list still has {@code knownVersion}. Pass 0 at first. */
   CompletableFuture<RevocationList> revoked(long knownVersion);
+
+  /**
+   * Like {@link #revoked}, for a chunkserver whose list is newer than the master's. A master that
+   * has lost log entries revokes those names again; any other ignores them.
+   */
+  @Internal
+  default CompletableFuture<RevocationList> offer(RevocationList held) {
+    return revoked(held.version());
+  }
 }

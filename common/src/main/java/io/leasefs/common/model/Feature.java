@@ -54,6 +54,7 @@ public enum Feature {
   HIDDEN_ANCESTORS(5, "recording which removed directories could not be listed"),
   CONDITIONAL_ACLS(5, "changing an ACL only if it is unchanged"),
   ELAPSED_EXPIRY(5, "expiry by the time that the cluster has run"),
+  HOLDS_AFTER_RESTORE(5, "holding the buckets with object lock after a restore"),
   LOCK_FENCING(5, "fencing a mount that has lost its locks"),
   GROWING_REPLICATION(5, "files that gain replicas as the cluster grows");
 

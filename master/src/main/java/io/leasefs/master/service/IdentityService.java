@@ -7,34 +7,29 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
-import io.leasefs.master.log.Effects;
+import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.term.StateReads;
-import io.leasefs.server.security.AccessControl;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /** Serves {@link IdentityApi}. Thread-safe and non-blocking. */
 public final class IdentityService implements IdentityApi {
   private final ControlLoop loop;
   private final StateReads state;
   private final MastersApi masters;
+  private final Revocations revocations;
 
-  public IdentityService(ControlLoop loop, StateReads state, MastersApi masters) {
+  public IdentityService(
+      ControlLoop loop, StateReads state, MastersApi masters, Revocations revocations) {
     this.loop = loop;
     this.state = state;
     this.masters = masters;
-  }
-
-  /** Keeps a master's access control in step with its log. Call it before the log is opened. */
-  public static void enforceRevocations(ReplicatedState state, AccessControl access) {
-    state.observe((view, effects) -> {
-      if (effects.has(Effects.Table.REVOKED_IDENTITIES)) {
-        access.setRevoked(view.identities().revoked(0).names());
-      }
-    });
+    this.revocations = revocations;
   }
 
   @Override
@@ -46,6 +41,33 @@ public final class IdentityService implements IdentityApi {
   public CompletableFuture<RevocationList> revoked(long knownVersion) {
     return CompletableFuture.completedFuture(
         state.read(view -> view.identities().revoked(knownVersion)));
+  }
+
+  @Override
+  public CompletableFuture<RevocationList> offer(RevocationList held) {
+    return masters
+        .list()
+        .thenCompose(group -> {
+          Set<String> names =
+              group.stream().map(master -> master.id().name()).collect(Collectors.toSet());
+          boolean readOnly = loop.rollback().isPresent();
+          boolean due =
+              state.read(view -> {
+                revocations.offer(view, held, names, readOnly);
+                return !revocations.unlogged(view).isEmpty();
+              });
+          if (due && !readOnly) {
+            // The chunkserver offers its list again until these entries are applied.
+            var _ = loop.ask(this::logOffered);
+          }
+          return revoked(held.version());
+        });
+  }
+
+  private int logOffered(LeaderState leader) {
+    List<Operation.SetRevoked> operations = state.read(revocations::unlogged);
+    operations.forEach(operation -> leader.log.propose(operation, (_, _) -> {}));
+    return operations.size();
   }
 
   @Override
@@ -74,17 +96,20 @@ public final class IdentityService implements IdentityApi {
 
   private CompletableFuture<Void> log(String name, boolean revoked) {
     CompletableFuture<OperationResult> logged =
-        loop.later((leader, reply) ->
-            leader.log.propose(
-                new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
-                reply,
-                (committed, failure) -> {
-                  if (committed == null) {
-                    reply.completeExceptionally(failure);
-                  } else {
-                    reply.complete(committed.result());
-                  }
-                }));
+        loop.later((leader, reply) -> {
+          // This change gives the list a new version, after which no offer counts.
+          logOffered(leader);
+          leader.log.propose(
+              new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
+              reply,
+              (committed, failure) -> {
+                if (committed == null) {
+                  reply.completeExceptionally(failure);
+                } else {
+                  reply.complete(committed.result());
+                }
+              });
+        });
     return logged.thenAccept(OperationResult::valueOrThrow);
   }
 }

@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  * is created without TLS has no owner. The public methods only read.
  */
 public final class IdentityTable {
-  private static final int MAX_REVOKED = 10_000;
+  public static final int MAX_REVOKED = 10_000;
 
   /** The kinds of client session, and how many of each one identity may have by default. */
   public enum SessionKind {
@@ -87,6 +87,11 @@ public final class IdentityTable {
 
   public boolean isRevoked(String name) {
     return revoked.containsKey(name);
+  }
+
+  /** The ordinal of the last change to the revoked names, or 0. */
+  public long version() {
+    return revokedVersion;
   }
 
   /** The list has no entries if its version is {@code knownVersion}. */

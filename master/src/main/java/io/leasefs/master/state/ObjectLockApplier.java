@@ -4,6 +4,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -57,6 +58,13 @@ public final class ObjectLockApplier {
   }
 
   Inode setLegalHold(FilePath path, PathChange.SetLegalHold set, ChangeContext in) {
+    if (!set.on() && set.version().isEmpty() && namespace.has(Feature.HOLDS_AFTER_RESTORE)) {
+      accessOf(in).check(path, 0);
+      if (namespace.findOrNull(path) instanceof Inode.Directory bucket
+          && namespace.buckets().of(bucket).objectLock()) {
+        return releaseBucket(path, bucket, accessOf(in));
+      }
+    }
     Inode entry = requireVersion(path, set.version(), accessOf(in));
     Inode.File file = (Inode.File) entry.named();
     if (set.on()) {
@@ -64,6 +72,17 @@ public final class ObjectLockApplier {
     }
     locks.setLegalHold(file, set.on());
     return entry;
+  }
+
+  /**
+   * Ends the hold of a restore. That may stand for a compliance retention, which binds the owner.
+   */
+  private Inode releaseBucket(FilePath path, Inode.Directory bucket, FileAccess access) {
+    if (!access.isUnrestricted()) {
+      throw access.denied(path, "is not an administrator");
+    }
+    locks.release(bucket);
+    return bucket;
   }
 
   /** Makes a move, and locks the file as its options or its new bucket ask. */

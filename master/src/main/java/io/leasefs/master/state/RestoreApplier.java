@@ -74,6 +74,7 @@ final class RestoreApplier {
   /** Begins the generation after a restore. Open chunks keep what was written after the backup. */
   void resume(long ordinal) {
     restores.resume(ordinal);
+    namespace.objectLocks().holdAllBuckets();
     chunks.unsealed().forEach(chunk -> noteNewerContent(chunks.get(chunk)));
   }
 

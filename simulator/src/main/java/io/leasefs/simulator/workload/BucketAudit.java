@@ -7,6 +7,7 @@ import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
@@ -97,9 +98,23 @@ public final class BucketAudit {
         bucket ->
             requests
                 .change(bucket, new PathChange.SetQuota(Quota.NONE))
+                .thenCompose(_ -> releaseAfterRestore(bucket))
                 .thenCompose(_ -> forAll(liveFiles(bucket), client::deleteTree))
                 .thenCompose(_ -> requests.listOld(bucket, KeyVersions.MAX_PAGE))
                 .thenCompose(versions -> deleteAll(versions, deadline)));
+  }
+
+  private CompletableFuture<?> releaseAfterRestore(FilePath bucket) {
+    boolean held =
+        world
+            .state()
+            .read(view ->
+                view.restores().hasResumed()
+                    && view.featureLevel().has(Feature.HOLDS_AFTER_RESTORE)
+                    && view.stat(bucket).versioning().objectLock());
+    return held
+        ? requests.change(bucket, new PathChange.SetLegalHold(Optional.empty(), false))
+        : CompletableFuture.completedFuture(null);
   }
 
   /** A wall clock that is behind lengthens a lock, and so does a monotonic clock that is slow. */

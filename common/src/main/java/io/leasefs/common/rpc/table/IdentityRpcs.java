@@ -59,7 +59,10 @@ public final class IdentityRpcs implements IdentityApi {
       TABLE.add(
           IdentityServiceGrpc.getListRevokedMethod(),
           Access.ADMINS_AND_SERVERS,
-          (api, request) -> api.revoked(request.getKnownVersion()),
+          (api, request) ->
+              request.hasHeld()
+                  ? api.offer(IdentityCodec.toModel(request.getHeld()))
+                  : api.revoked(request.getKnownVersion()),
           IdentityCodec::toProto,
           IdentityCodec::toModel);
 
@@ -67,5 +70,15 @@ public final class IdentityRpcs implements IdentityApi {
   public CompletableFuture<RevocationList> revoked(long knownVersion) {
     return LIST_REVOKED.call(
         calls, ListRevokedRequest.newBuilder().setKnownVersion(knownVersion).build());
+  }
+
+  @Override
+  public CompletableFuture<RevocationList> offer(RevocationList held) {
+    return LIST_REVOKED.call(
+        calls,
+        ListRevokedRequest.newBuilder()
+            .setKnownVersion(held.version())
+            .setHeld(IdentityCodec.toProto(held))
+            .build());
   }
 }

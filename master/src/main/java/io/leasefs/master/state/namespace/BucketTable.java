@@ -12,6 +12,7 @@ import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.format.VersioningCodec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -83,6 +84,14 @@ public final class BucketTable {
   public boolean overlaps(FilePath requested) {
     FilePath path = namespace.canonical(requested);
     return !isEmpty() && (path.isRoot() || top(path) != null);
+  }
+
+  /** The ids of the buckets that have object lock. */
+  List<Long> withObjectLock() {
+    return rows.entrySet().stream()
+        .filter(row -> row.getValue().objectLock())
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   boolean isBucket(Inode inode) {

@@ -163,7 +163,7 @@ public final class ObjectLockGuard {
    * @param bypass the caller, if it asks to bypass a GOVERNANCE retention
    */
   void checkDeletable(FilePath path, Inode.File file, @Nullable FileAccess bypass) {
-    if (locks().isHeld(file)) {
+    if (locks().isHeld(file) || locks().heldBucketOf(file).isPresent()) {
       throw locked(path, describe(file));
     }
     checkRetentionMayEnd(path, file, bypass);
@@ -195,7 +195,13 @@ public final class ObjectLockGuard {
   }
 
   private String describe(Inode.File file) {
-    return locks().isHeld(file) ? "a legal hold" : describeRetention(file);
+    if (locks().isHeld(file)) {
+      return "a legal hold";
+    }
+    return locks().heldBucketOf(file).isPresent()
+        ? "the hold that the restore of a backup has put on its bucket; set the locks that are newer"
+            + " than the backup again, and then run 'leasefs retention release' on the bucket"
+        : describeRetention(file);
   }
 
   private String describeRetention(Inode.File file) {

@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import static com.google.common.base.Preconditions.checkState;
 
 import io.leasefs.common.model.DefaultRetention;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.Retention;
@@ -42,6 +43,10 @@ public final class ObjectLocks {
 
   private final NavigableMap<Long, Shown> retentions = new TreeMap<>();
   private final NavigableSet<Long> legalHolds = new TreeSet<>();
+
+  /** The buckets whose restored files all count as held, because a backup lacks the later locks. */
+  private final NavigableSet<Long> heldBuckets = new TreeSet<>();
+
   private final LockDeadlines governance;
   private final LockDeadlines compliance;
   private final Namespace namespace;
@@ -68,7 +73,18 @@ public final class ObjectLocks {
   }
 
   public boolean isLocked(Inode.File file) {
+    return hasOwnLock(file) || heldBucketOf(file).isPresent();
+  }
+
+  private boolean hasOwnLock(Inode.File file) {
     return isHeld(file) || leftMillis(file) > 0;
+  }
+
+  /** The bucket whose hold covers this file since a restore. */
+  Optional<Inode.Directory> heldBucketOf(Inode.File file) {
+    return heldBuckets.isEmpty() || !namespace.restores().isOld(file.id)
+        ? Optional.empty()
+        : bucketsOf(file).stream().filter(bucket -> heldBuckets.contains(bucket.id)).findFirst();
   }
 
   boolean isHeld(Inode.File file) {
@@ -132,6 +148,18 @@ public final class ObjectLocks {
     } else {
       legalHolds.remove(file.id);
     }
+  }
+
+  /** Called when the cluster resumes without some of its log entries. */
+  public void holdAllBuckets() {
+    if (namespace.has(Feature.HOLDS_AFTER_RESTORE)) {
+      heldBuckets.clear();
+      heldBuckets.addAll(namespace.buckets().withObjectLock());
+    }
+  }
+
+  public void release(Inode.Directory bucket) {
+    heldBuckets.remove(bucket.id);
   }
 
   /** Called when a file has been placed whole. If it is still open, {@link #closed} follows. */
@@ -198,6 +226,9 @@ public final class ObjectLocks {
     snapshot.addList(new ArrayList<>(legalHolds), StateSink::number);
     governance.capture(snapshot);
     compliance.capture(snapshot);
+    if (namespace.has(Feature.HOLDS_AFTER_RESTORE)) {
+      snapshot.addList(new ArrayList<>(heldBuckets), StateSink::number);
+    }
   }
 
   void read(StateSource source) {
@@ -211,6 +242,9 @@ public final class ObjectLocks {
     }
     governance.read(source, id -> file(id).id);
     compliance.read(source, id -> file(id).id);
+    for (long left = source.format() >= 14 ? source.number() : 0; left > 0; left--) {
+      heldBuckets.add(source.number());
+    }
   }
 
   private Inode.File file(long id) {
@@ -230,7 +264,7 @@ public final class ObjectLocks {
       for (long id : ids) {
         Inode.File file = file(id);
         checkState(
-            !isLocked(file)
+            !hasOwnLock(file)
                 || (namespace.placeOf(file) != FileEntry.Place.DELETING
                     && !bucketsOf(file).isEmpty()
                     && namespace.writers().openings(new FileId(id)).isEmpty()),
