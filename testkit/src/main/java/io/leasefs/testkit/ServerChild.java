@@ -1,6 +1,7 @@
 package io.leasefs.testkit;
 
 import com.google.common.base.Splitter;
+import io.leasefs.common.api.Internal;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -59,6 +60,12 @@ public final class ServerChild {
     if (index >= 0) {
       command.subList(index, index + 2).clear();
     }
+  }
+
+  /** Puts these words, which must keep the process id, before the command of later starts. */
+  @Internal
+  public void prefixCommand(List<String> words) {
+    command.addAll(0, words);
   }
 
   /** Starts the process; {@link #awaitReady} waits for it to serve. */

@@ -11,6 +11,7 @@ import io.leasefs.server.start.ServerKeys;
 import io.leasefs.testkit.Hosts;
 import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.ResourceLevels;
+import io.leasefs.tools.torture.ScratchDisk;
 import io.leasefs.tools.torture.run.HistoryCheck;
 import io.leasefs.tools.torture.run.Torture;
 import io.leasefs.tools.torture.run.TortureVerdict;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -45,6 +47,9 @@ import picocli.CommandLine.Parameters;
         the client change and read the same files. A short run is extended until every fault and
         operation has run. At the end the master is restored from a backup, and the files are
         checked again.
+
+        With --power-cut, all servers lose their power at once before that restore, while every
+        interface is writing. Each write that was reported as finished must survive.
 
         Normally leases are short, and chunks and heaps are small. With --defaults they are those
         of a real cluster, and processes are killed only in the first third of the run. After
@@ -94,6 +99,11 @@ public final class TortureCommand extends BaseCommand {
       paramLabel = "FAULT[,FAULT...]",
       description = "Faults to inject. Default: all.")
   private @Nullable String faults;
+
+  @Option(
+      names = "--power-cut",
+      description = "Run on a new XFS, and cut its power after the other faults. Needs root.")
+  private boolean powerCut;
 
   @Option(names = "--keep", description = "Keep the cluster's directory even if the run passes.")
   private boolean keep;
@@ -155,8 +165,11 @@ public final class TortureCommand extends BaseCommand {
                 streams().err().println(line);
               }
             });
-    TortureVerdict verdict =
-        torture.run(keep, secure, !grpc, net ? Hosts.LEASEFS_NET : Hosts.LOOPBACK);
+    Hosts hosts = net ? Hosts.LEASEFS_NET : Hosts.LOOPBACK;
+    TortureVerdict verdict;
+    try (ScratchDisk disk = powerCut ? ScratchDisk.create() : null) {
+      verdict = torture.run(keep, secure, !grpc, hosts, Optional.ofNullable(disk));
+    }
     out().event(json(verdict), text(verdict));
     return verdict.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }

@@ -177,11 +177,16 @@ public final class Frontends implements AutoCloseable {
   }
 
   /** Kills the processes and removes the mounts. */
-  @Override
-  public void close() {
+  void kill() {
     agent.ifPresent(MountAgent::close);
     gateways.forEach(Frontend::kill);
     mounts.forEach(Frontend::kill);
+    agent.ifPresent(MountAgent::awaitEnd);
+  }
+
+  @Override
+  public void close() {
+    kill();
     try {
       nio.close();
     } catch (IOException e) {

@@ -95,6 +95,11 @@ final class MountAgent implements AutoCloseable {
     process.destroyForcibly();
   }
 
+  /** Follows {@link #close} and the removal of the mounts, in whose calls the process may wait. */
+  void awaitEnd() {
+    var _ = Waiting.result(process.onExit(), "the end of the process that uses the mounts");
+  }
+
   /** Serves calls until standard input ends. */
   public static void main(String[] arguments) throws IOException, ClassNotFoundException {
     FileCalls calls = new PathCalls(FileSystems.getDefault());

@@ -20,6 +20,9 @@ final class NativeCalls {
   private static final int AT_SYMLINK_FOLLOW = 0x400;
   private static final int RENAME_EXCHANGE = 2;
   private static final int PUNCH_HOLE_KEEP_SIZE = 3;
+  private static final long XFS_IOC_GOINGDOWN = 0x8004587DL;
+  private static final int NO_LOG_FLUSH = 2;
+  private static final int O_RDONLY = 0;
   private static final int O_WRONLY = 1;
   private static final int O_TMPFILE =
       "aarch64".equals(System.getProperty("os.arch")) ? 020040000 : 020200000;
@@ -54,6 +57,8 @@ final class NativeCalls {
   private static final Function CLOSE = Function.of("close", JAVA_INT, JAVA_INT);
   private static final Function FALLOCATE =
       Function.of("fallocate", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
+  private static final Function IOCTL =
+      Function.of("ioctl", JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
   private static final Function LINK =
       Function.of("linkat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
   private static final Function RENAME =
@@ -91,6 +96,18 @@ final class NativeCalls {
           AT_FDCWD,
           arena.allocateFrom(path),
           AT_SYMLINK_FOLLOW);
+    } finally {
+      CLOSE.call(descriptor);
+    }
+  }
+
+  /** Stops the XFS that holds this directory, without a flush. Runs the action just before. */
+  static void shutDown(String directory, Runnable before) throws IOException {
+    int descriptor = open(directory, O_RDONLY);
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment flags = arena.allocateFrom(JAVA_INT, NO_LOG_FLUSH);
+      before.run();
+      IOCTL.call(descriptor, XFS_IOC_GOINGDOWN, flags);
     } finally {
       CLOSE.call(descriptor);
     }

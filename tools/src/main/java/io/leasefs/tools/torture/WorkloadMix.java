@@ -31,6 +31,7 @@ public final class WorkloadMix implements AutoCloseable {
       List.of("--trash-expiry", "365d", "--initial-feature-level", "1");
 
   private static final String RESTORE = "backup-restore";
+  private static final String POWER_CUT = "power-cut";
   private static final Duration POLL = Duration.ofSeconds(3);
   private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(2);
   private static final Duration STOP_LIMIT = Duration.ofMinutes(3);
@@ -292,21 +293,37 @@ public final class WorkloadMix implements AutoCloseable {
    * @param otherFiles files outside the model that must keep their content
    */
   public void checkRestore(Set<String> otherFiles) throws IOException, InterruptedException {
-    tally.add(RESTORE, 0);
-    String activity = "backup and restore";
+    checkAcross(RESTORE, otherFiles, () -> BackupRestore.run(cluster, root + "/after-backup"));
+  }
+
+  /** Like {@link #checkRestore}, for a {@link PowerCut} of the disk that holds the cluster. */
+  public void checkPowerCut(ScratchDisk disk, Set<String> otherFiles)
+      throws IOException, InterruptedException {
+    PowerCut cut = new PowerCut(cluster, root + "/" + POWER_CUT, tally);
+    checkAcross(POWER_CUT, otherFiles, () -> cut.run(disk, !frontends.mounts().isEmpty()));
+  }
+
+  private interface Event {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private void checkAcross(String name, Set<String> otherFiles, Event event)
+      throws IOException, InterruptedException {
+    tally.add(name, 0);
+    String activity = name;
     try {
       Map<String, Content> before = read(otherFiles);
-      BackupRestore.run(cluster, root + "/after-backup");
+      event.run();
       Violation.unless(read(otherFiles).equals(before), "one of these has changed: " + otherFiles);
       try (LeaseFs client = cluster.connect()) {
         for (WorkloadLoop loop : loops) {
           for (CheckedDirectory directory : loop.verified()) {
-            activity = "check of " + directory + " after the restore";
+            activity = "check of " + directory + " after the " + name;
             directory.verifyWith(client);
           }
         }
       }
-      tally.add(RESTORE, 1);
+      tally.add(name, 1);
     } catch (LeaseFsException | Violation e) {
       tally.fail(activity + ": " + e.getMessage());
     }

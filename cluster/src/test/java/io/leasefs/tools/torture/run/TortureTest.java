@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,7 +41,7 @@ class TortureTest {
             List.of(),
             (seconds, line) ->
                 System.out.println(String.format(Locale.ROOT, "[%7.1fs] %s", seconds, line)));
-    TortureVerdict verdict = torture.run(false, false, true, Hosts.LOOPBACK);
+    TortureVerdict verdict = torture.run(false, false, true, Hosts.LOOPBACK, Optional.empty());
     System.out.println(verdict);
     assertThat(verdict.failures()).isEmpty();
     assertThat(verdict.passed()).isTrue();

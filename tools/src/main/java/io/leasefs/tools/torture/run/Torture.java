@@ -25,8 +25,10 @@ import io.leasefs.tools.torture.Frontends;
 import io.leasefs.tools.torture.HeapHistogram;
 import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.ScheduleWorkload;
+import io.leasefs.tools.torture.ScratchDisk;
 import io.leasefs.tools.torture.WorkloadMix;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -151,8 +153,10 @@ public final class Torture {
    * @param keep whether the cluster's directory is kept even if the run passes
    * @param secure whether it uses mutual TLS
    * @param directPort whether data may bypass gRPC
+   * @param disk if present, it holds the cluster's directory and loses its power after the faults
    */
-  public TortureVerdict run(boolean keep, boolean secure, boolean directPort, Hosts hosts)
+  public TortureVerdict run(
+      boolean keep, boolean secure, boolean directPort, Hosts hosts, Optional<ScratchDisk> disk)
       throws IOException, InterruptedException {
     hosts.require(masterCount, NODES);
     List<String> launcher = defaults ? Distribution.launcher() : List.of();
@@ -165,9 +169,11 @@ public final class Torture {
       tell("mounts are not tested, because of --no-mounts");
     }
     MiniConfig config =
-        MiniConfig.inNewFolder(
-                "leasefs-torture-",
-                keep,
+        new MiniConfig(
+                disk.isPresent()
+                    ? disk.get().directory().resolve("cluster")
+                    : Files.createTempDirectory("leasefs-torture-"),
+                !keep,
                 NODES,
                 Stream.of(
                         MiniConfig.leaseTtl(terms.ttlNanos()),
@@ -177,8 +183,9 @@ public final class Torture {
                     .toList(),
                 directPort
                     ? List.of("--allow-faults")
-                    : List.of("--allow-faults", "--direct-read-connections", "0"))
-            .withJvmFlags("-XX:TieredStopAtLevel=1")
+                    : List.of("--allow-faults", "--direct-read-connections", "0"),
+                Map.of(),
+                List.of("-XX:TieredStopAtLevel=1"))
             .withMasters(masterCount)
             .withSecure(secure)
             .withOwnFlags(clocks.flags());
@@ -196,7 +203,12 @@ public final class Torture {
     try (RaftLinks links = new RaftLinks(hosts);
         MiniCluster cluster =
             MiniCluster.start(links.connect(withRacksAndDisks(config)), hosts, launcher)) {
-      return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort));
+      return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort, disk));
+    } finally {
+      // The cluster has removed its directory unless that is to be kept.
+      if (disk.isPresent() && !Files.notExists(config.folder())) {
+        tell("to remove the files of this run: " + disk.get().keep());
+      }
     }
   }
 
@@ -239,7 +251,8 @@ public final class Torture {
     tell("the run did not pass; its logs and data are kept in " + cluster.folder());
   }
 
-  private TortureVerdict runOn(MiniCluster cluster, RaftLinks links, boolean directPort)
+  private TortureVerdict runOn(
+      MiniCluster cluster, RaftLinks links, boolean directPort, Optional<ScratchDisk> disk)
       throws IOException, InterruptedException {
     List<RecordWriters> writers = new ArrayList<>();
     List<RecordReaders> readers = new ArrayList<>();
@@ -289,6 +302,10 @@ public final class Torture {
       }
       // The restore moves the masters' events away.
       List<ClusterEvent> events = clocks.trueTimes(MiniDemoCluster.readAll(cluster.folder()));
+      if (fastEnough && disk.isPresent()) {
+        tell("cutting the power of all servers under load");
+        mix.checkPowerCut(disk.get(), FILES.keySet());
+      }
       if (fastEnough) {
         tell("backing up and restoring the master");
         mix.checkRestore(FILES.keySet());
