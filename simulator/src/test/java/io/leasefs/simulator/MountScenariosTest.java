@@ -15,6 +15,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.log.MasterBackup;
+import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.ScriptedMount;
 import java.nio.ByteBuffer;
@@ -248,6 +249,73 @@ class MountScenariosTest {
     assertThat(late).isCompletedExceptionally();
     assertThat(locks.isLost()).isTrue();
     assertThat(await(other.read(file)).array()).containsOnly(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void writeInFlightOfAFrozenHolderDoesNotOverwriteTheNextHolder(boolean delegated) {
+    await(save("large", 300_000));
+    FileStatus file = delegated ? await(holder.stat(directory, "large")) : recalledFile();
+    CompletableFuture<Void> late = freezeWithWriteInFlight(file);
+    assertThat(holder.delegated()).hasSize(delegated ? 1 : 0);
+    Descriptor next = await(other.open(file));
+    await(next.writeThrough(0, ByteBuffer.allocate(1)));
+    script.pass(5 * SECOND);
+    RangeSession nextLocks = lock(other, file);
+    await(next.writeThrough(0, ByteBuffer.wrap(new byte[] {9})));
+
+    script.heal();
+    script.pass(5 * SECOND);
+
+    assertThat(await(other.read(file)).array()).startsWith(9);
+    assertThat(late).isCompletedExceptionally();
+
+    nextLocks.close();
+    script.pass(SECOND);
+    Descriptor again = await(holder.openLocked(lock(holder, file), file));
+    await(again.writeThrough(0, ByteBuffer.wrap(new byte[] {8})));
+    assertThat(await(other.read(file)).array()).startsWith(8);
+  }
+
+  @Test
+  void lockOfAFrozenHolderPassesOnOnlyOnceThePrimaryRefusesItsWrites() {
+    FileStatus file = recalledFile();
+    await(await(other.open(file)).writeThrough(0, ByteBuffer.allocate(1)));
+    RangeSession nextLocks = await(other.openLocks());
+    var _ = freezeWithWriteInFlight(file);
+    script.until(
+        10 * SECOND,
+        "the expiry of the lock",
+        () -> script.world.state().read(view -> view.locks().ranges().count()) == 0);
+    Host master = script.world.masters().first();
+    chunkServerHosts().forEach(server -> script.world.network().clog(master, server));
+
+    CompletableFuture<Boolean> granted = other.tryLock(nextLocks, file);
+    script.pass(500 * MILLI);
+
+    assertThat(granted).isNotDone();
+    script.heal();
+    assertThat(await(granted)).isTrue();
+  }
+
+  /** The holder locks the file, and freezes with a write of 7 in its socket. */
+  private CompletableFuture<Void> freezeWithWriteInFlight(FileStatus file) {
+    Descriptor open = await(holder.openLocked(lock(holder, file), file));
+    await(open.writeThrough(0, ByteBuffer.allocate(1)));
+    await(open.writeThrough(0, ByteBuffer.allocate(1)));
+    Host host = script.clientHost(1);
+    chunkServerHosts().forEach(server -> script.world.network().clog(host, server));
+    CompletableFuture<Void> late = open.writeThrough(0, ByteBuffer.wrap(new byte[] {7}));
+    script.pass(50 * MILLI);
+    assertThat(late).isNotDone();
+    host.freeze();
+    return late;
+  }
+
+  private List<Host> chunkServerHosts() {
+    return script.world.hosts().stream()
+        .filter(host -> host.role() == Host.Role.CHUNKSERVER)
+        .toList();
   }
 
   private FileStatus recalledFile() {

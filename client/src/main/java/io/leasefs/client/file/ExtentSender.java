@@ -440,6 +440,7 @@ final class ExtentSender {
         .editor(checked)
         .thenApply(opened -> {
           opened.useTenures(users::tenure);
+          opened.resumeOnlyAfter(() -> users.writeGate().thenRun(users::checkMayWrite));
           editor = opened;
           return opened;
         });

@@ -159,6 +159,7 @@ public final class LeaderState {
   final RollbackGuard rollbackGuard;
   public final LockManager locks;
   public final ClientEvictor evictor;
+  public final FileLockGate fileLocks;
   public final SiteLeases sites;
   final MirrorMonitor mirrorMonitor;
   public final MirrorStatuses mirrors;
@@ -367,6 +368,7 @@ public final class LeaderState {
     evictor =
         new ClientEvictor(
             context, log, features, sessions, caches, locks, heartbeats, closer, parts.requests());
+    fileLocks = new FileLockGate(context, heartbeats);
     decommissioner = new Decommissioner(metadata, servers, parts.requests());
 
     // Repair.

@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
@@ -44,10 +45,10 @@ final class Recalls {
    *
    * @param holder the session whose delegations it does not recall
    */
-  <T> CompletableFuture<T> beforeLock(
+  CompletableFuture<Optional<LockRange>> beforeLock(
       String name,
       Optional<SessionId> holder,
-      BiConsumer<LockManager, CompletableFuture<T>> request) {
+      BiConsumer<LockManager, CompletableFuture<Optional<LockRange>>> request) {
     Optional<FileId> file = Delegating.lockedFile(name);
     return loop.later((leader, reply) ->
         leader
@@ -61,6 +62,9 @@ final class Recalls {
                 holder,
                 Delegating.Demand.YIELD,
                 reply,
-                answer -> request.accept(leader.locks, answer)));
+                answer ->
+                    request.accept(
+                        leader.locks,
+                        file.map(id -> leader.fileLocks.before(id, answer)).orElse(answer))));
   }
 }

@@ -139,6 +139,11 @@ public final class EvictedClients {
     }
   }
 
+  /** Called when a client loses its locks on files; see {@link LostLockFence}. */
+  void requireWatermark(long ordinal) {
+    requiredWatermark = ordinal;
+  }
+
   void closed(FileId file, ClientKey client) {
     if (namespace.has(Feature.CLIENT_EVICTION)) {
       formerWriters.add(file, client);

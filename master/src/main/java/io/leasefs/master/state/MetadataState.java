@@ -76,6 +76,7 @@ public final class MetadataState extends StateView {
   private Effects effects = Effects.NONE;
   private final SessionApplier sessionApplier;
   private final CacheSessionApplier cacheSessionApplier;
+  private final LostLockFence lostLocks;
   private final FileApplier fileApplier;
   private final SmallFileApplier smallFiles;
   private final ChangeApplier changes;
@@ -108,6 +109,7 @@ public final class MetadataState extends StateView {
     namespace.versions().takeOrdinalsFrom(() -> reserveOrdinals(1));
     namespace.writers().onClose(sessionApplier::closed);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
+    lostLocks = new LostLockFence(this, sessionApplier);
     fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier, mirrorGuard);
     restoreApplier = new RestoreApplier(namespace, chunks, sessions);
     snapshotApplier = new SnapshotApplier(namespace, chunks, mirrors());
@@ -243,14 +245,20 @@ public final class MetadataState extends StateView {
         evicted.checkNotEvicted(ClientKey.of(o.client()));
         yield applied(cacheSessionApplier.open(o, at, term));
       }
-      case Operation.EndCacheSessions o -> applied(cacheSessionApplier.end(o));
+      case Operation.EndCacheSessions o -> {
+        lostLocks.before(o, at);
+        yield applied(cacheSessionApplier.end(o));
+      }
       case Operation.EndExpiredOpenings o -> applied(cacheSessionApplier.end(o));
       case Operation.SetAllowance o -> applied(cacheSessionApplier.setAllowance(o));
       case Operation.OpenLockSession o -> {
         o.client().ifPresent(evicted::checkNotEvicted);
         yield applied(locks.open(o, at));
       }
-      case Operation.UpdateLocks o -> applied(locks.apply(o, at, term));
+      case Operation.UpdateLocks o -> {
+        lostLocks.before(o, at, term);
+        yield applied(locks.apply(o, at, term));
+      }
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
       case Operation.BeginEviction o -> applied(evicted.begin(o.client(), at));
       case Operation.FinishEviction o -> applied(evicted.finish(o.client()));

@@ -296,6 +296,15 @@ public abstract sealed class StateView permits MetadataState {
     return chunks.inUse(file).stream().filter(chunks.fixed()::contains).toList();
   }
 
+  /** The servers that hold leases on the file's chunks. */
+  public List<ServerId> primariesOf(FileId file) {
+    return chunks.inUse(file).stream()
+        .flatMap(chunk -> chunks.get(chunk).lease().stream())
+        .map(ChunkEntry.Lease::server)
+        .distinct()
+        .toList();
+  }
+
   /** The chunks of an open file that accept writes, or are about to. Empty for other paths. */
   public List<ChunkEntry> writableChunks(FilePath path) {
     Inode inode = files.find(path);

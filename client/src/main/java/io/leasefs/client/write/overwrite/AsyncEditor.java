@@ -41,6 +41,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,6 +92,7 @@ public final class AsyncEditor {
   private volatile OpenFile opening;
   private volatile boolean madeHole;
   private volatile LongSupplier tenure = () -> 0;
+  private volatile Supplier<CompletableFuture<Void>> resumeCheck = CompletableFuture::allOf;
   private volatile CompletableFuture<Void> reopening = CompletableFuture.allOf();
   private volatile CompletableFuture<?> lastChange = CompletableFuture.completedFuture(true);
 
@@ -140,6 +142,14 @@ public final class AsyncEditor {
   /** Lets cached layouts last longer within the tenures that {@link WritableChunks} describes. */
   public void useTenures(LongSupplier current) {
     tenure = current;
+  }
+
+  /**
+   * Sets what must succeed before writes continue in a new session. It runs after the file has been
+   * opened again, so that whatever ends later also ends that session.
+   */
+  public void resumeOnlyAfter(Supplier<CompletableFuture<Void>> check) {
+    resumeCheck = check;
   }
 
   /** Returns a length that the file has had. It may have grown or been truncated since. */
@@ -383,16 +393,19 @@ public final class AsyncEditor {
         .ask("layout of " + path(), master -> master.layout(file, 0, 0))
         .thenCompose(layout ->
             Reopening.request(router, new QueueTime(), layout.status().path(), token, file))
-        .thenAccept(again -> {
-          Optional<LeaseFsException> refusal = Reopening.refusal(opening, again);
-          if (refusal.isPresent()) {
-            Futures.ignore(endSession(again, Optional.empty()));
-            throw refusal.get();
-          }
-          opening = again;
-          cache.clear();
-          session.seen(again.session());
-        });
+        .thenCompose(again ->
+            Reopening.refusal(opening, again)
+                .map(CompletableFuture::<Void>failedFuture)
+                .orElseGet(resumeCheck)
+                .whenComplete((allowed, refusal) -> {
+                  if (refusal != null) {
+                    Futures.ignore(endSession(again, Optional.empty()));
+                    return;
+                  }
+                  opening = again;
+                  cache.clear();
+                  session.seen(again.session());
+                }));
   }
 
   /** Closes the file. The last writer waits until the master knows the final length. */

@@ -203,6 +203,10 @@ public final class WriterTable {
     }
   }
 
+  public boolean hasUnfinishedPuts(SessionId session) {
+    return hiddenBySession.containsKey(session);
+  }
+
   boolean hasUnfinishedPuts() {
     return !hidden.isEmpty();
   }
