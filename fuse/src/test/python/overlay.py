@@ -19,6 +19,7 @@ OPTIONS = ["userxattr", "redirect_dir=on", "redirect_dir=on,index=on,metacopy=on
 # These hold file handles, or the identity of a file system.
 UNIQUE_XATTRS = (".origin", ".upper", ".uuid")
 NAMES = ["a", "b", "c"]
+CAP_NET_RAW = bytes.fromhex("0100000200200000000000000000000000000000")
 
 
 def write(path, text, mode="w"):
@@ -35,6 +36,13 @@ def make_lower(root):
         write(f"{root}/{name}", name)
         os.setxattr(f"{root}/{name}", "user.name", name.encode())
         os.chown(f"{root}/{name}", 1234, 5678)
+    for name, group, mode in ("setuid", 0, 0o4755), ("setgid", 5678, 0o2755), ("given away", 0, 0o6755):
+        write(f"{root}/{name}", name)
+        os.chown(f"{root}/{name}", 0, group)
+        os.chmod(f"{root}/{name}", mode)
+    write(f"{root}/capable", "capable")
+    os.chmod(f"{root}/capable", 0o755)
+    os.setxattr(f"{root}/capable", "security.capability", CAP_NET_RAW)
     write(f"{root}/large", "0123456789" * 50_000)
     os.symlink("appended", f"{root}/link")
     os.mkfifo(f"{root}/fifo", 0o640)
@@ -46,6 +54,10 @@ FIXED = [
     (write, "appended", " more", "a"),
     (write, "large", "start", "r+"),
     (os.chmod, "chmod", 0o4750),
+    (os.rename, "setuid", "setuid.real"),
+    (os.link, "setgid", "setgid.backup"),
+    (os.chown, "given away", 1, 2),
+    (os.rename, "capable", "capable.real"),
     (os.truncate, "truncated", 3),
     (os.lchown, "link", 1, 2),
     (os.chown, "fifo", 3, 4),

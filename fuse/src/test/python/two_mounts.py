@@ -11,6 +11,7 @@ import os
 import signal
 import sqlite3
 import struct
+import subprocess
 import sys
 import tempfile
 import time
@@ -199,6 +200,23 @@ class TwoMounts(unittest.TestCase):
             os.link(f"/proc/self/fd/{file.fileno()}", "f", dst_dir_fd=directory)
             file.write(b"two")
         self.assertEqual((self.b / "f").read_bytes(), b"onetwo")
+
+    def test_chown_of_a_temporary_file_removes_the_setuid_bit(self):
+        with tempfile.TemporaryFile(dir=self.a) as file:
+            os.fchmod(file.fileno(), 0o4755)
+            os.fchown(file.fileno(), 1234, 5678)
+            self.assertEqual(os.fstat(file.fileno()).st_mode & 0o7777, 0o755)
+
+    def test_stranger_cannot_remove_a_setgid_bit(self):
+        (self.a / "f").write_bytes(b"")
+        (self.a / "f").chmod(0o2700)
+        with (self.a / "f").open("rb") as file:
+            command = ["/usr/bin/python3", "-c", "import os; os.fchown(0, -1, -1)"]
+            result = subprocess.run(
+                command, stdin=file, stderr=subprocess.PIPE, text=True, cwd="/", user=1234, group=1234, extra_groups=[]
+            )
+        self.assertIn("PermissionError", result.stderr)
+        self.assertEqual((self.b / "f").stat().st_mode & 0o7777, 0o2700)
 
     def test_lock_of_an_open_file_ends_at_its_last_close(self):
         with open(self.a / "f", "w") as other:

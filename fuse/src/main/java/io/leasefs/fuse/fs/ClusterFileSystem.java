@@ -14,6 +14,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
+import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.KernelCache;
@@ -46,6 +47,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final DelegationClient delegations;
   private final ActivityMeter activity;
   private final boolean secure;
+  private final boolean seesAcls;
   private final InodeTable inodes;
   private final InodeEvictor evictor;
   private final Lookups lookups;
@@ -86,6 +88,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.activity = InternalAccess.activity(fs);
     activity.leaveCountingToFrontEnd();
     this.secure = identity.isPresent();
+    this.seesAcls = owner.seesAcls();
     this.inodes = new InodeTable(root, leases::forget);
     delegations.whenLost(this::logLoss);
     this.lookups = new Lookups(fs, delegations, leases);
@@ -169,7 +172,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public Stat setAttributes(long number, Changes changes, int thread) {
     Inode inode = inodes.get(number);
-    if (changes.lengthBytes().isPresent() || changes.uid().isPresent()) {
+    // The kernel itself removes the capabilities that it is shown, unless overlayfs is copying.
+    boolean resizes = changes.lengthBytes().isPresent() && !PrivilegeBits.mayBeCopy(inode);
+    if (resizes || (changes.uid().isPresent() && !PrivilegeBits.isCopyUp(inode, changes, thread))) {
       xattrs.removeCapabilities(inode);
     }
     Stat stat = attributes.set(inode, privileges.beforeChange(inode, changes, thread));
@@ -370,6 +375,19 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
       long source, long sourceOffset, long target, long targetOffset, long bytes) {
     return clones.copy(
         openFiles.get(source), sourceOffset, openFiles.get(target), targetOffset, bytes);
+  }
+
+  /**
+   * NFS-Ganesha opens files as root and decides by the mode, whose group bits are an ACL's mask.
+   */
+  @Override
+  public void admitToDirectory(Caller caller, int thread) {
+    if (seesAcls && caller.uid() == 0 && CallingThread.belongsTo(thread, "ganesha.nfsd")) {
+      log.error(
+          "refused NFS-Ganesha, which would admit users whom an ACL keeps out;"
+              + " mount again with the option no-acls");
+      throw Errno.EACCES.exception();
+    }
   }
 
   @Override

@@ -141,6 +141,7 @@ final class DirectoryEntries {
       inodes.forget(created.stat().inode(), 1);
       throw failure;
     }
+    inodes.get(created.stat().inode()).createdUnnamed = true;
     return created;
   }
 

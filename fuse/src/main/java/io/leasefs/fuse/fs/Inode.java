@@ -38,6 +38,9 @@ final class Inode {
   /** Whether this mount is removing its last name, so that its path may name another inode. */
   volatile boolean beingRemoved;
 
+  /** Whether this mount has created it with O_TMPFILE. */
+  volatile boolean createdUnnamed;
+
   /** Null until the file is first opened. */
   volatile @Nullable PageCache pages;
 

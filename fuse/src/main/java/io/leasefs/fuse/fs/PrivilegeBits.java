@@ -13,6 +13,7 @@ import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Removes a file's setuid and setgid bits where a local file system would. The mount takes this
@@ -28,6 +29,9 @@ import java.util.Optional;
 final class PrivilegeBits {
   private static final int SETUID = 04000;
   private static final int GROUP_EXECUTE = 010;
+
+  /** Where overlayfs makes a copy if it cannot use O_TMPFILE. */
+  private static final Pattern OVERLAY_TEMPORARY = Pattern.compile(".*/(work|index)/#[0-9a-f]+");
 
   private final NamespaceClient namespace;
   private final Lookups lookups;
@@ -69,17 +73,36 @@ final class PrivilegeBits {
     }
     FileStatus status = lookups.status(inode);
     int bits = privilegesOf(status.mode());
-    if (bits == 0) {
+    boolean isOwner = caller.uid() == owners.users.idOf(status.owner());
+    if (isOwner && isCopyUp(inode, changes, thread)) {
       return changes;
     }
-    boolean owns = caller.uid() == 0 || caller.uid() == owners.users.idOf(status.owner());
     // chown(-1, -1) also sets no attribute, and the kernel lets anybody call it.
     if (changes.isEmpty()
-        && !owns
+        && !isOwner
+        && caller.uid() != 0
+        && (bits != 0 || losesUnusedSetgid(inode, thread))
         && (!openFiles.mayBeWritten(inode.id) || CallingThread.isChangingOwner(thread))) {
       throw Errno.EPERM.exception();
     }
-    return changes.withMode(status.mode() & ~bits);
+    return bits == 0 ? changes : changes.withMode(status.mode() & ~bits);
+  }
+
+  /**
+   * Whether overlayfs is giving its temporary copy of a lower file the original's owner. That must
+   * keep the privileges, which the copy already has, but FUSE reports it as it does a call of
+   * {@code chown}.
+   */
+  static boolean isCopyUp(Inode inode, Operations.Changes changes, int thread) {
+    return mayBeCopy(inode)
+        && changes.uid().isPresent()
+        && changes.gid().isPresent()
+        && !CallingThread.isChangingOwner(thread);
+  }
+
+  static boolean mayBeCopy(Inode inode) {
+    return (inode.createdUnnamed && inode.isUnlinked())
+        || OVERLAY_TEMPORARY.matcher(inode.path.text()).matches();
   }
 
   private static int privilegesOf(int mode) {

@@ -32,6 +32,8 @@ public final class CallingThread {
   private static final Set<String> CHOWNS =
       X86 ? Set.of("92", "93", "94", "260") : Set.of("54", "55");
 
+  private static final Pattern PROCESS = Pattern.compile("\nTgid:\t(\\d+)\n");
+
   private static final int IOVEC_BYTES = 16;
   private static final int MAX_IOVECS = 1024;
   private static final int MAX_ATTEMPTS = 2_000;
@@ -116,6 +118,17 @@ public final class CallingThread {
     String id = Integer.toUnsignedString(gid);
     Pattern member = Pattern.compile("\n(Gid:.*\t" + id + "\n|Groups:.*\\b" + id + "\\b)");
     return (mask(status, "CapEff") & CAP_FSETID) != 0 || member.matcher(status).find();
+  }
+
+  /** Whether the thread's process has this name. False if nothing is known about it. */
+  public static boolean belongsTo(int thread, String program) {
+    try {
+      Matcher process = PROCESS.matcher(read(thread, "status"));
+      return process.find()
+          && read(Integer.parseInt(process.group(1)), "comm").strip().equals(program);
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   /** Whether a signal is ending the thread's process. */

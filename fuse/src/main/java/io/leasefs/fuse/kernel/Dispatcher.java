@@ -234,6 +234,7 @@ final class Dispatcher {
   }
 
   private void openDirectory(Request request) {
+    fs.admitToDirectory(request.caller(), request.thread());
     long handle = fs.openDirectory(request.inode());
     if (!request.replyOpened(new Operations.Opened(handle, false, false))) {
       fs.releaseDirectory(handle);

@@ -207,6 +207,9 @@ public interface Operations {
   /** Returns the number of bytes copied. After EOPNOTSUPP the kernel copies them itself. */
   long copyRange(long source, long sourceOffset, long target, long targetOffset, long bytes);
 
+  /** Precedes {@link #openDirectory}. Fails for a program that must not use this mount. */
+  void admitToDirectory(Caller caller, int thread);
+
   long openDirectory(long inode);
 
   /** Adds entries, from an offset that is 0 or that an earlier entry gave. */
