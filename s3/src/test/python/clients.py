@@ -66,7 +66,7 @@ def setUpModule():
         NO_PROXY="*", no_proxy="*", LEASEFS_CONFIG=str(scratch / "contexts.yaml"),
         LEASEFS_S3_ACCESS_KEY=ACCESS_KEY, LEASEFS_S3_SECRET_KEY=SECRET_KEY)
 
-    events = serve("mini", "--s3", "--ttl", "3s")
+    events = serve("mini", "--temporary", "--s3", "--ttl", "3s")
     cluster = next(events)
     endpoint = next(events)["s3"]
     plain = connect(endpoint)

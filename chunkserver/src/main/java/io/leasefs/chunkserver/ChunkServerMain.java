@@ -28,7 +28,6 @@ import io.leasefs.chunkserver.volume.VolumeHost;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.config.DurationText;
-import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.error.ErrorCode;
@@ -119,7 +118,7 @@ public final class ChunkServerMain {
   private static final ConfigKey<String> NAME =
       ConfigKey.text("name", "name of this server in the cluster, such as cs1");
   private static final ConfigKey<String> RACK =
-      ConfigKey.of("rack", "rack name; replicas are spread across racks", Locality::checkRack)
+      ConfigKey.of("rack", "rack name; replicas are spread across racks", ChunkServerMain::rack)
           .withDefault("r1");
   private static final ConfigKey<List<ServerAddress>> MASTER =
       ConfigKey.addresses("master", "addresses of the masters, separated by commas");
@@ -127,7 +126,7 @@ public final class ChunkServerMain {
       ConfigKey.of(
               "extra-data",
               "more data directories, one per disk, separated by commas",
-              text -> split(text).map(LocalPaths::parse).toList())
+              text -> split(text).map(ConfigKey::parsePath).toList())
           .optional();
   private static final ConfigKey<List<DiskId>> REPLACE_DISK =
       ConfigKey.of(
@@ -277,7 +276,8 @@ public final class ChunkServerMain {
   private static void start(ServerProcess process) throws IOException {
     Config config = process.config();
     ServerId name = new ServerId(config.get(NAME));
-    process.checkTls(name, List.of(config.get(LISTEN)), Advertised.hosts(config, LISTEN));
+    process.checkListeners(Map.of(LISTEN, config.get(LISTEN)));
+    process.checkTls(name, Advertised.hosts(config, LISTEN));
     AdminServer admin = process.startAdmin(Advertised.hosts(config, LISTEN));
     Reachability.check(config, LISTEN, config.get(MASTER));
     Optional<Faults> faults =
@@ -350,6 +350,13 @@ public final class ChunkServerMain {
         config.get(SCRUB_PERIOD).toNanos(),
         config.get(SCRUB_EVERY).toNanos(),
         config.get(DISK_TIMEOUT).toSeconds());
+  }
+
+  private static String rack(String text) {
+    if (text.contains(",")) {
+      throw new IllegalArgumentException("'" + text + "' is a list, but a server is in one rack");
+    }
+    return Locality.checkRack(text);
   }
 
   private static Duration scrubPeriod(String text) {

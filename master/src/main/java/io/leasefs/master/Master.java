@@ -31,7 +31,6 @@ import io.leasefs.master.service.Layouts;
 import io.leasefs.master.service.PermitService;
 import io.leasefs.master.service.ReservationReplies;
 import io.leasefs.master.service.Revocations;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
@@ -62,6 +61,7 @@ public final class Master {
   /**
    * @param threads run the control loop
    * @param log applies to {@code state}
+   * @param singleReplicaGoal how many replicas to keep for a file that asks for one
    */
   public Master(
       ControlSettings settings,
@@ -73,19 +73,14 @@ public final class Master {
       ReplicatedState state,
       EventLog events,
       Heap heap,
-      Optional<TokenSigner> signer) {
+      Optional<TokenSigner> signer,
+      int singleReplicaGoal) {
     this.signer = signer;
     this.settings = settings;
     this.clock = new MasterClock(clock);
     this.scheduler = scheduler;
     this.events = events;
-    this.state =
-        new StateReads() {
-          @Override
-          public <T> T read(Function<StateView, T> reads) {
-            return state.read(reads);
-          }
-        };
+    this.state = new LeaderReads(state, singleReplicaGoal);
     this.loop =
         new ControlLoop(
             new Environment(

@@ -52,8 +52,12 @@ record MasterConfig(
   static final ConfigKey<Long> REPLICATION =
       ConfigKey.number("replication", "default number of replicas, 1 to 16", 1, 16)
           .withDefault("3");
+  static final ConfigKey<Boolean> REPLICATION_GROW =
+      ConfigKey.onOff(
+          "replication.grow",
+          "keep the default number of replicas for files that ask for only one");
   static final ConfigKey<Duration> TRASH_EXPIRY =
-      ConfigKey.duration("trash.expiry", "how long deleted files stay in the trash")
+      ConfigKey.retention("trash.expiry", "how long deleted files stay in the trash")
           .withDefault("6h");
   static final ConfigKey<Duration> REPAIR_DELAY_CRASH =
       ConfigKey.duration(
@@ -65,10 +69,10 @@ record MasterConfig(
               "repair.delay.stop", "how long repair waits after a chunkserver's clean stop")
           .withDefault(RepairDelays.DEFAULT_STOP.toMinutes() + "m");
   static final ConfigKey<Duration> QUARANTINE_EXPIRY =
-      ConfigKey.duration("quarantine.expiry", "how long replicas of unknown chunks are kept")
+      ConfigKey.retention("quarantine.expiry", "how long replicas of unknown chunks are kept")
           .withDefault("24h");
   static final ConfigKey<Duration> SNAPSHOT_MAX_LOCK =
-      ConfigKey.duration(
+      ConfigKey.retention(
               "snapshot.max-lock", "longest new lock on a snapshot or schedule; 0 allows none")
           .withDefault(ControlSettings.MAX_SNAPSHOT_LOCK.toDays() + "d");
   static final ConfigKey<List<String>> OBJECT_LOCK_USERS =
@@ -78,7 +82,7 @@ record MasterConfig(
               ObjectLockLimits::parseUsers)
           .optional();
   static final ConfigKey<Duration> OBJECT_LOCK_MAX =
-      ConfigKey.duration(
+      ConfigKey.retention(
               "object-lock.max",
               "longest new compliance retention of a version, up to 200 years; 0 allows none")
           .withDefault(ObjectLockLimits.DEFAULT.maxCompliance().toDays() + "d");
@@ -114,10 +118,10 @@ record MasterConfig(
                   + "; if unset, a third of the lease TTL, from 1s to 3s")
           .optional();
   static final ConfigKey<String> BACKUP_DIR =
-      ConfigKey.text("backup.dir", "local directory for scheduled backups of the metadata")
+      ConfigKey.pathText("backup.dir", "local directory for scheduled backups of the metadata")
           .optional();
   static final ConfigKey<Duration> BACKUP_INTERVAL =
-      ConfigKey.duration("backup.interval", "time between scheduled backups, 1s to 365d")
+      ConfigKey.retention("backup.interval", "time between scheduled backups, 1s to 365d")
           .withDefault("1h");
   static final ConfigKey<Long> BACKUP_KEEP =
       ConfigKey.number("backup.keep", "number of scheduled backups to keep, 1 to 1000", 1, 1000)
@@ -162,6 +166,7 @@ record MasterConfig(
         ServerKeys.LEASE_TTL,
         CHUNK_SIZE,
         REPLICATION,
+        REPLICATION_GROW,
         TRASH_EXPIRY,
         QUARANTINE_EXPIRY,
         SNAPSHOT_MAX_LOCK,

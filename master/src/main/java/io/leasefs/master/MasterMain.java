@@ -1,5 +1,6 @@
 package io.leasefs.master;
 
+import com.google.common.collect.ImmutableMap;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
@@ -127,6 +128,12 @@ public final class MasterMain {
     MasterConfig mine = MasterConfig.of(config);
     Path data = config.get(ServerKeys.DATA);
     RatisSettings raft = ratis(config, mine, LogDirectory.in(data)).withTls(process.tls());
+    process.checkListeners(
+        ImmutableMap.of(
+            MasterConfig.LISTEN,
+            config.get(MasterConfig.LISTEN),
+            MasterConfig.LISTEN_RAFT,
+            raft.listen()));
     AdminServer admin = process.startAdmin(Advertised.hosts(config, MasterConfig.LISTEN));
     checkReachability(config, mine, raft);
     ClusterFile clusterFile = new ClusterFile(config.find(ClusterFile.KEY));
@@ -147,7 +154,8 @@ public final class MasterMain {
         () ->
             state.read(
                 view -> view.clusterId().orElse(mine.peers().isEmpty() ? proposedCluster : ""));
-    RatisOperationLog log = RatisOperationLog.open(raft, origin.founding(), state, process::halt);
+    RatisOperationLog log =
+        RatisOperationLog.open(raft, origin.founding(), directory.cluster(), state, process::halt);
     process.onStop("log", log);
     MasterGroup group = log.group();
     group.reportClock(clock::wallMillis);
@@ -235,7 +243,7 @@ public final class MasterMain {
     Config config = process.config();
     List<String> hosts = new ArrayList<>(Advertised.hosts(config, MasterConfig.LISTEN));
     mine.peers().map(peers -> peers.get(mine.self())).ifPresent(own -> hosts.add(own.host()));
-    process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()), hosts);
+    process.checkTls(mine.self(), hosts);
     origin.requireExpectedLog();
     DataDirectory directory =
         DataDirectory.open(
@@ -343,7 +351,8 @@ public final class MasterMain {
                 new TokenSigner(
                     process.config().get(MasterConfig.TOKEN_TTL).toNanos(),
                     new SecureRandomSource(),
-                    clock::nanos)));
+                    clock::nanos)),
+        process.config().get(MasterConfig.REPLICATION_GROW) ? settings.replication() : 1);
   }
 
   /**

@@ -1,8 +1,10 @@
 package io.leasefs.s3;
 
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.server.config.ConfigKey;
+import io.leasefs.server.start.PlaintextListeners;
 import io.leasefs.server.start.ServerKeys;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +28,7 @@ final class GatewayKeys {
       ConfigKey.of(
               "upload-expiry",
               "how long a multipart upload may be idle",
-              GatewayKeys::atLeastASecond)
+              text -> atLeastASecond(DurationText.requireUnit(text)))
           .withDefault("24h");
   static final ConfigKey<Boolean> SKIP_TRASH =
       ConfigKey.onOff("skip-trash", "delete objects permanently");
@@ -69,6 +71,8 @@ final class GatewayKeys {
             LISTEN,
             ServerKeys.ADMIN,
             ServerKeys.ADMIN_HOSTS,
+            PlaintextListeners.INSECURE,
+            PlaintextListeners.PUBLISHED_ON,
             KEYS,
             HTTPS_CERT,
             HTTPS_KEY,

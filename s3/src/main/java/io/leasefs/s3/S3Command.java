@@ -15,6 +15,7 @@ import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.config.ConfigReader;
 import io.leasefs.server.start.DnsCache;
 import io.leasefs.server.start.LogSetup;
+import io.leasefs.server.start.PlaintextListeners;
 import io.leasefs.server.start.Reachability;
 import io.leasefs.server.start.ServerKeys;
 import java.nio.file.Files;
@@ -87,6 +88,11 @@ public final class S3Command extends BaseCommand {
       paramLabel = "FILE",
       description = "The private key of --https-cert.")
   private @Nullable String privateKey;
+
+  @Option(
+      names = "--insecure",
+      description = "Allow plain HTTP beyond loopback, for the endpoint and the admin port.")
+  private @Nullable Boolean insecure;
 
   @Option(
       names = "--domain",
@@ -177,6 +183,7 @@ public final class S3Command extends BaseCommand {
     }
     GatewayConfig gatewayConfig = gatewayConfig(config);
     DnsCache.shorten();
+    checkListeners(config);
     LogSetup.forServer(config.get(ServerKeys.LOG_LEVEL), config.find(ServerKeys.LOG_FILE));
     for (ConfigKey<ServerAddress> key : List.of(GatewayKeys.LISTEN, ServerKeys.ADMIN)) {
       Reachability.check(key, config.get(key), Optional.empty(), List.of());
@@ -204,6 +211,18 @@ public final class S3Command extends BaseCommand {
       }
     }
     return ExitCode.DONE;
+  }
+
+  private void checkListeners(Config config) {
+    if (https(config).isEmpty()) {
+      PlaintextListeners.check(
+          config,
+          GatewayKeys.LISTEN,
+          config.get(GatewayKeys.LISTEN),
+          "set https.cert and https.key");
+    }
+    PlaintextListeners.check(
+        config, ServerKeys.ADMIN, config.get(ServerKeys.ADMIN), "keep this port on 127.0.0.1");
   }
 
   private int adopt(Config config) {
@@ -253,6 +272,7 @@ public final class S3Command extends BaseCommand {
     add(flags, GatewayKeys.LIFECYCLE_DAY, lifecycleDay);
     add(flags, ServerKeys.ADMIN, admin);
     add(flags, ServerKeys.ADMIN_HOSTS, adminHosts);
+    add(flags, PlaintextListeners.INSECURE, insecure);
     add(flags, ServerKeys.LOG_FILE, logFile);
     add(flags, ServerKeys.LOG_LEVEL, logLevel);
     // As for every command, an empty variable is unset, and LEASEFS_CONFIG names the contexts.

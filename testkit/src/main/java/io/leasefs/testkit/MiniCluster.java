@@ -7,6 +7,7 @@ import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -117,7 +118,7 @@ public final class MiniCluster implements AutoCloseable {
 
   private static MiniCluster startWith(
       MiniConfig config, Hosts hosts, List<String> launcher, int count) throws IOException {
-    Files.createDirectories(config.folder().resolve("log"));
+    PrivateDirectories.narrow(PrivateDirectories.create(config.folder().resolve("log")));
     if (config.secure()) {
       MiniCertificates.issueAll(config, hosts);
     }
@@ -236,6 +237,9 @@ public final class MiniCluster implements AutoCloseable {
     } else {
       command.addAll(launcher);
       command.add(role);
+    }
+    if (hosts != Hosts.LOOPBACK && !config.secure()) {
+      command.add("--insecure"); // Nothing outside leasefs-net reaches its network.
     }
     command.add("--end-with-input"); // The child exits when this JVM does, even on kill -9.
     flags.stream().filter(flag -> !flag.startsWith(FOR_JVM)).forEach(command::add);

@@ -49,8 +49,8 @@ final class FindConditions {
       case "-empty" -> sized(Range.atMost(0L)).or(this::isEmptyDirectory);
       case "-mtime" -> aged(ages(term, DAY, 0));
       case "-mmin" -> aged(ages(term, MINUTE, -1));
-      case "--min-age" -> aged(Range.atLeast(Quantities.parseDuration(value) / 1_000_000));
-      case "--max-age" -> aged(Range.atMost(Quantities.parseDuration(value) / 1_000_000));
+      case "--min-age" -> aged(Range.atLeast(Quantities.parseRetention(value) / 1_000_000));
+      case "--max-age" -> aged(Range.atMost(Quantities.parseRetention(value) / 1_000_000));
       case "-newer" -> aged(Range.lessThan(nowMillis - client.get().stat(value).modifiedMillis()));
       default -> throw new IllegalArgumentException(term.name());
     };

@@ -55,7 +55,7 @@ final class PastTime {
     String age = text.toLowerCase(Locale.ROOT).replaceFirst(" +ago$", "");
     Matcher words = WORDS.matcher(age);
     if (!words.matches()) {
-      return Duration.ofNanos(Quantities.parseDuration(age));
+      return Duration.ofNanos(Quantities.parseRetention(text.replaceFirst("(?i) +ago$", "")));
     }
     long count = Long.parseLong(words.group(1));
     return switch (words.group(2)) {

@@ -121,7 +121,7 @@ final class ScheduleCommands {
       set(tiers, time);
       List<String> typed = new ArrayList<>();
       for (int i = 0; i < every.size(); i++) {
-        typed.add("every " + withUnit(every.get(i)) + ", kept for " + withUnit(keep.get(i)));
+        typed.add("every " + every.get(i) + ", kept for " + keep.get(i));
       }
       String answer = path + " gets a snapshot " + String.join(", and ", typed);
       if (time.isPresent()) {
@@ -147,26 +147,14 @@ final class ScheduleCommands {
     }
 
     private static SnapshotSchedule tier(String every, String keep) {
-      long intervalMillis = Quantities.parseDuration(every) / 1_000_000;
-      long expiryMillis = Quantities.parseDuration(keep) / 1_000_000;
+      long intervalMillis = Quantities.parseRetention(every) / 1_000_000;
+      long expiryMillis = Quantities.parseRetention(keep) / 1_000_000;
       try {
         return new SnapshotSchedule(intervalMillis, expiryMillis);
       } catch (LeaseFsException e) {
-        String message =
-            "--every %s --keep %s: %s".formatted(withUnit(every), withUnit(keep), e.getMessage());
-        throw hasUnit(every) && hasUnit(keep)
-            ? LeaseFsException.invalid(message)
-            : LeaseFsException.invalid(
-                message, "a number without a unit is in seconds; write 30d for 30 days");
+        throw LeaseFsException.invalid(
+            "--every %s --keep %s: %s".formatted(every, keep, e.getMessage()));
       }
-    }
-
-    private static String withUnit(String duration) {
-      return hasUnit(duration) ? duration : duration.strip() + "s";
-    }
-
-    private static boolean hasUnit(String duration) {
-      return duration.chars().anyMatch(Character::isLetter);
     }
 
     /** Only a longer interval for a single tier shortens no history, so a script may set that. */

@@ -61,7 +61,7 @@ final class SnapshotLockCommand extends SnapshotCommand.OnSnapshot {
 
   /** Reads the duration of a lock, and has a long one confirmed. */
   static Duration confirmed(String text, String subject, Consumer<String> confirm) {
-    Duration time = Duration.ofNanos(Quantities.parseDuration(text));
+    Duration time = Duration.ofNanos(Quantities.parseRetention(text));
     if (time.compareTo(MAX_UNCONFIRMED) > 0) {
       confirm.accept(
           "lock %s for %s, which nobody can undo".formatted(subject, DurationText.print(time)));

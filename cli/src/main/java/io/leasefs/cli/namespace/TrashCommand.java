@@ -236,7 +236,7 @@ final class TrashCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      long millis = Quantities.parseDuration(older) / 1_000_000;
+      long millis = Quantities.parseRetention(older) / 1_000_000;
       long before = System.currentTimeMillis() - millis;
       LongSummaryStatistics lengths =
           client()

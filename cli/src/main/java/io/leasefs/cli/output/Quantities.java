@@ -93,7 +93,20 @@ public final class Quantities {
     try {
       return DurationText.parseCapped(text, LONGEST).toNanos();
     } catch (IllegalArgumentException e) {
-      throw invalid("not a duration: '" + text + "'", "write it as 200ms, 10s, 2m, 1h or 30d");
+      throw invalid(
+          "not a duration: '" + text + "'",
+          "write it as 200ms, 10s, 2m, 1h or 30d; m is minutes, and months have no unit");
+    }
+  }
+
+  /**
+   * Like {@link #parseDuration} for an age or a time for which data is kept, which needs a unit.
+   */
+  public static long parseRetention(String text) {
+    try {
+      return parseDuration(DurationText.requireUnit(text));
+    } catch (IllegalArgumentException e) {
+      throw invalid(String.valueOf(e.getMessage()));
     }
   }
 

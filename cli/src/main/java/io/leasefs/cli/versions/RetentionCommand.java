@@ -51,13 +51,9 @@ final class RetentionCommand extends CommandGroup {
       "Override a retention in governance mode, as the bucket's owner or an administrator.";
 
   static Duration parseDuration(String option, String text) {
-    Duration time = Duration.ofNanos(Quantities.parseDuration(text));
+    Duration time = Duration.ofNanos(Quantities.parseRetention(text));
     if (time.toSeconds() < 1 || time.toNanosPart() != 0) {
       throw invalid(option + ": must be a whole number of seconds, at least 1", "such as 30d");
-    }
-    // Elsewhere a plain number means seconds, but S3 counts retentions in days.
-    if (Character.isDigit(text.strip().charAt(text.strip().length() - 1))) {
-      throw invalid(option + ": needs a unit", "write 30d for 30 days, or 30s for 30 seconds");
     }
     return time;
   }

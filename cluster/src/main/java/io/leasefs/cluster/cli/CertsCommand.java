@@ -186,8 +186,10 @@ public final class CertsCommand extends CommandGroup {
             "'" + name + "' is not the name of a master", "use master1 for the master with --id 1");
       }
       boolean server = identity.role() == Role.MASTER || identity.role() == Role.CHUNKSERVER;
-      if (!server && !hosts.isEmpty()) {
-        throw invalid("--host is only for servers", "add --role master or --role chunkserver");
+      if (!server && identity.role() != Role.ADMIN && !hosts.isEmpty()) {
+        throw invalid(
+            "--host is only for servers",
+            "add --role master, --role chunkserver, or --role admin for an S3 gateway");
       }
       return server && hosts.isEmpty() ? CertificateAuthority.LOOPBACK : hosts;
     }

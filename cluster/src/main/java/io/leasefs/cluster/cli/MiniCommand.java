@@ -1,5 +1,7 @@
 package io.leasefs.cluster.cli;
 
+import static java.util.Objects.requireNonNullElse;
+
 import com.google.common.base.Joiner;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
@@ -34,40 +36,42 @@ import picocli.CommandLine.Option;
         """
 
         Starts a master and chunkservers on free ports and makes them the current context, so
-        that commands in another terminal use them. Without --data or --keep, all files are
-        removed when it stops. Data of an older release is upgraded, and the upgrade is finalized.
+        that commands in another terminal use them. The files are kept in leasefs/NAME below
+        $XDG_DATA_HOME or ~/.local/share, and the next start has them again, with all their servers
+        and with TLS if it was on. Data of an older release is upgraded, and the upgrade is finalized.
 
         Examples:
           leasefs mini
+          leasefs mini --temporary
           leasefs mini --name lab --masters 3 --nodes 5 --ttl 3s --data lab
         """)
 public final class MiniCommand extends BaseCommand {
+  private static final int DEFAULT_NODES = 4;
+  private static final String DEFAULT_NAME = "mini";
   private static final long POLL_MILLIS = 200;
 
   private static final long STOP_SECONDS = 10;
   private static final int FINALIZE_ATTEMPTS = 15;
 
-  @Option(
-      names = "--nodes",
-      paramLabel = "N",
-      defaultValue = "4",
-      description = "Chunkservers, 1 to 32. Default: 4.")
-  private int nodes = 4;
+  @Option(names = "--nodes", paramLabel = "N", description = "Chunkservers, 1 to 32. Default: 4.")
+  private @Nullable Integer nodes;
 
   @Option(
       names = "--masters",
       paramLabel = "N",
-      defaultValue = "1",
       description = "Masters, 1 to 5. Three survive the loss of one. Default: 1.")
-  private int masters = 1;
+  private @Nullable Integer masters;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Data directory, which also keeps the ports. Default: a temporary one.")
+      description = "Data directory, which also keeps the ports. Default: see below.")
   private @Nullable Path data;
 
-  @Option(names = "--keep", description = "Do not remove the temporary directory at the end.")
+  @Option(names = "--temporary", description = "Use a new directory, and remove it at the end.")
+  private boolean temporary;
+
+  @Option(names = "--keep", description = "Use a new temporary directory, but do not remove it.")
   private boolean keep;
 
   @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
@@ -100,7 +104,8 @@ public final class MiniCommand extends BaseCommand {
   @Option(
       names = "--name",
       paramLabel = "NAME",
-      description = "Name of the context. Default: mini, or mini-2 and so on if that is taken.")
+      description =
+          "Name of the context and its directory. Default: mini, or mini-2 and so on if that is taken.")
   private @Nullable String name;
 
   @Override
@@ -108,16 +113,17 @@ public final class MiniCommand extends BaseCommand {
     long begun = System.nanoTime();
     Optional<AccessKey> s3Key =
         s3 ? Optional.of(MiniS3.key(streams().environment())) : Optional.empty();
-    try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters).withSecure(secure));
+    MiniConfig config = config();
+    try (MiniCluster cluster = MiniCluster.start(config);
         var _ = MiniProcess.register(cluster.folder());
         MiniS3 gateway = s3Key.map(key -> new MiniS3(cluster, key)).orElse(null)) {
-      if (data != null && cluster.shortage().isEmpty()) {
+      if (!isInNewDirectory() && cluster.shortage().isEmpty()) {
         finalizeUpgrade(cluster);
       }
       String context = writeContext(cluster);
       Thread forget = new Thread(() -> forget(context, cluster), "forget the context");
       Runtime.getRuntime().addShutdownHook(forget);
-      announce(cluster, context, System.nanoTime() - begun);
+      announce(cluster, config, context, System.nanoTime() - begun);
       if (gateway != null) {
         gateway.announce(out());
       }
@@ -154,17 +160,43 @@ public final class MiniCommand extends BaseCommand {
     // The heap limits the number of files that a mount's "rm -r" can leave in the trash.
     masterFlags.add("-J-Xmx1g");
     List<String> chunkServerFlags = List.of("--allow-faults");
-    MiniConfig config =
-        data == null
-            ? MiniConfig.inNewFolder("leasefs-mini-", keep, nodes, masterFlags, chunkServerFlags)
-            : MiniConfig.in(data.toAbsolutePath(), nodes, masterFlags, chunkServerFlags);
+    MiniConfig config = inItsDirectory(masterFlags, chunkServerFlags);
     // Huge pages spare new servers most of their page faults. Only Linux has the flag.
     return "Linux".equals(System.getProperty("os.name"))
         ? config.withJvmFlags("-XX:+UseTransparentHugePages")
         : config;
   }
 
-  private void announce(MiniCluster cluster, String context, long tookNanos) {
+  private boolean isInNewDirectory() {
+    return data == null && (temporary || keep);
+  }
+
+  private MiniConfig inItsDirectory(List<String> masterFlags, List<String> chunkServerFlags)
+      throws IOException {
+    if (temporary && data != null) {
+      throw usageError("--temporary cannot be combined with --data");
+    }
+    if (data == null && !isInNewDirectory()) {
+      MiniHome home =
+          MiniHome.open(
+              streams().environment(), name == null ? DEFAULT_NAME : ContextFile.checkName(name));
+      return MiniConfig.in(
+              home.directory(),
+              home.chunkServers(nodes, DEFAULT_NODES),
+              masterFlags,
+              chunkServerFlags)
+          .withMasters(home.masters(masters, 1))
+          .withSecure(secure || home.isSecure());
+    }
+    int count = requireNonNullElse(nodes, DEFAULT_NODES);
+    MiniConfig config =
+        data == null
+            ? MiniConfig.inNewDirectory("leasefs-mini-", keep, count, masterFlags, chunkServerFlags)
+            : MiniConfig.in(data, count, masterFlags, chunkServerFlags);
+    return config.withMasters(requireNonNullElse(masters, 1)).withSecure(secure);
+  }
+
+  private void announce(MiniCluster cluster, MiniConfig config, String context, long tookNanos) {
     List<Object> servers = new ArrayList<>();
     for (ServerChild server : cluster.chunkServers()) {
       servers.add(
@@ -180,7 +212,7 @@ public final class MiniCommand extends BaseCommand {
     }
     List<String> consoles =
         cluster.masters().stream()
-            .map(master -> (secure ? "https://" : "http://") + master.fact("admin") + "/")
+            .map(master -> (config.secure() ? "https://" : "http://") + master.fact("admin") + "/")
             .toList();
     out()
         .event(
@@ -223,14 +255,14 @@ public final class MiniCommand extends BaseCommand {
                     + "master metrics: %smetrics%n"
                     + "%s"
                     + "stop it with Ctrl-C or 'leasefs mini stop'",
-                Quantities.count(masters, "master", "masters"),
+                Quantities.count(config.masters(), "master", "masters"),
                 Joiner.on(',').join(cluster.masterAddresses()),
                 Quantities.count(cluster.chunkServers().size(), "chunkserver", "chunkservers"),
                 cluster.folder(),
                 context,
                 String.join(" ", consoles),
                 consoles.getFirst(),
-                secure
+                config.secure()
                     ? "you are 'admin'; log in to the console with 'leasefs console'\nthe CA is in "
                         + cluster.folder().resolve("certs")
                         + "\n"
@@ -288,16 +320,20 @@ public final class MiniCommand extends BaseCommand {
             cluster.clientConfig().credentials());
     return settings()
         .contexts()
-        .update(file -> file.with(name == null ? freeName(file) : name, context, true))
+        .update(file ->
+            file.with(name == null ? freeName(file, cluster.folder()) : name, context, true))
         .current()
         .orElseThrow();
   }
 
-  private static String freeName(ContextFile file) {
+  /** A context for the same directory is left over from a run that was killed. */
+  private static String freeName(ContextFile file, Path directory) {
     for (int i = 1; ; i++) {
-      String candidate = i == 1 ? "mini" : "mini-" + i;
+      String candidate = i == 1 ? DEFAULT_NAME : DEFAULT_NAME + "-" + i;
       ContextFile.Context there = file.contexts().get(candidate);
-      if (there == null || !Files.isDirectory(Path.of(there.folder()))) {
+      if (there == null
+          || there.folder().equals(directory.toString())
+          || !Files.isDirectory(Path.of(there.folder()))) {
         return candidate;
       }
     }

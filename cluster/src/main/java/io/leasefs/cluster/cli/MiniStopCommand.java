@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
     footer =
         """
 
-        Like Ctrl-C, this removes its files unless it was started with --data or --keep.
+        Like Ctrl-C, this keeps its files, unless it was started with --temporary.
 
         Examples:
           leasefs context ls

@@ -11,6 +11,7 @@ import io.leasefs.common.security.Role;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.server.certs.AtomicFiles;
 import io.leasefs.server.certs.CertificateAuthority;
+import io.leasefs.server.config.ConfigEditor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -113,6 +114,9 @@ final class ClusterDirectory {
         peers.applyTo(of(host).resolve("master.conf"), "peers");
         masters.applyTo(of(host).resolve("chunkserver.conf"), "master");
         masters.applyTo(of(host).resolve("s3.conf"), "master");
+        if (before.hosts().size() == 1 && after.hosts().size() > 1) {
+          letReplicationGrow(of(host).resolve("master.conf"));
+        }
       } else {
         replaceInVariables(endpoint(host), endpoint(after.masters().getFirst()));
         if (Files.exists(of(host))) {
@@ -123,6 +127,17 @@ final class ClusterDirectory {
     }
     if (!after.equals(before)) {
       AtomicFiles.replace(inventoryFile, after.text(), "rw-r--r--");
+    }
+  }
+
+  /** Gives new and existing files the usual number of replicas, which one host could not hold. */
+  private static void letReplicationGrow(Path settings) throws IOException {
+    if (Files.exists(settings)
+        && ConfigEditor.items(settings, "replication").equals(List.of("1"))) {
+      Path file = settings.toRealPath();
+      AtomicFiles.replace(
+          file, ConfigEditor.with(file, "replication.grow", List.of("true")), "rw-------");
+      AtomicFiles.replace(file, ConfigEditor.without(file, "replication"), "rw-------");
     }
   }
 

@@ -254,7 +254,9 @@ public final class InitCommand extends BaseCommand {
       warn("with one host, files have one replica");
     } else if (before.hosts().size() == 1) {
       warn(
-          "files have one replica until you remove 'replication' from master.conf and run 'setrep'");
+          "files gain replicas once you have also sent "
+              + before.hosts().getFirst().name()
+              + " its files and restarted its master");
     }
     if (inventory.hosts().size() == 2) {
       warn("with two hosts, writes to replicated files stop while either is down");

@@ -189,6 +189,7 @@ final class ContainerCluster implements AutoCloseable {
             .withAliases(name)
             .withExposedPorts(exposed)
             .withEnv(
+                "LEASEFS_PUBLISHED_ON=127.0.0.1",
                 "LEASEFS_OPTS=-Xmx256m -XX:TieredStopAtLevel=1 -Dio.netty.native.workdir=/run/leasefs")
             .withHostConfig(host)
             .exec();

@@ -76,12 +76,18 @@ class InitCommandTest {
   }
 
   @Test
-  void oneHostKeepsOneReplicaAndSaysSo() {
+  void onlyASingleHostHasOneReplica() {
     assertThat(init("fd00::1").mustBe(0).err()).contains("one replica");
     assertThat(file("hosts/fd00::1/master.conf"))
         .content()
         .contains("replication: 1\n", "advertise: '[fd00::1]:9800'\n");
-    assertThat(init("fd00::2").mustBe(0).err()).contains("remove 'replication'");
+    init("fd00::2", "fd00::3", "--with-master").mustBe(0);
+    for (String host : List.of("fd00::1", "fd00::2", "fd00::3")) {
+      assertThat(file("hosts/" + host + "/master.conf"))
+          .content()
+          .contains("replication.grow: true\n")
+          .doesNotContain("replication:");
+    }
   }
 
   @Test

@@ -112,6 +112,23 @@ class MiniEndTest {
   }
 
   @Test
+  void filesOutliveAMiniThatIsNotTemporary() throws Exception {
+    Map<String, String> variables =
+        Map.of("LEASEFS_CONFIG", config().toString(), "XDG_DATA_HOME", local.toString());
+    Shell shell = new Shell(variables);
+    Process first = start("mini", "--nodes", "1", "--replication", "1");
+    shell.run("mkdir", "/kept").mustBe(0);
+    shell.run("mini").mustFail(4, "already running in " + local.resolve("leasefs/mini"));
+    assertThat(shell.run("mini", "stop").mustBe(0).out()).contains("the data is kept");
+    assertThat(first.waitFor()).isEqualTo(143);
+    started.clear();
+
+    var _ = start("mini", "--nodes", "1", "--replication", "1");
+    shell.run("stat", "/kept").mustBe(0);
+    shell.run("mini", "stop").mustBe(0);
+  }
+
+  @Test
   void onlyTheMasterHasALargerHeap() throws Exception {
     assertThat(startMini().children().map(MiniEndTest::lastHeapFlag))
         .containsExactlyInAnyOrder("-Xmx1g", "-Xmx256m");
@@ -156,10 +173,14 @@ class MiniEndTest {
   }
 
   private Process startMini() throws IOException {
+    return start("mini", "--nodes", "1", "--temporary");
+  }
+
+  private Process start(String... arguments) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(
-            Programs.command(
-                List.of("-Djava.io.tmpdir=" + local), List.of("mini", "--nodes", "1")));
+            Programs.command(List.of("-Djava.io.tmpdir=" + local), List.of(arguments)));
+    builder.environment().put("XDG_DATA_HOME", local.toString());
     builder.environment().put("LEASEFS_CONFIG", config().toString());
     builder.redirectError(local.resolve("stderr").toFile());
     Process mini = builder.start();

@@ -259,13 +259,14 @@ class SnapshotCommandsTest {
   }
 
   @Test
-  void scheduleNamesTheUnitOfABareNumber() {
+  void agesAndRetentionsNeedAClearUnit() {
     ok("mkdir /bare");
-    assertThat(run("snapshot schedule /bare --every 1d --keep 30").mustBe(2).err())
-        .contains("--every 1d --keep 30s", "1 to 200 intervals", "without a unit is in seconds");
-    assertThat(run("snapshot schedule /bare --every 10 --keep 30").mustBe(0).out())
-        .contains("every 10s, kept for 30s");
-    ok("snapshot unschedule /bare");
+    run("snapshot schedule /bare --every 1s --keep 30").mustFail(2, "'30' needs a unit");
+    run("snapshot schedule /bare --every 10 --keep 30s").mustFail(2, "'10' needs a unit");
+    run("snapshot schedule /bare --every 1m --keep 6M").mustFail(2, "not a duration: '6M'");
+    run("find /bare --min-age 7").mustFail(2, "'7' needs a unit");
+    run("trash empty --older 7 --dry-run").mustFail(2, "'7' needs a unit");
+    run("restore /bare --at 6M").mustFail(2, "not a time: '6M'");
   }
 
   @Test

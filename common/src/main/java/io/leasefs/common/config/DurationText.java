@@ -13,11 +13,14 @@ import java.util.regex.Pattern;
 
 /**
  * Durations, in the grammar shared by settings and command options: {@code 10s}, {@code 200ms},
- * {@code 1.5m}, {@code 1m30s}. A number without a unit is in seconds and case is ignored.
+ * {@code 1.5m}, {@code 1m30s}. A number without a unit is in seconds. Case is ignored, but {@code
+ * M} is refused, because other programs read it as months.
  */
 public final class DurationText {
   private static final Pattern TEXT =
       Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)\\s*(ns|us|ms|s|m|h|d)?\\s*");
+  private static final Pattern MONTHS = Pattern.compile("[\\d.]\\s*M(?![sS])");
+  private static final Pattern BARE_NUMBER = Pattern.compile("[\\d.]*[1-9][\\d.]*");
   private static final String EXPECTED =
       "a duration such as 10s, 200ms, 1.5m or 2h (units ns, us, ms, s, m, h, d)";
 
@@ -50,6 +53,23 @@ public final class DurationText {
     return Duration.ofNanos(nanos.longValue());
   }
 
+  /**
+   * Returns the text of an age, or of a time for which data is kept. Other programs count these in
+   * days, so every number but 0 needs a unit.
+   *
+   * @throws IllegalArgumentException if it has none
+   */
+  public static String requireUnit(String text) {
+    String number = text.strip();
+    checkArgument(
+        !BARE_NUMBER.matcher(number).matches(),
+        "'%s' needs a unit, as in %sd for days or %ss for seconds",
+        number,
+        number,
+        number);
+    return text;
+  }
+
   /** Like {@link #parse}, but returns {@code max} for anything longer; suits timeouts. */
   public static Duration parseCapped(String text, Duration max) {
     return Duration.ofNanos(nanos(text).min(BigInteger.valueOf(max.toNanos())).longValue());
@@ -67,6 +87,10 @@ public final class DurationText {
   }
 
   private static BigInteger nanos(String text) {
+    checkArgument(
+        !MONTHS.matcher(text).find(),
+        "'%s' could mean minutes or months; write m for minutes, or 30d for a month",
+        text);
     String lower = text.strip().toLowerCase(Locale.ROOT);
     Matcher part = TEXT.matcher(lower);
     BigDecimal total = BigDecimal.ZERO;

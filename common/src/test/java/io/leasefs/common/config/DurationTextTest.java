@@ -16,6 +16,7 @@ class DurationTextTest {
     "10s, PT10S",
     "10, PT10S",
     "10S, PT10S",
+    "200MS, PT0.2S",
     ".5s, PT0.5S",
     "200ms, PT0.2S",
     "1.5m, PT1M30S",
@@ -32,7 +33,20 @@ class DurationTextTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"", "-1s", "s", "1h30", "30s1m", "1s1s", "1 5ms", "1.2.3ms", "1000000d", "ten s"})
+      strings = {
+        "",
+        "-1s",
+        "s",
+        "1h30",
+        "30s1m",
+        "1s1s",
+        "1 5ms",
+        "1.2.3ms",
+        "1000000d",
+        "ten s",
+        "6M",
+        "1h6M"
+      })
   void otherTextIsRefusedWithTheTextInTheMessage(String text) {
     assertThatThrownBy(() -> DurationText.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
@@ -63,6 +77,14 @@ class DurationTextTest {
           Duration.ofNanos((random.nextLong() & Long.MAX_VALUE) >> random.nextInt(63));
       assertThat(DurationText.parse(DurationText.print(duration))).isEqualTo(duration);
     }
+  }
+
+  @Test
+  void onlyZeroIsARetentionWithoutAUnit() {
+    assertThat(DurationText.requireUnit("0")).isEqualTo("0");
+    assertThat(DurationText.requireUnit("7d")).isEqualTo("7d");
+    assertThatThrownBy(() -> DurationText.requireUnit(" 7")).hasMessageContaining("needs a unit");
+    assertThatThrownBy(() -> DurationText.requireUnit("0.5")).hasMessageContaining("needs a unit");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.leasefs.csi.mount;
 
 import com.google.gson.Gson;
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.csi.volume.VolumeLayout;
@@ -35,7 +36,7 @@ public final class StagedTable implements Closeable {
 
   /** Fails if another process uses the directory. */
   public static StagedTable open(Path directory) throws IOException {
-    Files.createDirectories(directory);
+    PrivateDirectories.create(directory);
     FileChannel lock =
         FileChannel.open(
             directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);

@@ -60,7 +60,7 @@ final class ChunkInspector {
         file,
         view.path(file).filter(_ -> entry.hasOwner()),
         entry.lastVersion(),
-        view.stripes().keeper(entry).map(FileEntry::replication).orElse(0),
+        leader.metadata.file(entry).map(FileEntry::replication).orElse(0),
         entry.pending().map(pending -> pending(leader, entry, pending)),
         lease(leader, chunk),
         replicas(leader.replicas, entry),

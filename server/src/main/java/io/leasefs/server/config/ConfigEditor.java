@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Reads a server's configuration file, and changes its top-level settings. */
 public final class ConfigEditor {
@@ -56,6 +57,15 @@ public final class ConfigEditor {
     }
     lines.add(setting);
     return String.join("\n", lines) + "\n";
+  }
+
+  /** The text of the file without the line of this top-level setting. */
+  public static String without(Path file, String name) throws IOException {
+    Pattern setting = Pattern.compile("\\s*" + Pattern.quote(name) + "\\s*:.*");
+    return TextFiles.read(file)
+        .lines()
+        .filter(setting.asMatchPredicate().negate())
+        .collect(Collectors.joining("\n", "", "\n"));
   }
 
   /** Formats a setting. An IPv6 address is quoted, because it would look like a list. */

@@ -27,6 +27,8 @@ final class ConfigFile {
   /** Text copied from a web page may have one in the indentation or after a colon or dash. */
   private static final Pattern NON_BREAKING_SPACE = Pattern.compile("(-|[\\w.-]+:)? *\u00A0");
 
+  private static final Pattern NULL_OR_VARIABLE = Pattern.compile("^(?i:null|~)$|\\$[A-Za-z_{(]");
+
   /** One setting; {@code where} is {@code file:line}. */
   record Entry(String name, String value, String where) {}
 
@@ -141,6 +143,12 @@ final class ConfigFile {
       return value.substring(1, end);
     }
     int comment = value.startsWith("#") ? 0 : value.replace('\t', ' ').indexOf(" #");
-    return comment < 0 ? value : value.substring(0, comment).strip();
+    String plain = comment < 0 ? value : value.substring(0, comment).strip();
+    if (NULL_OR_VARIABLE.matcher(plain).find()) {
+      throw invalid(
+          where + ": '" + plain + "' is not understood: the file has no nulls and no variables",
+          "write the value itself, or leave the line out; to mean exactly this text, quote it");
+    }
+    return plain;
   }
 }

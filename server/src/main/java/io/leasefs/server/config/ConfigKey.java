@@ -6,6 +6,7 @@ import io.leasefs.common.config.DataSize;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.model.ServerAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigKey<T> {
   private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*");
+  private static final Pattern NOT_A_PATH =
+      Pattern.compile("[,$*\\[{]|[\\s;:][.~]*/|^(?i:null|nil|none|false|off|no)$");
 
   /** Whether the setting must be given. */
   enum Presence {
@@ -92,6 +95,11 @@ public final class ConfigKey<T> {
     return of(name, meaning, DurationText::parse);
   }
 
+  /** A required duration for which data is kept; see {@link DurationText#requireUnit}. */
+  public static ConfigKey<Duration> retention(String name, String meaning) {
+    return of(name, meaning, text -> DurationText.parse(DurationText.requireUnit(text)));
+  }
+
   /** A required {@link ServerAddress}. */
   public static ConfigKey<ServerAddress> address(String name, String meaning) {
     return of(name, meaning, ServerAddress::parse);
@@ -102,9 +110,35 @@ public final class ConfigKey<T> {
     return of(name, meaning, ConfigKey::addressList);
   }
 
-  /** A required local path; see {@link LocalPaths#parse}. */
+  /** A required local path; see {@link #parsePath}. */
   public static ConfigKey<Path> path(String name, String meaning) {
-    return of(name, meaning, text -> LocalPaths.parse(nonEmpty(text)));
+    return of(name, meaning, ConfigKey::parsePath);
+  }
+
+  /** Like {@link #path}, for code that may not use the file system itself. */
+  public static ConfigKey<String> pathText(String name, String meaning) {
+    return of(name, meaning, text -> parsePath(text).toString());
+  }
+
+  /**
+   * Like {@link LocalPaths#parse}, but refuses what is more likely a list, a variable, a pattern, a
+   * URL or a word for nothing. Only the part of the path that does not exist yet is judged.
+   */
+  public static Path parsePath(String text) {
+    Path path = LocalPaths.parse(nonEmpty(text));
+    if (NOT_A_PATH.matcher(path.toString()).find()) {
+      Path existing = path;
+      while (existing != null && Files.notExists(existing)) {
+        existing = existing.getParent();
+      }
+      String missing =
+          path.toString().substring(existing == null ? 0 : existing.toString().length());
+      checkArgument(
+          !NOT_A_PATH.matcher(missing).find(),
+          "'%s' is not one plain path; if that is really its name, create it first",
+          text);
+    }
+    return path;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.leasefs.server.start;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
@@ -50,7 +51,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Creates the directory if necessary, locks it, and checks that it belongs to this server.
+   * Creates the directory if necessary, locks it, checks that it belongs to this server, and closes
+   * it to other accounts.
    *
    * @param role {@code master} or {@code chunkserver}
    * @param server the server's name within its role
@@ -69,7 +71,9 @@ public final class DataDirectory implements AutoCloseable {
       createDirectory(path);
       FileChannel lockFile = lock(path);
       try {
-        return new DataDirectory(path, lockFile, identify(path, role, server, cluster));
+        DirectoryIdentity identity = identify(path, role, server, cluster);
+        narrow(path);
+        return new DataDirectory(path, lockFile, identity);
       } catch (IOException | RuntimeException e) {
         lockFile.close();
         throw e;
@@ -169,6 +173,18 @@ public final class DataDirectory implements AutoCloseable {
           path + ": the data directory is a file",
           "set --data to the path of a directory",
           e);
+    }
+  }
+
+  private static void narrow(Path path) {
+    try {
+      PrivateDirectories.narrow(path);
+    } catch (IOException e) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          path + ": the data directory cannot be closed to other accounts: " + e,
+          "make user " + System.getProperty("user.name") + " its owner, or run 'chmod o=' on it",
+          LocalDisk.named("chmod", path, e));
     }
   }
 

@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -237,6 +238,7 @@ public final class ServerProcess implements AutoCloseable {
     List<ConfigKey<?>> all = new ArrayList<>(keys);
     all.add(ServerKeys.ADMIN_HOSTS);
     all.addAll(List.of(ServerTls.CERT, ServerTls.KEY, ServerTls.CA));
+    all.addAll(List.of(PlaintextListeners.INSECURE, PlaintextListeners.PUBLISHED_ON));
     all.add(ServerKeys.AUDIT_FILE);
     all.add(ServerKeys.MAX_CALLS);
     all.add(ServerKeys.END_WITH_INPUT);
@@ -293,24 +295,35 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Checks that the certificate is valid for this server and its hosts, and arranges the same check
-   * for renewed certificates. In plaintext, warns if the server can be reached from other hosts.
+   * Without TLS, refuses listeners that other hosts can reach. Call it before any port is bound.
    *
-   * @param listeners its addresses other than the external and admin ones
+   * @param listeners its addresses other than the external and admin ones, by their settings
+   */
+  public void checkListeners(Map<ConfigKey<?>, ServerAddress> listeners) {
+    if (tls.isEmpty()) {
+      BiConsumer<ConfigKey<?>, ServerAddress> check =
+          (key, address) ->
+              PlaintextListeners.check(config, key, address, "set tls.cert, tls.key and tls.ca");
+      listeners.forEach(check);
+      for (ConfigKey<ServerAddress> key : List.of(ServerKeys.LISTEN_EXTERNAL, ServerKeys.ADMIN)) {
+        config.find(key).ifPresent(address -> check.accept(key, address));
+      }
+    }
+  }
+
+  /**
+   * In secure mode, checks that the certificate is valid for this server and its hosts, and
+   * arranges the same check for renewed certificates.
+   *
    * @param hosts every host that it advertises to clients and other servers
    */
-  public void checkTls(ServerId name, List<ServerAddress> listeners, List<String> hosts) {
+  public void checkTls(ServerId name, List<String> hosts) {
     if (tls.isPresent()) {
       ServerTls.check(tls.get(), role, name, hosts.stream().distinct().toList());
       Gauge.builder(
               "leasefs.tls.certificate.expiry.seconds", () -> tls.get().expiry().getEpochSecond())
           .description("when this server's certificate or one of its CAs expires, in Unix time")
           .register(metrics);
-    } else {
-      List<ServerAddress> all = new ArrayList<>(listeners);
-      config.find(ServerKeys.LISTEN_EXTERNAL).ifPresent(all::add);
-      all.add(config.get(ServerKeys.ADMIN));
-      ServerTls.warnIfExposed(all);
     }
   }
 

@@ -3,19 +3,15 @@ package io.leasefs.server.start;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.config.Credentials;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,24 +51,5 @@ final class ServerTls {
               .formatted(name, role, String.join(",", hosts)));
     }
     logger.info("TLS is on provider={} expires={}", Tls.provider(), tls.expiry());
-  }
-
-  static void warnIfExposed(List<ServerAddress> listeners) {
-    List<ServerAddress> exposed = listeners.stream().filter(ServerTls::isExposed).toList();
-    if (!exposed.isEmpty()) {
-      logger.warn(
-          "listening beyond loopback without TLS: anyone who can connect can read and delete all"
-              + " data; set tls.cert, tls.key and tls.ca addresses={}",
-          exposed);
-    }
-  }
-
-  private static boolean isExposed(ServerAddress address) {
-    try {
-      return !Stream.of(InetAddress.getAllByName(address.host()))
-          .allMatch(InetAddress::isLoopbackAddress);
-    } catch (UnknownHostException e) {
-      return false; // Binding reports this.
-    }
   }
 }

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigReaderTest {
   private static final ConfigKey<Path> DATA = ConfigKey.path("data", "folder of the data");
@@ -62,6 +63,36 @@ class ConfigReaderTest {
       assertThatThrownBy(() -> READER.read(List.of("--config", at), Map.of()))
           .hasMessageStartingWith(at + ":1: a non-breaking space");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "data: [/d1, /d2]",
+        "data: /d3 /d4",
+        "data: /d3:/d4",
+        "data: /disk*",
+        "data: null",
+        "data: ~",
+        "data: none",
+        "data: $HOME/x",
+        "data: \"${HOME}/x\"",
+        "data: s3://bucket/x"
+      })
+  void pathThatMeansSomethingElseIsRefusedWithItsLine(String line) throws IOException {
+    String at = file(line + "\n").toString();
+    assertThatThrownBy(() -> READER.read(List.of("--config", at), Map.of()))
+        .isInstanceOf(LeaseFsException.class)
+        .hasMessageStartingWith(at + ":1: ");
+  }
+
+  @Test
+  void oddPathIsRefusedAsAFlagTooUnlessThatDirectoryExists() throws IOException {
+    Path odd = folder.resolve("a,b");
+    List<String> flags = List.of("--data", odd + "/cs1");
+    assertThatThrownBy(() -> READER.read(flags, Map.of())).hasMessageContaining("a,b");
+    Files.createDirectory(odd);
+    assertThat(READER.read(flags, Map.of()).get(DATA)).isEqualTo(odd.resolve("cs1"));
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.leasefs.common.model.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,26 @@ class DataDirectoryTest {
       assertThat(path.resolve("VERSION")).content().startsWith("format: 3\nrole: chunkserver\n");
       assertThat(path.resolve("VERSION.new")).doesNotExist();
     }
+  }
+
+  @Test
+  void newAndOldDirectoriesAreClosedToOtherAccounts() throws IOException {
+    Path path = temporary.resolve("data");
+    for (int start = 1; start <= 2; start++) {
+      open(path, "cs1", Optional.empty()).close();
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+          .isEqualTo("rwx------");
+      Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+  }
+
+  @Test
+  void directoryOfSomebodyElseKeepsItsMode() throws IOException {
+    var shared = PosixFilePermissions.fromString("rwxr-xr-x");
+    Files.setPosixFilePermissions(temporary, shared);
+    Files.createFile(temporary.resolve("notes"));
+    assertThat(refusal(() -> open(temporary, "cs1", Optional.empty()))).contains("notes");
+    assertThat(Files.getPosixFilePermissions(temporary)).isEqualTo(shared);
   }
 
   @Test

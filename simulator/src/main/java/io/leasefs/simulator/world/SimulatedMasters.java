@@ -319,7 +319,8 @@ public final class SimulatedMasters {
             fresh,
             events.newLog(self, process),
             () -> false,
-            Optional.empty());
+            Optional.empty(),
+            1);
     AdminApi ofThisMaster = master.operators(Endpoints::internal);
     process.offer(
         new MasterStub.Services(

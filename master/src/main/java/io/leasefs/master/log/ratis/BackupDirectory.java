@@ -2,6 +2,7 @@ package io.leasefs.master.log.ratis;
 
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MastersApi.Backup;
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -51,7 +52,7 @@ final class BackupDirectory {
 
   /** Takes a backup, which gets its name only once it is durable and has been read back. */
   void write(MastersApi master, Instant time) throws IOException {
-    Path temporary = Files.createDirectories(directory).resolve(prefix + "unfinished");
+    Path temporary = PrivateDirectories.create(directory).resolve(prefix + "unfinished");
     Files.deleteIfExists(temporary);
     Files.createFile(
         temporary,
@@ -106,7 +107,7 @@ final class BackupDirectory {
 
   /** Newest first. */
   private List<Instant> timesUntil(Instant now) throws IOException {
-    try (Stream<Path> files = Files.list(Files.createDirectories(directory))) {
+    try (Stream<Path> files = Files.list(PrivateDirectories.create(directory))) {
       return files
           .flatMap(file -> time(String.valueOf(file.getFileName())).stream())
           .filter(time -> !time.isAfter(now))

@@ -2,6 +2,7 @@ package io.leasefs.master.log.ratis;
 
 import com.google.common.base.Throwables;
 import io.leasefs.common.api.MastersApi.BackupStatus;
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -112,7 +113,7 @@ public final class BackupSchedule {
   }
 
   private static void requireWritable(Path directory) throws IOException {
-    if (!Files.isWritable(Files.createDirectories(directory))) {
+    if (!Files.isWritable(PrivateDirectories.create(directory))) {
       throw new AccessDeniedException(directory.toString());
     }
   }

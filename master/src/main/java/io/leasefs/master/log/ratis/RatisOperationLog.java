@@ -87,12 +87,20 @@ public final class RatisOperationLog implements OperationLog {
    */
   public static RatisOperationLog open(
       RatisSettings settings, ReplicatedState state, FatalListener fatal) {
-    return open(settings, Founding.ALLOWED, state, fatal);
+    return open(settings, Founding.ALLOWED, Optional.empty(), state, fatal);
   }
 
-  /** Opens the log likewise, but begins a new group only if {@code founding} allows it. */
+  /**
+   * Opens the log likewise, but begins a new group only if {@code founding} allows it.
+   *
+   * @param cluster the cluster to which the data directory belongs, if it is marked with one
+   */
   public static RatisOperationLog open(
-      RatisSettings settings, Founding founding, ReplicatedState state, FatalListener fatal) {
+      RatisSettings settings,
+      Founding founding,
+      Optional<String> cluster,
+      ReplicatedState state,
+      FatalListener fatal) {
     // gRPC would read these from its jar at the first connection, when an upgrade may have removed
     // it.
     var _ = LoadBalancerRegistry.getDefaultRegistry();
@@ -115,7 +123,7 @@ public final class RatisOperationLog implements OperationLog {
               _ -> PeerStatus.starting(settings.self(), PeerStatus.Phase.STARTING, hasLog));
       Parameters parameters = new Parameters();
       ElectionTimer electionTimer = new ElectionTimer(settings.electionTimeout(), new Random());
-      RaftTransport.configure(parameters, electionTimer);
+      RaftTransport.configure(parameters, electionTimer, new ClusterStamp(state, cluster));
       RaftTls.configure(parameters, settings.tls());
       GrpcConfigKeys.Server.setServicesCustomizer(
           parameters,

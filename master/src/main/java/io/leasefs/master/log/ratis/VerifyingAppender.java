@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.ExecutionException;
 import java.util.zip.CRC32C;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.server.RaftServer;
@@ -13,6 +15,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,8 +27,31 @@ final class VerifyingAppender extends PacedAppender {
   private static final Logger logger = LoggerFactory.getLogger(VerifyingAppender.class);
   private static final Duration PAUSE_AFTER_REPAIR = Duration.ofSeconds(1);
 
-  VerifyingAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+  private final GrpcServicesImpl transport;
+  private final ClusterStamp stamp;
+
+  VerifyingAppender(
+      RaftServer.Division server,
+      LeaderState leader,
+      FollowerInfo follower,
+      GrpcServicesImpl transport,
+      ClusterStamp stamp) {
+    this.transport = transport; // Ratis' constructor asks for it.
+    this.stamp = stamp;
     super(server, leader, follower);
+  }
+
+  /** Ratis would cast the server's transport, which {@link ClusterStamp} has wrapped. */
+  @Override
+  public GrpcServicesImpl getServerRpc() {
+    return transport;
+  }
+
+  @Override
+  public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
+      throws RaftLogIOException {
+    AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+    return request == null ? null : stamp.addTo(request);
   }
 
   /** After a failure, Ratis starts a new appender, which begins with the latest checkpoint. */
@@ -107,7 +133,7 @@ final class VerifyingAppender extends PacedAppender {
         if (request.getSnapshotChunk().getDone()) {
           checkpoint.verify(crc);
         }
-        return request;
+        return stamp.addTo(request);
       } catch (IOException e) {
         if (checkpoint.equals(machine().getStateMachineStorage().getLatestSnapshot())) {
           repair("checkpoint", e);

@@ -34,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -42,10 +43,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.FileUtils;
+import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -63,6 +68,7 @@ class RatisGroupTest {
   private final List<RatisOperationLog> logs = new CopyOnWriteArrayList<>();
   private final List<String> fatal = new CopyOnWriteArrayList<>();
   private Founding founding = Founding.ALLOWED;
+  private final Map<String, String> clusters = new ConcurrentHashMap<>();
   private int port = 18_000;
   private Duration electionTimeout = RatisSettings.DEFAULT_ELECTION_TIMEOUT;
   private long checkpointEvery = 10;
@@ -129,6 +135,29 @@ class RatisGroupTest {
     assertThat(OfflineReplay.of(survivor.folder()).index()).isGreaterThan(logged);
     open("c");
     others.forEach(CompletableFuture::join);
+  }
+
+  @Test
+  void masterOfAnotherClusterGivesNoVoteAndTakesNoEntry() throws Exception {
+    clusters.putAll(Map.of("a", "ours", "b", "ours", "c", "theirs"));
+    electionTimeout = Duration.ofSeconds(1);
+    openAll();
+    mkdir(1);
+    mkdir(2);
+
+    var vote =
+        RequestVoteRequestProto.newBuilder()
+            .setServerRequest(
+                RaftRpcRequestProto.newBuilder()
+                    .setRequestorId(ByteString.copyFromUtf8("a"))
+                    .setReplyId(ByteString.copyFromUtf8("c"))
+                    .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(RatisOperationLog.GROUP)))
+            .setCandidateTerm(100)
+            .build();
+    assertThatThrownBy(() -> log("a").division().getRaftServer().getServerRpc().requestVote(vote))
+        .hasMessageContaining("belongs to another cluster than ours");
+    assertThat(log("c").division().getInfo().getCurrentTerm()).isZero();
+    assertThat(log("c").division().getRaftLog().getLastEntryTermIndex()).isNull();
   }
 
   @Test
@@ -485,7 +514,12 @@ class RatisGroupTest {
   private ReplicatedState open(String name) {
     ReplicatedState state = new SlowState();
     logs.add(
-        RatisOperationLog.open(settings(name), founding, state, (line, cause) -> fatal.add(line)));
+        RatisOperationLog.open(
+            settings(name),
+            founding,
+            Optional.ofNullable(clusters.get(name)),
+            state,
+            (line, cause) -> fatal.add(line)));
     return state;
   }
 

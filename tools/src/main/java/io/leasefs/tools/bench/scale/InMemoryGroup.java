@@ -164,7 +164,8 @@ final class InMemoryGroup {
               state,
               new EventLog(id, time::nanos, time::wallMillis, EventLog.DEFAULT_CAPACITY, events),
               () -> false,
-              Optional.empty());
+              Optional.empty(),
+              1);
       clients = master.clients(Endpoints::internal);
       operators = master.operators(Endpoints::internal);
       chunkservers = master.chunkservers();
