@@ -18,6 +18,8 @@ x-master: &master
     LEASEFS_CONSOLE_ACCESS: ${LEASEFS_CONSOLE_ACCESS:-read}
     LEASEFS_LEASE_TTL: ${LEASEFS_LEASE_TTL:-10s}
     LEASEFS_ALLOW_FAULTS: ${LEASEFS_ALLOW_FAULTS:-false}
+    LEASEFS_PUBLISHED_ON: ${LEASEFS_HOST:-127.0.0.1}
+    LEASEFS_INSECURE: ${LEASEFS_INSECURE:-false}
     # Netty unpacks its native transport; /tmp is mounted noexec.
     LEASEFS_OPTS: ${LEASEFS_OPTS:--XX:ErgoHeapSizeLimit=512m} -Dio.netty.native.workdir=/run/leasefs
   read_only: true

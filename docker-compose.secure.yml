@@ -40,6 +40,7 @@ services:
           name=$${out##*/}
           case $$name in
             admin) flags=(--role admin) ;;
+            s3) flags=(--role admin --host "s3,localhost,${LEASEFS_HOST:-127.0.0.1}") ;;
             master*) flags=(--role master --host "$${name%1},localhost,${LEASEFS_HOST:-127.0.0.1}") ;;
             *) flags=(--role chunkserver --host "$$name,localhost,${LEASEFS_HOST:-127.0.0.1}") ;;
           esac
@@ -56,6 +57,7 @@ services:
       - tls-cs3:/out/cs3
       - tls-cs4:/out/cs4
       - tls-admin:/out/admin
+      - tls-s3:/out/s3
 
   master:
     <<: *secure
@@ -79,10 +81,14 @@ services:
     <<: *secure
     environment: *tls
     volumes: ["tls-cs4:/tls:ro"]
-  # Its key acts as "admin".
+  # Its key acts as "admin". Its admin port has no TLS, so it stays inside the container.
   s3:
-    environment: *tls
-    volumes: ["tls-admin:/tls:ro"]
+    environment:
+      <<: *tls
+      LEASEFS_HTTPS_CERT: /https/tls.crt
+      LEASEFS_HTTPS_KEY: /https/tls.key
+    command: [s3, "--listen=0.0.0.0:9000", "--admin=127.0.0.1:9801"]
+    volumes: ["tls-admin:/tls:ro", "tls-s3:/https:ro"]
   cli:
     environment: *tls
     volumes: ["tls-admin:/tls:ro"]
@@ -95,3 +101,4 @@ volumes:
   tls-cs3:
   tls-cs4:
   tls-admin:
+  tls-s3:

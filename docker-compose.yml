@@ -14,6 +14,9 @@ x-server: &server
     LEASEFS_MASTER: master:9800
     LEASEFS_LEASE_TTL: ${LEASEFS_LEASE_TTL:-10s}
     LEASEFS_ALLOW_FAULTS: ${LEASEFS_ALLOW_FAULTS:-false}
+    # Without TLS, a server starts only if its ports are published on loopback, or with LEASEFS_INSECURE=true.
+    LEASEFS_PUBLISHED_ON: ${LEASEFS_HOST:-127.0.0.1}
+    LEASEFS_INSECURE: ${LEASEFS_INSECURE:-false}
     # Netty unpacks its native transport; /tmp is mounted noexec.
     LEASEFS_OPTS: ${LEASEFS_OPTS:--XX:ErgoHeapSizeLimit=512m} -Dio.netty.native.workdir=/run/leasefs
   read_only: true

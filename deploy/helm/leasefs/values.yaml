@@ -27,7 +27,8 @@ tls:
   # NAME.crt and NAME.key for each name below. Running pods load renewed ones.
   #   master: SECRET        master1 to master3, for the host *.leasefs-master.NAMESPACE.svc.cluster.local
   #   chunkserver: SECRET   cs1, cs2, ..., for the host *.leasefs-chunkserver.NAMESPACE.svc.cluster.local
-  #   client: SECRET        admin, csi, mirror and s3, with the role admin
+  #   client: SECRET        admin, csi, mirror and s3, with the role admin. Unless you set s3.httpsSecret,
+  #                         issue s3 for the host leasefs-s3.NAMESPACE.svc.cluster.local.
   secrets: {}
   renewer:
     resources:
@@ -69,8 +70,10 @@ s3:
   # Required: a Secret whose entry "keys" has lines of "ACCESS_KEY SECRET_KEY IDENTITY". The identity /tls/s3 is an
   # administrator. For any other, add NAME.crt, NAME.key and ca.crt to this Secret.
   keysSecret: ""
-  # A Secret with tls.crt and tls.key. Without it, the gateway serves plain HTTP.
+  # A Secret with tls.crt and tls.key. Without it, the gateway serves HTTPS with a certificate from the cluster's CA.
   httpsSecret: ""
+  # Serves plain HTTP instead, which shows all objects to whoever can watch the network.
+  plainHttp: false
   serviceType: ClusterIP
   settings: {}
   resources:

@@ -5,6 +5,7 @@ What all pods share. These templates take a component, which is a dict of:
   name       such as "master"
   values     its section of the values
   identity   the name in its certificate, if it has one; $(NUMBER) is a server's number
+  hosts      the names in the certificate of an S3 gateway that serves HTTPS with it
   server     true for masters and chunkservers
   usesApi    true if it calls the Kubernetes API
   onHost     true if it runs as root with the node's directories; platforms assign no user to such a pod
@@ -83,6 +84,9 @@ args:
 env: {{- include "leasefs.number" . | nindent 2 }}
   {{- else }}
   - --role=admin
+  {{- with .hosts }}
+  - --host={{ join "," . }}
+  {{- end }}
 env:
   # For the contexts of users.
   - {name: LEASEFS_MASTER, value: {{ include "leasefs.masters" .root | quote }}}
@@ -148,14 +152,21 @@ capabilities: {drop: [ALL]}
 {{- end }}
 
 {{- define "leasefs.probes" -}}
-{{- $scheme := empty .server | ternary "HTTP" "HTTPS" -}}
 livenessProbe:
-  httpGet: {path: /live, port: admin, scheme: {{ $scheme }}}
+  {{- if .server }}
+  httpGet: {path: /live, port: admin, scheme: HTTPS}
+  {{- else }}
+  exec: {command: [leasefs-health, --live, "9801"]}
+  {{- end }}
   periodSeconds: 20
   timeoutSeconds: 10
   failureThreshold: 9
 readinessProbe:
-  httpGet: {path: /health, port: admin, scheme: {{ $scheme }}}
+  {{- if .server }}
+  httpGet: {path: /health, port: admin, scheme: HTTPS}
+  {{- else }}
+  exec: {command: [leasefs-health, "9801"]}
+  {{- end }}
   periodSeconds: 5
   timeoutSeconds: 5
   {{- if .server }}

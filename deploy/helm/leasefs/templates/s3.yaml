@@ -1,5 +1,15 @@
 {{- if .Values.s3.enabled }}
-{{- with dict "root" . "name" "s3" "values" .Values.s3 "identity" "s3" }}
+{{- if and .Values.s3.plainHttp .Values.s3.httpsSecret }}
+{{- fail "s3.plainHttp and s3.httpsSecret are both set: choose one" }}
+{{- end }}
+{{- $service := print (include "leasefs.name" .) "-s3" }}
+{{- $host := print $service "." (include "leasefs.domain" .) }}
+{{- $hosts := list }}
+{{- if not (or .Values.s3.plainHttp .Values.s3.httpsSecret) }}
+{{- $short := print $service "." .Release.Namespace }}
+{{- $hosts = list $host (print "*." $host) (print $short ".svc") $short $service "localhost" "127.0.0.1" }}
+{{- end }}
+{{- with dict "root" . "name" "s3" "values" .Values.s3 "identity" "s3" "hosts" $hosts }}
 apiVersion: v1
 kind: Service
 metadata: {{- include "leasefs.metadata" . | nindent 2 }}
@@ -28,13 +38,19 @@ spec:
           env:
             {{- include "leasefs.env" . | nindent 12 }}
             - {name: LEASEFS_LISTEN, value: "0.0.0.0:9000"}
-            - {name: LEASEFS_ADMIN, value: "0.0.0.0:9801"}
-            - {name: LEASEFS_DOMAIN, value: {{ include "leasefs.name" $ }}-s3.{{ include "leasefs.domain" $ }}}
+            # This port has no TLS, so the probes run inside the container.
+            - {name: LEASEFS_ADMIN, value: "127.0.0.1:9801"}
+            - {name: LEASEFS_DOMAIN, value: {{ $host }}}
             - {name: LEASEFS_KEYS, value: /keys/keys}
             - {name: LEASEFS_PRIVATE_BUCKETS, value: "true"}
             {{- if .values.httpsSecret }}
             - {name: LEASEFS_HTTPS_CERT, value: /https/tls.crt}
             - {name: LEASEFS_HTTPS_KEY, value: /https/tls.key}
+            {{- else if .values.plainHttp }}
+            - {name: LEASEFS_INSECURE, value: "true"}
+            {{- else }}
+            - {name: LEASEFS_HTTPS_CERT, value: /tls/s3.crt}
+            - {name: LEASEFS_HTTPS_KEY, value: /tls/s3.key}
             {{- end }}
           ports:
             - {name: s3, containerPort: 9000}
