@@ -298,6 +298,27 @@ class MountScenariosTest {
     assertThat(await(granted)).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void fenceLetsWritesToUnlockedFilesContinue(boolean removed) {
+    var _ = lock(holder, await(holder.stat(directory, "second")));
+    await(save("large", 300_000));
+    FileStatus file = await(holder.stat(directory, "large"));
+    Descriptor open = await(holder.open(file));
+    if (removed) {
+      holder.skipTrash();
+      await(holder.removeOpen(directory, file));
+    }
+    await(open.writeThrough(0, ByteBuffer.allocate(1)));
+    script.clientHost(1).freeze();
+    script.pass(6 * SECOND);
+    script.heal();
+
+    await(open.writeThrough(0, ByteBuffer.wrap(new byte[] {7})));
+
+    assertThat(await(holder.read(open)).array()).startsWith(7);
+  }
+
   /** The holder locks the file, and freezes with a write of 7 in its socket. */
   private CompletableFuture<Void> freezeWithWriteInFlight(FileStatus file) {
     Descriptor open = await(holder.openLocked(lock(holder, file), file));

@@ -77,6 +77,7 @@ public final class AsyncEditor {
   private final ClientSession session;
   private final AttemptWindow attempts;
   private final FileId file;
+  private final boolean openedById;
   private final long token;
   private final long timeoutNanos;
   private final WritableChunks cache = new WritableChunks();
@@ -97,13 +98,19 @@ public final class AsyncEditor {
   private volatile CompletableFuture<?> lastChange = CompletableFuture.completedFuture(true);
 
   private AsyncEditor(
-      ClientEdges edges, MasterRouter router, OpenFile opening, long token, long timeoutNanos) {
+      ClientEdges edges,
+      MasterRouter router,
+      FilePath path,
+      OpenFile opening,
+      long token,
+      long timeoutNanos) {
     this.edges = edges;
     this.router = router;
     this.session = new ClientSession(edges, router);
     this.attempts = new AttemptWindow(edges);
     this.knownLength = new AtomicLong(opening.status().lengthBytes());
     this.file = opening.status().id();
+    this.openedById = path.equals(FilePath.ofId(file));
     this.opening = opening;
     this.token = token;
     this.timeoutNanos = timeoutNanos;
@@ -127,7 +134,7 @@ public final class AsyncEditor {
             router.release();
           }
         })
-        .thenApply(opening -> new AsyncEditor(edges, router, opening, token, timeoutNanos));
+        .thenApply(opening -> new AsyncEditor(edges, router, path, opening, token, timeoutNanos));
   }
 
   public FileId file() {
@@ -389,10 +396,8 @@ public final class AsyncEditor {
 
   /** Opens the file again after the session has expired. */
   private CompletableFuture<Void> reopen() {
-    return router
-        .ask("layout of " + path(), master -> master.layout(file, 0, 0))
-        .thenCompose(layout ->
-            Reopening.request(router, new QueueTime(), layout.status().path(), token, file))
+    return currentPath()
+        .thenCompose(current -> Reopening.request(router, new QueueTime(), current, token, file))
         .thenCompose(again ->
             Reopening.refusal(opening, again)
                 .map(CompletableFuture::<Void>failedFuture)
@@ -406,6 +411,15 @@ public final class AsyncEditor {
                   cache.clear();
                   session.seen(again.session());
                 }));
+  }
+
+  /** Only a path by id reaches a file that has been removed while it is open. */
+  private CompletableFuture<FilePath> currentPath() {
+    return openedById
+        ? CompletableFuture.completedFuture(FilePath.ofId(file))
+        : router
+            .ask("layout of " + path(), master -> master.layout(file, 0, 0))
+            .thenApply(layout -> layout.status().path());
   }
 
   /** Closes the file. The last writer waits until the master knows the final length. */
