@@ -3,6 +3,7 @@ package io.leasefs.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.common.collect.Sets;
 import com.google.common.primitives.Bytes;
@@ -410,7 +411,13 @@ class UpgradeTest {
     assertThat(files.exists(bucket + "/gone")).isFalse();
     List<ObjectVersion> old =
         files.versions().listOld(bucket, "", "", "", Optional.empty(), 10).versions();
-    assertThat(old).extracting(ObjectVersion::marker).containsExactly(true, false, false);
+    assertThat(old)
+        .extracting(one -> one.status().path().name(), ObjectVersion::marker, ObjectVersion::latest)
+        .containsExactly(
+            tuple("gone", true, true),
+            tuple("gone", false, false),
+            tuple("key", false, true),
+            tuple("key", false, false));
     assertThatThrownBy(() -> files.versions().delete(bucket + "/gone", old.get(1).id(), true))
         .isInstanceOf(LeaseFsException.class)
         .hasMessageContaining("compliance");
