@@ -466,7 +466,9 @@ public final class ChunkServer implements ChunkApi {
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return permits.confirm(chunk, degraded.sync(chunk, seal, queries.sync(chunk, version, seal)));
+    // The caller may only write the chunk, so the answer must not confirm a guessed checksum.
+    Optional<ChunkSeal> named = seal.map(ChunkSeal::withoutChecksum);
+    return permits.confirm(chunk, degraded.sync(chunk, named, queries.sync(chunk, version, named)));
   }
 
   @Override

@@ -161,7 +161,7 @@ final class DegradedReads {
       return lookUp(chunk, holder)
           .thenCompose(found ->
               found
-                  .filter(decoder -> seal.equals(Optional.of(decoder.seal())))
+                  .filter(decoder -> seal.filter(it -> it.names(decoder.seal())).isPresent())
                   .map(degraded)
                   .orElse(stored));
     });

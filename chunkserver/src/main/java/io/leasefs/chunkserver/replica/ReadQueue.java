@@ -98,7 +98,7 @@ final class ReadQueue {
   private boolean same(SealPoint seal, ChunkSeal wanted) {
     return seal.lengthBytes() == wanted.lengthBytes()
         && (seal.checksum().isPresent()
-            ? seal.checksum().get() == wanted.checksum()
+            ? seal.checksum().get() == wanted.checksum() || wanted.checksum() == 0
             : replica.log.committedSerial() >= seal.serial());
   }
 

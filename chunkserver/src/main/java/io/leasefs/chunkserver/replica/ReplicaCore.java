@@ -840,7 +840,7 @@ public final class ReplicaCore {
       return replica.actsIn(version);
     }
     SealPoint own = replica.log.heldSealAt(seal.get().serial());
-    return replica.healthy() && own != null && own.seal().equals(seal);
+    return replica.healthy() && own != null && own.seal().filter(seal.get()::names).isPresent();
   }
 
   /** Whether the delete command still applies to this replica. */

@@ -10,8 +10,16 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.client.RecordAppender;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.testkit.MiniCluster;
@@ -113,6 +121,34 @@ class WriteOnlyAccessTest {
       assertThat(admin.stat(path + name).lengthBytes()).as(name).isEqualTo(bytes);
     }
     assertDenied(() -> bob.list("/drop", "", 1));
+  }
+
+  @Test
+  void seesNoChecksums() {
+    String path = "/drop/secret";
+    write(admin.create(path, OPTIONS.withMode(0622)), LARGE);
+    write(bob.append(path), LARGE);
+
+    try (Channels channels =
+        new Channels("bob", 1)
+            .secure(Tls.load(cluster.authority().issue(new Identity("bob", Role.USER))))) {
+      MasterApi master = new RemoteMaster(channels, cluster.masterAddress(), 30_000_000_000L);
+      FileLayout layout = master.layout(admin.stat(path).id(), 0, 100).join();
+      assertThat(checksums(layout.chunks())).isNotEmpty().containsOnly(0);
+      ChunkHandle first = layout.chunks().getFirst().handle();
+      assertThat(checksums(List.of(master.chunkLayout(first, 0, 0).join()))).containsOnly(0);
+
+      admin.setMode(path, 0666);
+      layout = master.layout(admin.stat(path).id(), 0, 100).join();
+      assertThat(checksums(layout.chunks())).hasSizeGreaterThan(3).doesNotContain(0);
+    }
+  }
+
+  private static List<Integer> checksums(List<ChunkLayout> chunks) {
+    return chunks.stream()
+        .flatMap(chunk -> chunk.seal().stream())
+        .map(ChunkSeal::checksum)
+        .toList();
   }
 
   @Test

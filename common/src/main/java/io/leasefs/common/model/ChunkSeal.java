@@ -5,7 +5,7 @@ package io.leasefs.common.model;
  *
  * @param serial serial of the SEAL mutation
  * @param lengthBytes the chunk's final length
- * @param checksum CRC32C of the whole content
+ * @param checksum CRC32C of the whole content; 0 for a user who may write the file but not read it
  */
 public record ChunkSeal(long serial, long lengthBytes, int checksum) {
   private static final long PLACEHOLDER_SERIAL = -1;
@@ -21,5 +21,15 @@ public record ChunkSeal(long serial, long lengthBytes, int checksum) {
 
   public boolean isPlaceholder() {
     return serial == PLACEHOLDER_SERIAL;
+  }
+
+  /** The seal as a user gets it who may not read the content. */
+  public ChunkSeal withoutChecksum() {
+    return new ChunkSeal(serial, lengthBytes, 0);
+  }
+
+  /** Whether a request with this seal means that one. It may lack the checksum. */
+  public boolean names(ChunkSeal held) {
+    return equals(held) || equals(held.withoutChecksum());
   }
 }

@@ -20,6 +20,10 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public record Claims(long keyId, long marginNanos, byte access, Range chunks, long session) {
   private static final String ALGORITHM = "HmacSHA256";
+
+  /** A flag in {@code access}: the holder may write the chunk, but must not see its checksum. */
+  private static final int NO_CHECKSUMS = 0x40;
+
   private static final int FIELD_BYTES = 4 * Long.BYTES + 1 + Integer.BYTES;
   private static final int BYTES = FIELD_BYTES + 32;
   private static final int CHARS = BYTES / 3 * 4;
@@ -51,8 +55,16 @@ public record Claims(long keyId, long marginNanos, byte access, Range chunks, lo
     return (byte) request.access().ordinal();
   }
 
+  public Claims withoutChecksums() {
+    return new Claims(keyId, marginNanos, (byte) (access | NO_CHECKSUMS), chunks, session);
+  }
+
+  public boolean withholdsChecksums() {
+    return (access & NO_CHECKSUMS) != 0;
+  }
+
   public boolean allow(Request request) {
-    return access == accessOf(request)
+    return (access & ~NO_CHECKSUMS) == accessOf(request)
         && chunks.contains(request.chunk())
         && session == request.session();
   }

@@ -132,9 +132,18 @@ final class LayoutService {
     }
     // A chunkserver compares the holder with the certificate of the connection.
     String holder = Caller.via().orElse(caller).name();
+    record Granted(ChunkTokens.Range chunks, boolean withholds) {}
     return requests
-        .lookUp(view -> new TokenPolicy(view, caller).grant(request))
-        .thenApply(chunks -> signer.get().sign(holder, request, chunks));
+        .lookUp(view ->
+            new Granted(
+                new TokenPolicy(view, caller).grant(request),
+                request.access() == ChunkTokens.Access.WRITE
+                    && new ChecksumFilter(view, view.access(Optional.of(caller)))
+                        .withholds(request.chunk())))
+        .thenApply(it ->
+            it.withholds
+                ? signer.get().signWithoutChecksums(holder, request, it.chunks)
+                : signer.get().sign(holder, request, it.chunks));
   }
 
   private CompletableFuture<ChunkLayout> currentLayout(

@@ -27,9 +27,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Applies {@link KnownNames} to the replies and failures that users get. The log stores results
- * with their full paths, so this works at every feature level, and on the results of retries too.
- * Call it on the request's thread, where the caller is known.
+ * Applies {@link KnownNames} and {@link ChecksumFilter} to the replies and failures that users get.
+ * The log stores results with their full paths, so this works at every feature level, and on the
+ * results of retries too. Call it on the request's thread, where the caller is known.
  */
 final class NameFilter {
   private final StateReads state;
@@ -81,7 +81,10 @@ final class NameFilter {
           if (failure == null) {
             return value == null
                 ? value
-                : state.read(view -> show.apply(view.access(caller), value));
+                : state.read(view -> {
+                  FileAccess access = view.access(caller);
+                  return new ChecksumFilter(view, access).shown(show.apply(access, value));
+                });
           }
           Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
           throw new CompletionException(

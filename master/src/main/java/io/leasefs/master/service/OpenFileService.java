@@ -246,17 +246,18 @@ final class OpenFileService {
       RequestId id,
       FileId file,
       int afterIndex,
-      Optional<ChunkSeal> seal,
+      Optional<ChunkSeal> reported,
       int neededBytes,
       Locality writer) {
     Optional<Identity> caller = Caller.current();
+    Optional<ChunkSeal> seal = reported.filter(it -> trusts(file, it));
     // Stale attributes are harmless, but "not found" must come from current state.
     Optional<FileEntry> known = state.read(view -> view.file(file));
     CompletableFuture<FileEntry> entry =
         known.isPresent()
             ? CompletableFuture.completedFuture(known.get())
             : requests.lookUp(view -> view.file(file).orElseThrow(() -> Requests.gone(file)));
-    if (seal.isPresent() && state.read(view -> view.wasTruncated(file))) {
+    if (reported.isPresent() && (seal.isEmpty() || state.read(view -> view.wasTruncated(file)))) {
       entry = entry.thenCombine(edits.awaitLastSeal(file), (found, _) -> found);
     }
     return entry.thenCompose(found ->
@@ -279,6 +280,14 @@ final class OpenFileService {
             (leader, value) -> state.read(view -> added(leader, view, file, (Added) value))));
   }
 
+  /** Call it on the request's thread. */
+  private boolean trusts(FileId file, ChunkSeal reported) {
+    Optional<Identity> caller = Caller.current();
+    return caller.isEmpty()
+        || !state.read(
+            view -> new ChecksumFilter(view, view.access(caller)).distrusts(file, reported));
+  }
+
   private AddedChunk added(LeaderState leader, StateView view, FileId file, Added added) {
     ChunkEntry chunk =
         view.chunk(added.chunk())
@@ -295,11 +304,12 @@ final class OpenFileService {
       RequestId id,
       FileId file,
       long openNumber,
-      Optional<SealedChunk> sealed,
+      Optional<SealedChunk> reported,
       Optional<Publication> publication,
       Optional<Long> writtenMillis,
       boolean endSession) {
     ownership.checkOpening(file, openNumber);
+    Optional<SealedChunk> sealed = reported.filter(it -> trusts(file, it.seal()));
     return requests.mutateFile(
         id,
         (leader, call) -> {

@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import io.leasefs.common.api.MasterApi.AddedChunk;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -11,6 +12,8 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
@@ -40,10 +43,17 @@ import java.util.function.LongSupplier;
 record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) {
   CompletableFuture<AddedChunk> allocate(
       RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
+    Optional<Identity> caller = Caller.current();
     return loop.mutate(
         id,
         (leader, call) -> {
           leader.features.require(Feature.SPARE_CHUNKS, call);
+          if (!leader.metadata.read(view -> view.access(caller).maySeeChecksums(file))) {
+            // Attaching it takes the predecessor's checksum. The writer goes on without a spare.
+            throw LeaseFsException.invalid(
+                "file " + file + ": a spare needs read permission",
+                "add each chunk when it is needed");
+          }
           FileEntry entry =
               leader.metadata.read(view -> view.file(file)).orElseThrow(() -> Requests.gone(file));
           return new Operation.AllocateSpare(
@@ -71,11 +81,14 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
   }
 
   CompletableFuture<Optional<ChunkLayout>> attach(
-      RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal) {
+      RequestId id, FileId file, ChunkHandle spare, ChunkSeal reported) {
+    Optional<Identity> caller = Caller.current();
     return loop.mutate(
         id,
         (leader, call) -> {
           leader.features.require(Feature.SPARE_CHUNKS, call);
+          ChunkSeal predecessorSeal =
+              leader.metadata.read(view -> trusted(view, caller, id, file, reported));
           boolean usable = !leader.edits.isTruncating(file) && hasHealthyMembers(leader, spare);
           return new Operation.AttachSpare(
               call, file, spare, predecessorSeal, usable, wallMillis.getAsLong());
@@ -84,6 +97,27 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
             value instanceof Added added
                 ? Optional.of(leader.metadata.read(view -> attached(view, file, added)))
                 : Optional.empty());
+  }
+
+  /** A writer that has lost its read permission since it got the spare may lack the checksum. */
+  private static ChunkSeal trusted(
+      StateView view, Optional<Identity> caller, RequestId id, FileId file, ChunkSeal reported) {
+    // The log answers a retry, and a caller without an opening, before it looks at the seal.
+    if (!new ChecksumFilter(view, view.access(caller)).distrusts(file, reported)
+        || !view.access(caller).mayWrite(file)
+        || view.result(id).isPresent()) {
+      return reported;
+    }
+    return view.chunkAt(file, Long.MAX_VALUE)
+        .flatMap(ChunkEntry::seal)
+        .filter(reported.withoutChecksum()::names)
+        .orElseThrow(() ->
+            new LeaseFsException(
+                ErrorCode.TIMED_OUT,
+                ErrorReason.WAITING_FOR_CHUNK,
+                "file "
+                    + file
+                    + ": the replicas have not reported the seal of its last chunk yet"));
   }
 
   /** A member in maintenance is accepted: it has the data, and the next chunk may need it too. */

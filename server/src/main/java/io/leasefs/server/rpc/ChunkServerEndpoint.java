@@ -25,6 +25,7 @@ import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.ReadRequestProto;
 import io.leasefs.server.rpc.auth.TokenCheck;
+import io.leasefs.server.rpc.auth.WithheldChecksums;
 import io.leasefs.server.security.TokenVerifier;
 import java.util.List;
 import java.util.Optional;
@@ -93,7 +94,8 @@ public final class ChunkServerEndpoint extends RpcService {
                     "Read",
                     (request, sink) -> {
                       tokenCheck.accept(request);
-                      return chunks.read(ChunkCodec.toModel(request), sink);
+                      return chunks.read(
+                          ChunkCodec.toModel(WithheldChecksums.withoutGuess(request)), sink);
                     },
                     ChunkCodec::toProto,
                     ChunkCodec::toProto))
@@ -124,11 +126,14 @@ public final class ChunkServerEndpoint extends RpcService {
     private final ServerStream<Envelope<FrameHeaderProto>, NamedAnswerProto> stream;
     private final ChunkApi.FrameStream frames;
     private final LongAdder received;
+    private final WithheldChecksums checksums = new WithheldChecksums();
 
     FrameIntake(ServerStream<Envelope<FrameHeaderProto>, NamedAnswerProto> stream) {
       this.stream = stream;
       this.received = counter(stream);
-      this.frames = chunks.mutate(answer -> stream.send(ChunkCodec.toProto(answer)), stream::end);
+      this.frames =
+          chunks.mutate(
+              answer -> stream.send(checksums.shown(ChunkCodec.toProto(answer))), stream::end);
       frames.onReady(stream::pull);
     }
 
@@ -145,6 +150,7 @@ public final class ChunkServerEndpoint extends RpcService {
       FrameHeaderProto header = message.header();
       try {
         tokenCheck.accept(header);
+        checksums.admitted(header);
         return true;
       } catch (LeaseFsException e) {
         PayloadPool.release(message.payload());

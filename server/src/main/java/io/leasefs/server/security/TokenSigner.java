@@ -11,6 +11,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Signs tokens at a master. Thread-safe.
@@ -40,6 +41,15 @@ public final class TokenSigner {
 
   /** Grants the requested access to a range of chunks. The caller has checked permissions. */
   public Token sign(String holder, Request request, Range chunks) {
+    return sign(holder, request, chunks, UnaryOperator.identity());
+  }
+
+  /** The same for a holder who may not read the chunks. It needs feature level 5. */
+  public Token signWithoutChecksums(String holder, Request request, Range chunks) {
+    return sign(holder, request, chunks, Claims::withoutChecksums);
+  }
+
+  private Token sign(String holder, Request request, Range chunks, UnaryOperator<Claims> limit) {
     SigningKey key = keys().get(1);
     Claims claims =
         new Claims(
@@ -48,7 +58,7 @@ public final class TokenSigner {
             Claims.accessOf(request),
             chunks,
             request.session());
-    return new Token(claims.sign(key.secret(), holder), chunks, ttlNanos);
+    return new Token(limit.apply(claims).sign(key.secret(), holder), chunks, ttlNanos);
   }
 
   /** The previous, current and next key. */

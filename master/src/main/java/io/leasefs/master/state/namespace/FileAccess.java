@@ -127,6 +127,15 @@ public final class FileAccess {
     return unrestricted || mayAccess(namespace.find(file), FileMode.READ);
   }
 
+  /** Checksums tell much about the content. An owner could change the mode and read it. */
+  public boolean maySeeChecksums(FileId file) {
+    if (unrestricted || !namespace.has(Feature.WITHHELD_CHECKSUMS)) {
+      return true;
+    }
+    Inode inode = namespace.find(file);
+    return inode != null && (owns(inode) || mayRead(file));
+  }
+
   /** Whether the caller has the file open for writing. Its mode was checked when it was opened. */
   public boolean mayWrite(FileId file) {
     return unrestricted

@@ -48,6 +48,9 @@ public final class TokenCheck implements Consumer<Object> {
           read.getAccessToken(),
           Request.forRead(new ChunkHandle(read.getChunk()), read.getLengthBytes()));
     } else if (request instanceof SyncRequest sync) {
+      if (sync.getForPeer() && !caller.isSuperuser()) {
+        throw denied("only a server may sync for a peer"); // That compares the checksum.
+      }
       verify(
           caller,
           sync.getAccessToken(),

@@ -65,8 +65,11 @@ final class DirectReadCaller implements AccessControl.OpenCall {
     }
     long length = range.end() - range.offset();
     try {
+      // Even an empty range needs READ, because the reply confirms the checksum.
       tokens.verify(
-          caller.name(), accessToken, List.of(ChunkTokens.Request.forRead(range.chunk(), length)));
+          caller.name(),
+          accessToken,
+          List.of(new ChunkTokens.Request(ChunkTokens.Access.READ, range.chunk())));
       return true;
     } catch (LeaseFsException refusal) {
       if (refusal.reason() != ErrorReason.STALE_TOKEN) {
