@@ -59,7 +59,8 @@ public final class AccessKeys {
   }
 
   /**
-   * Leaves out and reports invalid lines, and every line of a key that is listed twice.
+   * Leaves out and reports invalid lines, and every line of a key that is listed twice. A file that
+   * cannot be read has no keys.
    *
    * @param inUse the identities that stay valid while their files are being replaced
    */
@@ -71,7 +72,13 @@ public final class AccessKeys {
     KeyLine parser = new KeyLine(file, secure, inUse);
     Set<String> seen = new HashSet<>();
     Map<String, AccessKey> keys = new LinkedHashMap<>();
-    List<String> lines = read(file).lines().map(CharMatcher.whitespace()::trimFrom).toList();
+    List<String> lines;
+    try {
+      lines = read(file).lines().map(CharMatcher.whitespace()::trimFrom).toList();
+    } catch (LeaseFsException e) {
+      problems.accept(e);
+      return List.of();
+    }
     for (int i = 0; i < lines.size(); i++) {
       if (lines.get(i).isEmpty() || lines.get(i).startsWith("#")) {
         continue;

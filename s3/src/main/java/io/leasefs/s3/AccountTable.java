@@ -62,8 +62,7 @@ final class AccountTable implements AutoCloseable {
   }
 
   /**
-   * Applies these keys to new requests, and reports those whose identity cannot be used. Keeps the
-   * present keys if every listed key is unusable. Returns whether the keys have changed.
+   * Applies these keys to new requests, and reports those whose identity cannot be used. Returns whether the keys have changed.
    */
   synchronized boolean replace(List<AccessKey> listed, Consumer<LeaseFsException> problems) {
     if (closed) {
@@ -78,7 +77,7 @@ final class AccountTable implements AutoCloseable {
         problems.accept(e);
       }
     }
-    if ((next.isEmpty() && !listed.isEmpty()) || next.equals(keys)) {
+    if (next.equals(keys)) {
       return false;
     }
     current = accounts(next);

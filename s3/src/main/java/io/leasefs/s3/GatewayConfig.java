@@ -54,7 +54,7 @@ public record GatewayConfig(
         false,
         false,
         Duration.ofDays(1),
-        /* privateBuckets= */ false,
+        /* privateBuckets= */ true,
         TrustedProxies.NONE,
         /* encryptedDisks= */ false);
   }

@@ -35,7 +35,7 @@ final class GatewayKeys {
   static final ConfigKey<Boolean> ALLOW_ANONYMOUS =
       ConfigKey.onOff("allow-anonymous", "serve the unsigned requests that a policy allows");
   static final ConfigKey<Boolean> PRIVATE_BUCKETS =
-      ConfigKey.onOff("private-buckets", "give new buckets mode 700");
+      ConfigKey.onOff("private-buckets", "give new buckets mode 700").withDefault("true");
   static final ConfigKey<Boolean> ENCRYPTED_DISKS =
       ConfigKey.onOff("encrypted-disks", "report every object as encrypted with AES256");
   static final ConfigKey<TrustedProxies> TRUSTED_PROXIES =

@@ -34,6 +34,13 @@ final class KeyLine {
   private static final Pattern RIGHT = Pattern.compile("[:,;]?(read|write)=[^=].*|[:,;]policy");
   private static final Pattern HEADING = Pattern.compile("SECRET_KEY|(AWS|LEASEFS)_[A-Z0-9_]+=.*");
 
+  /** A longer secret is random or a pass phrase, and too long for a heading or a remark. */
+  private static final int MAX_WORDS_CHARS = 31;
+
+  /** Text without digits, in which either no word is unusually long or one is "SecretKey". */
+  private static final Pattern PLAIN_WORDS =
+      Pattern.compile("(?i)(?!.*\\p{L}{16})(s3|\\D)*|(s3|\\D)*secret(access)?key\\D*");
+
   private final Path file;
   private final boolean secure;
   private final Predicate<Credentials> inUse;
@@ -69,7 +76,13 @@ final class KeyLine {
     if (secure && identity.isEmpty()) {
       throw LeaseFsException.invalid("a key needs an identity in secure mode", FORMAT);
     }
-    return new AccessKey(name.get(0), words.get(1), identity, limits);
+    AccessKey key = new AccessKey(name.get(0), words.get(1), identity, limits);
+    if (key.secret().length() <= MAX_WORDS_CHARS && PLAIN_WORDS.matcher(key.secret()).matches()) {
+      throw LeaseFsException.invalid(
+          "the secret key consists only of words, like a heading or a remark",
+          "delete the line, or create a secret with 'openssl rand -hex 20'");
+    }
+    return key;
   }
 
   private static void checkSecret(String word) {

@@ -91,8 +91,7 @@ public final class S3Gateway implements AutoCloseable {
   private void reloadKeys(Path file) {
     List<LeaseFsException> problems = new ArrayList<>();
     List<AccessKey> keys = AccessKeys.fromFile(file, secure, accounts::isInUse, problems::add);
-    boolean unusable = keys.isEmpty() && !problems.isEmpty();
-    if (!unusable && accounts.replace(keys, problems::add)) {
+    if (accounts.replace(keys, problems::add)) {
       lifecycle.keysChanged();
     }
     if (!problems.isEmpty()) {
@@ -101,7 +100,7 @@ public final class S3Gateway implements AutoCloseable {
                   .limit(MAX_LOGGED_PROBLEMS)
                   .map(S3Gateway::withHint)
                   .collect(Collectors.joining("; "))
-              + (unusable ? "; no line is valid, so the previous keys stay in use" : ""));
+              + (keys.isEmpty() ? "; no access key works until this is corrected" : ""));
     }
   }
 

@@ -20,10 +20,10 @@ class AccessKeysTest {
 
   @Test
   void errorsNameTheLineButNotTheSecret() throws IOException {
-    assertRefused("A secret-a\nB", false, ":2: the secret key is missing");
-    assertRefused("A secret-a\nA secret-b", false, ":2: the access key A is listed twice");
+    assertRefused("A secret-a1\nB", false, ":2: the secret key is missing");
+    assertRefused("A secret-a1\nA secret-b1", false, ":2: the access key A is listed twice");
     assertRefused("A secret", false, ":1: the secret key of A has fewer than 8 characters");
-    assertRefused("A secret-a", true, ":1: a key needs an identity in secure mode");
+    assertRefused("A secret-a1", true, ":1: a key needs an identity in secure mode");
     assertRefused("# none", false, ": contains no key");
   }
 
@@ -41,16 +41,16 @@ class AccessKeysTest {
 
   @Test
   void aByteOrderMarkIsIgnored() throws IOException {
-    Path file = Files.writeString(directory.resolve("keys"), "\uFEFFA secret-a\r\n");
+    Path file = Files.writeString(directory.resolve("keys"), "\uFEFFA secret-a1\r\n");
     assertThat(AccessKeys.fromFile(file, false))
-        .containsExactly(new AccessKey("A", "secret-a", Optional.empty()));
+        .containsExactly(new AccessKey("A", "secret-a1", Optional.empty()));
   }
 
   @Test
   void rightsFollowTheAccessKey() throws IOException {
     Path file =
         Files.writeString(
-            directory.resolve("keys"), "A:read=*,write=b/,write=c/d%20e/f/,policy secret-a");
+            directory.resolve("keys"), "A:read=*,write=b/,write=c/d%20e/f/,policy secret-a1");
     assertThat(AccessKeys.fromFile(file, false).getFirst().limits())
         .contains(
             new KeyLimits(
@@ -77,7 +77,7 @@ class AccessKeysTest {
             "read=b/../c",
             "read=b/%",
             "a-secret")) {
-      assertRefused("A:" + rights + " secret-a", false, ":1: the rights after ':' are not valid");
+      assertRefused("A:" + rights + " secret-a1", false, ":1: the rights after ':' are not valid");
     }
   }
 
@@ -87,7 +87,8 @@ class AccessKeysTest {
     String comment = "a comment must be on a line of its own";
     String rights = "the rights must follow the access key and ':' without a space";
     String comma = "rights are separated by commas";
-    String quotes = "quotation marks are not supported";
+    String words = "the secret key consists only of words, like a heading or a remark";
+ String quotes = "quotation marks are not supported";
     String invisible = "the line contains the invisible character U+";
     String[][] slips = {
       {"app:read=data/my reports-of-2026 SECRET12", third},
@@ -119,37 +120,43 @@ class AccessKeysTest {
       {"app SECRET12\u200B", invisible + "200B"},
       {"app SECRET12\u001A", invisible + "001A"},
       {"SECRET12 app", "the secret key has fewer than 8 characters"},
+      {"access_key\tsecret_key", words},
+      {"AWSAccessKeyId AWSSecretAccessKey", words},
+      {"s3_access_key s3_secret_access_key", words},
+      {"username password", words},
+      {"app readonly", words},
+      {"---------- ----------", words},
       {"ACCESS_KEY SECRET_KEY", "the line is a heading or a variable, not a key"},
       {"export LEASEFS_S3_ACCESS_KEY=app", "the line is a heading or a variable, not a key"},
     };
     createIdentity("alice");
     Path file = directory.resolve("keys");
     for (String[] slip : slips) {
-      Files.writeString(file, "# keys\nfirst first-secret\n" + slip[0] + "\n");
+      Files.writeString(file, "# keys\nfirst 1st-secret\n" + slip[0] + "\n");
       assertThatThrownBy(() -> AccessKeys.fromFile(file, false), "%s", slip[0])
           .hasMessage(file + ":3: " + slip[1]);
     }
     assertRefused(
-        "SECRET12 app-secret\nSECRET12 app-secret", false, ":2: the access key is listed twice");
+        "SECRET12 app-secret1\nSECRET12 app-secret1", false, ":2: the access key is listed twice");
   }
 
   @Test
   void unusualLinesKeepTheirMeaning() throws IOException {
     for (String secret :
-        List.of("#a-secret", "a#b;c,d:e", "it's-a-\"secret\"", "abcdread=", "secret_key")) {
+        List.of("#1-secret", "1#b;c,d:e", "it's-1-\"secret\"", "1bcdread=", "qWzpLkmXcvRtyBnD")) {
       assertThat(only("A\t" + secret + " \r\n").secret()).isEqualTo(secret);
     }
     for (String name :
         List.of(
             "year=2026", "a;b", "a:b", "#1", "policy", "a-policy", "is_read=1", "read=1", "it's")) {
-      assertThat(only("A:read=b/" + name + " secret-a").limits().orElseThrow().scopes())
+      assertThat(only("A:read=b/" + name + " secret-a1").limits().orElseThrow().scopes())
           .containsExactly(new KeyLimits.Scope("b", name + "/", false));
     }
-    assertThat(only("A:read=b/c%3Bwrite=d secret-a").limits().orElseThrow().scopes())
+    assertThat(only("A:read=b/c%3Bwrite=d secret-a1").limits().orElseThrow().scopes())
         .containsExactly(new KeyLimits.Scope("b", "c;write=d/", false));
     for (String name : List.of("my certs/a b", "team #1/read=a")) {
       Credentials identity = createIdentity(name);
-      assertThat(only("A secret-a " + name).identity()).contains(identity);
+      assertThat(only("A secret-a1 " + name).identity()).contains(identity);
     }
   }
 
@@ -160,12 +167,12 @@ class AccessKeysTest {
     Path file =
         Files.writeString(
             directory.resolve("keys"),
-            "A secret-a renewed\nB secret-b absent\nC secret-c keyless\n");
+            "A secret-a1 renewed\nB secret-b1 absent\nC secret-c1 keyless\n");
     List<String> problems = new ArrayList<>();
 
     assertThat(
             AccessKeys.fromFile(file, true, renewed::equals, it -> problems.add(it.getMessage())))
-        .containsExactly(new AccessKey("A", "secret-a", Optional.of(renewed)));
+        .containsExactly(new AccessKey("A", "secret-a1", Optional.of(renewed)));
     assertThat(problems)
         .containsExactly(
             file + ":2: the text after the secret key is not the name of a readable certificate",

@@ -148,7 +148,9 @@ class AnswersTest {
   @ParameterizedTest
   @CsvSource({
     "GET, metadata, 200",
-    "HEAD, other, 200",
+    "HEAD, other, 501",
+"GET, x-label, 200",
+"GET, start-after, 501",
     "GET, session, 501",
     "GET, retention, 501",
     "DELETE, other, 501",
@@ -156,7 +158,7 @@ class AnswersTest {
     "PUT, encryption, 501",
     "PUT, replication, 501"
   })
-  void onlyReadsIgnoreUnknownParameters(String method, String name, int status) throws IOException {
+  void unknownParametersAreRefused(String method, String name, int status) throws IOException {
     assertThat(new RawRequest(method, "/" + bucket, Map.of(name, "true")).send(""))
         .startsWith("HTTP/1.1 " + status);
   }

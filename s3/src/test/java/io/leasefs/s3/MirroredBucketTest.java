@@ -83,7 +83,7 @@ class MirroredBucketTest {
       }
       Files.writeString(
           keys.resolve("keys"),
-          "ops secret-of-ops ops\napp secret-at-%s ops\nonly-%s secret-of-bob bob\n"
+          "ops secret-1-of-ops ops\napp secret-2-at-%s ops\nonly-%s secret-3-of-bob bob\n"
               .formatted(name, name));
       List<AccessKey> accessKeys = AccessKeys.fromFile(keys.resolve("keys"), true);
       ServerAddress free = new ServerAddress("127.0.0.1", 0);

@@ -1,4 +1,15 @@
 package io.leasefs.s3;
+import io.leasefs.s3.protocol.ByteRange;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.ObjectStore;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.leasefs.common.model.Acl;
+import io.leasefs.client.CreateOptions;
 
 import static io.leasefs.s3.TestGateways.assertFails;
 import static io.leasefs.s3.TestGateways.bytes;
@@ -198,6 +209,27 @@ class ObjectsTest {
   }
 
   @Test
+  void aDownloadFailsIfItsRangeIsOverwrittenButNotIfTheFileGrows() {
+    ObjectStore store = new ObjectStore(fs, "", false);
+    ObjectKey key = new ObjectKey(new Bucket(bucket), "key");
+    for (int offset : new int[] {0, 2}) {
+      put(bucket, "key", new byte[2]);
+      try (S3Response.Body body = store.open(key).body(new ByteRange(0, 2))) {
+        body.fill(ByteBuffer.allocate(1));
+        try (var writer = fs.handles().open(fs.stat("/" + bucket + "/key"))) {
+          writer.write(offset, ByteBuffer.wrap(new byte[] {1, 1}));
+        }
+        Throwable failure = catchThrowable(() -> body.fill(ByteBuffer.allocate(1)));
+        if (offset == 0) {
+          assertThat(failure).hasMessageContaining("overwritten");
+        } else {
+          assertThat(failure).isNull();
+        }
+      }
+    }
+  }
+
+  @Test
   void aDownloadFinishesAfterItsObjectIsReplaced() throws IOException {
     byte[] content = bytes(16 << 20, 4);
     put(bucket, "key", content);
@@ -317,6 +349,74 @@ class ObjectsTest {
                 request -> request.bucket(bucket).key("key").serverSideEncryption("AES256"),
                 RequestBody.empty()));
     assertThat(get(bucket, "key")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PUT, x-amz-object-lock-event-hold, ON",
+    "PUT, x-amz-feature-of-next-year, on",
+    "PUT, content-range, bytes 0-0/2",
+    "PUT, if-unmodified-since, 'Thu, 01 Jan 1970 00:00:00 GMT'",
+    "DELETE, if-none-match, *",
+    "DELETE, x-amz-mfa, device 123456",
+    "DELETE, x-amz-object-lock-legal-hold, ON",
+    "GET, x-minio-extract, true"
+  })
+  void aHeaderThatWouldBeIgnoredIsRefused(String method, String name, String value) throws IOException {
+    put(bucket, "key", new byte[1]);
+    assertThat(new RawRequest(method, "/" + bucket + "/key", Map.of()).header(name, value).send(""))
+        .contains("<Code>NotImplemented</Code>", name);
+    assertThat(get(bucket, "key")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"<VersionID>null</VersionID>", "<Key>other</Key>"})
+  void aBatchDeleteWithAnElementThatWouldBeIgnoredIsRefused(String element) throws IOException {
+    put(bucket, "key", new byte[1]);
+    assertThat(
+            new RawRequest("POST", "/" + bucket, Map.of("delete", ""))
+                .send("<Delete><Object><Key>key</Key>" + element + "</Object></Delete>"))
+        .contains("MalformedXML");
+    assertThat(get(bucket, "key")).hasSize(1);
+  }
+
+  @Test
+  void aNewBucketIsPrivateByDefault() {
+    other.createBucket(it -> it.bucket(bucket + "-default"));
+    assertThat(fs.stat("/" + bucket + "-default").mode()).isEqualTo(0700);
+  }
+
+  @Test
+  void aReplacementNeverWidensPermissions() {
+    String path = "/" + bucket + "/key";
+    put(bucket, "source", new byte[1]);
+    for (Runnable replace :
+        List.<Runnable>of(
+            () -> put(bucket, "key", new byte[1]),
+            () -> put(bucket, "key", new byte[300 << 10]),
+            () ->
+                s3.copyObject(it ->
+                    it.sourceBucket(bucket).sourceKey("source").destinationBucket(bucket).destinationKey("key")))) {
+      put(bucket, "key", new byte[1]);
+      for (int mode : new int[] {0644, 0640, 0600}) {
+        fs.setMode(path, mode);
+        replace.run();
+        assertThat(fs.stat(path).mode()).isEqualTo(mode);
+      }
+      fs.setAcl(path, Acl.parse("user::rw-,user:bob:---,group::r--,mask::r--,other::r--"));
+      replace.run();
+      assertThat(fs.stat(path).mode()).isEqualTo(0600);
+    }
+  }
+
+  @Test
+  void anObjectIsModifiedWhenItArrivesWhateverItsFileSays() {
+    put(bucket, "key", new byte[1]);
+    String path = "/" + bucket + "/key";
+    fs.touch(path, CreateOptions.DEFAULT, 1_000);
+    assertThat(fs.stat(path).modifiedMillis()).isEqualTo(1_000);
+    assertThat(s3.headObject(it -> it.bucket(bucket).key("key")).lastModified().getEpochSecond())
+        .isGreaterThanOrEqualTo(fs.stat(path).createdMillis() / 1000);
   }
 
   @Test

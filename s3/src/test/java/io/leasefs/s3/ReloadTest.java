@@ -27,7 +27,7 @@ class ReloadTest {
   @TempDir Path directory;
 
   @Test
-  void followsTheKeysFileUnlessEveryLineIsInvalid() throws IOException {
+  void followsTheKeysFile() throws IOException {
     AccessKey first = AccessKey.random();
     AccessKey second = AccessKey.random();
     Path file = Files.writeString(directory.resolve("keys"), first.id() + " " + first.secret());
@@ -38,17 +38,11 @@ class ReloadTest {
       removed.createBucket(request -> request.bucket("reloaded"));
       assertFails("InvalidAccessKeyId", added::listBuckets);
 
-      for (String content :
-          List.of(
-              second.id() + " " + second.secret(),
-              "no-secret",
-              first.id() + " " + first.secret() + " missing-identity")) {
-        Files.writeString(file, content);
-        gateway.reload();
+      Files.writeString(file, second.id() + " " + second.secret());
+      gateway.reload();
 
-        assertFails("InvalidAccessKeyId", removed::listBuckets);
-        assertThat(added.listBuckets().buckets()).anyMatch(it -> it.name().equals("reloaded"));
-      }
+      assertFails("InvalidAccessKeyId", removed::listBuckets);
+      assertThat(added.listBuckets().buckets()).anyMatch(it -> it.name().equals("reloaded"));
     }
   }
 
@@ -60,7 +54,7 @@ class ReloadTest {
     try (S3Gateway gateway = TestGateways.startWith(key);
         S3Client client = TestGateways.client(gateway, key).build()) {
       gateway.followKeys(file);
-      for (String content : List.of("", "# " + line)) {
+      for (String content : List.of("", "# " + line, "other " + key.secret() + " # a remark")) {
         Files.writeString(file, content);
         gateway.reload();
         assertFails("InvalidAccessKeyId", client::listBuckets);
@@ -69,6 +63,9 @@ class ReloadTest {
         gateway.reload();
         client.createBucket(request -> request.bucket("last-key"));
       }
+      Files.delete(file);
+      gateway.reload();
+      assertFails("InvalidAccessKeyId", client::listBuckets);
     }
   }
 

@@ -41,6 +41,13 @@ class S3CommandTest {
   }
 
   @Test
+  void bucketsArePrivateUnlessThatIsTurnedOff() {
+    ConfigReader reader = new ConfigReader(GatewayKeys.all());
+    assertThat(reader.read(List.of(), Map.of()).get(GatewayKeys.PRIVATE_BUCKETS)).isTrue();
+    assertThat(reader.read(List.of("--private-buckets=false"), Map.of()).get(GatewayKeys.PRIVATE_BUCKETS)).isFalse();
+  }
+
+  @Test
   void templateIsValidWhenUncommented() throws IOException {
     Path file =
         Files.writeString(

@@ -48,7 +48,7 @@ class SecureGatewayTest {
       Path file =
           Files.writeString(
               directory.resolve("keys"),
-              "# id secret identity\nA secret-a alice\n\nB secret-b bob\n");
+              "# id secret identity\nA secret-a1 alice\n\nB secret-b1 bob\n");
       List<AccessKey> keys = AccessKeys.fromFile(file, true);
       admin.mkdirs("/home");
       admin.setOwner("/home", "alice", null);

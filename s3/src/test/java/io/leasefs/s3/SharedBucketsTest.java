@@ -76,7 +76,7 @@ class SharedBucketsTest {
     }
     accessKeys =
         AccessKeys.fromFile(
-            Files.writeString(directory.resolve("keys"), "A secret-a alice\nB secret-b bob\n"),
+            Files.writeString(directory.resolve("keys"), "A secret-a1 alice\nB secret-b1 bob\n"),
             true);
     ServerAddress free = new ServerAddress("127.0.0.1", 0);
     gateway =

@@ -1,4 +1,5 @@
 package io.leasefs.s3;
+import java.util.function.Function;
 
 import static io.leasefs.s3.TestGateways.GUEST;
 import static io.leasefs.s3.TestGateways.assertFails;
@@ -364,6 +365,50 @@ class VersioningTest {
 
     assertThat(bucket.ids()).isEmpty();
     assertThat(entries(name)).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4, 5, 8})
+  void aClientThatPrunesEachPageSeesEachVersionOnce(int size) {
+    List<String> ids = new ArrayList<>();
+    // The files are moved in from the newest to the oldest, so their ids do not give their order.
+    IntStream.range(0, 8).forEach(i -> fs.touch("/" + name + "/" + i, CreateOptions.DEFAULT, 1_000));
+    for (int i = 7; i >= 0; i--) {
+      fs.rename("/" + name + "/" + i, "/" + name + "/key", true);
+      ids.addFirst(fs.stat("/" + name + "/key").versionId().text());
+    }
+    String last = bucket.put("last", "x");
+
+    List<String> seen = new ArrayList<>();
+    for (var page : other.listObjectVersionsPaginator(it -> it.bucket(name).maxKeys(size))) {
+      for (var version : page.versions()) {
+        seen.add(version.versionId());
+        if (seen.size() > 3 && version.key().equals("key")) {
+          bucket.delete("key", version.versionId());
+        }
+      }
+    }
+    ids.add(last);
+    assertThat(seen).isEqualTo(ids);
+    assertThat(bucket.ids()).containsExactly(ids.get(0), ids.get(1), ids.get(2), last);
+  }
+
+  @Test
+  void aListingContinuesAfterThePlainIdOfADeletedVersion() {
+    List<String> ids = List.of(bucket.put("k", "1"), bucket.put("k", "2"), bucket.put("k", "3"));
+    Function<String, List<String>> after =
+        id ->
+            s3
+                .listObjectVersions(it -> it.bucket(name).keyMarker("k").versionIdMarker(id))
+                .versions()
+                .stream()
+                .map(it -> it.versionId())
+                .toList();
+    bucket.delete("k", ids.get(2));
+    assertThat(after.apply(ids.get(2))).containsExactly(ids.get(1), ids.get(0));
+    bucket.delete("k", ids.get(0));
+    assertThat(after.apply(ids.get(2))).containsExactly(ids.get(1));
+    assertThat(after.apply(ids.get(0))).isEmpty();
   }
 
   @Test

@@ -189,7 +189,7 @@ final class VersionWalk {
     Optional<VersionId> afterVersion = Optional.empty();
     if (!page.versions().isEmpty()) {
       afterKey = key(page.versions().getLast().status().path());
-      afterVersion = Optional.of(page.versions().getLast().id());
+      afterVersion = Optional.of(page.versions().getLast().lastingId());
     }
     return !page.prefixes().isEmpty() && isAfter(page.prefixes().getLast(), afterKey)
         ? read(prefix, page.prefixes().getLast(), Optional.empty())

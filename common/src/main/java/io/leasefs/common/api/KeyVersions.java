@@ -1,4 +1,5 @@
 package io.leasefs.common.api;
+import io.leasefs.common.error.LeaseFsException;
 
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectVersion;
@@ -13,6 +14,13 @@ public final class KeyVersions {
   public static final int MAX_PAGE = 1_000;
 
   private KeyVersions() {}
+
+  /** The id "null" does not tell which versions are older. */
+  public static LeaseFsException nullVersionIsGone() {
+    return LeaseFsException.invalid(
+        "the version 'null', after which the listing should continue, has been deleted",
+        "list the versions of that key again");
+  }
 
   /**
    * A request for one version of a key, or for one page of a bucket's keys that have old versions

@@ -26,6 +26,9 @@ import java.util.OptionalLong;
  *     an older master
  * @param acl see {@link FileStatus#acl}
  * @param versions its version id and lock, or the settings of a versioned bucket
+ * @param arrivedMillis when it, or a directory above it, was last moved or restored to its path; 0
+ *     if that was no later than the second in which it was written, in the reply to a change, and
+ *     below feature level 5
  */
 public record FileDetails(
     long changedMillis,
@@ -38,7 +41,8 @@ public record FileDetails(
     boolean xattrsHidden,
     boolean timeSetSinceWrite,
     Acl acl,
-    VersionDetails versions) {
+    VersionDetails versions,
+ long arrivedMillis) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -121,6 +125,15 @@ public record FileDetails(
         VersionDetails.NONE);
   }
 
+  /** Details without a time of arrival. */
+  public FileDetails(long changedMillis, long contentVersion, Optional<String> linkTarget, Xattrs xattrs, int links, ExactTimes times, OptionalLong holeBytes, boolean xattrsHidden, boolean timeSetSinceWrite, Acl acl, VersionDetails versions) {
+    this(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, xattrsHidden, timeSetSinceWrite, acl, versions, 0);
+  }
+
+  public FileDetails withArrivedMillis(long millis) {
+    return new FileDetails(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, xattrsHidden, timeSetSinceWrite, acl, versions, millis);
+  }
+
   public FileDetails withVersions(VersionDetails other) {
     return other.equals(versions)
         ? this
@@ -135,7 +148,7 @@ public record FileDetails(
             xattrsHidden,
             timeSetSinceWrite,
             acl,
-            other);
+            other, arrivedMillis);
   }
 
   public FileDetails withAcl(Acl other) {
@@ -152,7 +165,7 @@ public record FileDetails(
             xattrsHidden,
             timeSetSinceWrite,
             other,
-            versions);
+            versions, arrivedMillis);
   }
 
   /** These details for a caller who may not read the extended attributes. */
@@ -168,7 +181,7 @@ public record FileDetails(
         true,
         timeSetSinceWrite,
         acl,
-        versions);
+        versions, arrivedMillis);
   }
 
   public FileDetails withXattrs(Xattrs all) {
@@ -183,7 +196,7 @@ public record FileDetails(
         false,
         timeSetSinceWrite,
         acl,
-        versions);
+        versions, arrivedMillis);
   }
 
   /** These details as the master stores them in the reply to a change. */

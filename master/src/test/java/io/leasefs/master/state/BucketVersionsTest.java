@@ -455,6 +455,51 @@ class BucketVersionsTest {
   }
 
   @Test
+  void removalsRevealNoNameFromADirectoryThatCannotBeListed() {
+    admin.raiseLevel(5);
+    for (String top : List.of("/b/home", "/b/former")) {
+      ok(ann.mkdir(top, 0711), ann.mkdir(top + "/hidden", 0755), ann.put(top + "/hidden/k", 0644, 1));
+    }
+    ok(ann.delete("/b/home/hidden/k"), ann.delete("/b/former"));
+    emptyTrash();
+
+    assertThat(page(bob, all("", "")).versions()).isEmpty();
+    assertThat(page(bob, all("former/", "/")).prefixes()).isEmpty();
+    for (String top : List.of("/", "/b", "/b/home", "/b/former")) {
+      assertThat(history(bob, Versions.Listing.TRASH_BELOW, top)).as(top).isEmpty();
+    }
+    assertThat(page(ann, all("", "")).versions()).hasSize(4);
+    // Whoever knows the name could also list the directory before its removal.
+    assertThat(page(bob, all("former/hidden/", "")).versions()).hasSize(2);
+    assertThat(history(bob, Versions.Listing.TRASH_BELOW, "/b/home/hidden")).hasSize(1);
+  }
+
+  @Test
+  void anEntryArrivesWhenItOrADirectoryAboveItIsMoved() throws IOException {
+    admin.raiseLevel(5);
+    ok(put("/b/d/k", 1), put("/b/other", 1));
+    ok(changeAt(5_000, "/b/d", rename("/b/e")), changeAt(7_000, "/b/other", rename("/b/e/other")));
+    assertThat(admin.stat("/b/e/k").details().arrivedMillis()).isEqualTo(5_000);
+    assertThat(admin.reloaded().stat(path("/b/e/other")).details().arrivedMillis()).isEqualTo(7_000);
+
+    ok(changeAt(8_000, "/b/e/k", UNLINK));
+    assertThat(versions("/b/e/k").getLast().status().details().arrivedMillis()).isEqualTo(5_000);
+
+    ok(put("/plain", 1), admin.delete("/plain"), changeAt(9_000, "/plain", new PathChange.Restore()));
+    assertThat(admin.stat("/plain").details().arrivedMillis()).isEqualTo(9_000);
+  }
+
+  @Test
+  void levelFourRecordsNoArrival() {
+    ok(put("/b/k", 1), changeAt(5_000, "/b/k", rename("/b/l")));
+    assertThat(admin.stat("/b/l").details().arrivedMillis()).isZero();
+  }
+
+  private String changeAt(long millis, String at, PathChange change) {
+    return admin.run(call -> new Operation.ChangePath(call, path(at), change, millis));
+  }
+
+  @Test
   void aVersionThatReturnsToAMoreOpenDirectoryBecomesPrivate() {
     ok(ann.mkdir("/b/secret", 0700), ann.put("/b/secret/k", 0644, 1), ann.delete("/b/secret"));
     ok(ann.mkdir("/b/secret", 0755));
@@ -516,6 +561,27 @@ class BucketVersionsTest {
         .containsExactly(1L);
     assertThatThrownBy(() -> page(admin, all("", "").continued("x", 1)))
         .hasMessageContaining("not a cursor");
+  }
+
+  @Test
+  void theIdOfADeletedVersionStillMarksItsPosition() {
+    ok(put("/b/k", 1), put("/b/k", 2), put("/b/k", 3), put("/b/k", 4), put("/b/k", 5));
+    List<VersionId> ids = ids("/b/k");
+    ok(purge("/b/k", ids.get(2)));
+    assertThat(lengthsAfter(ids.get(2))).containsExactly(2L, 1L);
+    ok(purge("/b/k", ids.get(0)));
+    assertThat(lengthsAfter(ids.get(0))).containsExactly(4L, 2L, 1L);
+    assertThat(lengthsAfter(VersionId.impliedAbove(ids.get(3).file().orElseThrow())))
+        .containsExactly(2L, 1L);
+    ok(purge("/b/k", ids.get(4)));
+    assertThat(lengthsAfter(ids.get(4))).isEmpty();
+    assertThatThrownBy(() -> lengthsAfter(VersionId.NULL)).hasMessageContaining("has been deleted");
+  }
+
+  private List<Long> lengthsAfter(VersionId id) {
+    return page(admin, Query.list(path("/b"), "", "", "k", Optional.of(id), 9)).versions().stream()
+        .map(one -> one.status().lengthBytes())
+        .toList();
   }
 
   @Test

@@ -96,12 +96,13 @@ final class BucketOperations {
   /** A location is only a label, since a cluster answers for every region. */
   private static String locationIn(XmlElement configuration) {
     for (XmlElement setting : configuration.children()) {
-      if (!setting.children().isEmpty() && !setting.name().equals("Tags")) {
+      boolean isEmpty = setting.children().isEmpty() && setting.text().isBlank();
+      if (!isEmpty && !setting.name().matches("Tags|LocationConstraint")) {
         throw S3Error.NOT_IMPLEMENTED.exception(
             "The bucket setting " + setting.name() + " is not implemented.");
       }
     }
-    String location = configuration.find("LocationConstraint").orElse("");
+    String location = configuration.value("LocationConstraint").orElse("");
     if (!location.matches("[\\w.:-]{0,64}")) {
       throw S3Error.INVALID_ARGUMENT.exception("LocationConstraint must be the name of a region.");
     }

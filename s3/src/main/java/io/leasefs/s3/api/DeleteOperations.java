@@ -50,12 +50,14 @@ final class DeleteOperations {
   static S3Response batch(S3Call call) {
     XmlElement request =
         XmlElement.parse(
-            RequestContent.document(call, ChecksumHeaders.sent(call.request())), "Delete");
-    List<XmlElement> objects = request.all("Object");
+            RequestContent.document(call, ChecksumHeaders.sent(call.request())), "Delete").only("Object", "Quiet");
+ List<XmlElement> objects = request.all("Object");
     if (objects.isEmpty() || objects.size() > MAX_KEYS) {
       throw XmlElement.malformed("it must list 1 to " + MAX_KEYS + " objects");
     }
-    objects.forEach(object -> object.require("Key"));
+    for (XmlElement object : objects) {
+      object.onlyValues("Key", "VersionId", "ETag", "Size", "LastModifiedTime").require("Key");
+    }
     call.store().buckets().require(call.bucket());
     boolean quiet = request.find("Quiet").filter("true"::equals).isPresent();
     XmlWriter result = new XmlWriter("DeleteResult");

@@ -92,8 +92,7 @@ public record Encryption(boolean ofDisks) {
       throw XmlElement.malformed(ROOT + " must have one Rule");
     }
     rules
-        .getFirst()
-        .child(DEFAULT)
+        .getFirst().only(DEFAULT, "BucketKeyEnabled", "BlockedEncryptionTypes").child(DEFAULT).map(rule -> rule.onlyValues("SSEAlgorithm", "KMSMasterKeyID"))
         .ifPresent(
             rule -> check(rule.require("SSEAlgorithm"), rule.find("KMSMasterKeyID").isPresent()));
     return S3Response.ok();

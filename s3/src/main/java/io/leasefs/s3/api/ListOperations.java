@@ -1,4 +1,5 @@
 package io.leasefs.s3.api;
+import io.leasefs.s3.store.VersionMarker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -84,10 +85,10 @@ final class ListOperations {
         begin("ListVersionsResult", query, page.truncated(), encode(query.prefix()))
             .add("KeyMarker", encode(query.marker()))
             .add("VersionIdMarker", request.text("version-id-marker"));
-    if (page.truncated()) {
-      VersionListing.Item last = page.items().getLast();
-      xml.add("NextKeyMarker", encode(last.key())).add("NextVersionIdMarker", last.id().text());
-    }
+    page.next()
+        .ifPresent(next ->
+            xml.add("NextKeyMarker", encode(page.items().getLast().key()))
+                .add("NextVersionIdMarker", next.text()));
     List<String> commonPrefixes = new ArrayList<>();
     for (VersionListing.Item item : page.items()) {
       switch (item) {
@@ -111,12 +112,12 @@ final class ListOperations {
     return finish(xml, commonPrefixes);
   }
 
-  private Optional<VersionId> versionMarker(ObjectListing.Query query) {
+  private VersionMarker versionMarker(ObjectListing.Query query) {
     Optional<String> marker = request.parameter("version-id-marker").filter(id -> !id.isEmpty());
     if (marker.isPresent() && query.marker().isEmpty()) {
       throw S3Error.INVALID_ARGUMENT.exception("version-id-marker needs a key-marker.");
     }
-    return marker.map(VersionOperations::parse);
+    return marker.map(text -> VersionMarker.parse(text, VersionOperations::parse)).orElse(VersionMarker.END_OF_KEY);
   }
 
   S3Response uploads() {

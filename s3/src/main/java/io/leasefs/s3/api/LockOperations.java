@@ -58,9 +58,9 @@ final class LockOperations {
 
   private static DefaultRetention defaultIn(XmlElement rule) {
     XmlElement retention =
-        rule.child("DefaultRetention")
+        rule.only("DefaultRetention").child("DefaultRetention")
             .orElseThrow(() -> XmlElement.malformed("Rule has no DefaultRetention"))
-            .only("Mode", "Days", "Years");
+            .onlyValues("Mode", "Days", "Years");
     RetentionMode mode = LockHeaders.mode(retention.require("Mode"), XmlElement::malformed);
     boolean inYears = retention.child("Years").isPresent();
     if (inYears == retention.child("Days").isPresent()) {
@@ -89,7 +89,7 @@ final class LockOperations {
 
   /** An empty document removes the retention. */
   static S3Response putRetention(S3Call call) {
-    XmlElement document = RequestContent.xml(call, "Retention").only("Mode", "RetainUntilDate");
+    XmlElement document = RequestContent.xml(call, "Retention").onlyValues("Mode", "RetainUntilDate");
     Optional<Retention> retention =
         document.children().isEmpty()
             ? Optional.empty()
@@ -114,7 +114,7 @@ final class LockOperations {
   }
 
   static S3Response putLegalHold(S3Call call) {
-    String status = RequestContent.xml(call, "LegalHold").only("Status").require("Status");
+    String status = RequestContent.xml(call, "LegalHold").onlyValues("Status").require("Status");
     boolean on = LockHeaders.isOn(status, XmlElement::malformed);
     requireLockable(call);
     call.store().locks().setLegalHold(call.key(), on);

@@ -1,4 +1,5 @@
 package io.leasefs.s3.api;
+import java.util.stream.Stream;
 
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
@@ -28,6 +29,13 @@ import java.util.OptionalLong;
 /** The operations of one multipart upload. */
 final class MultipartOperations {
   private static final int MAX_LISTED_PARTS = 1000;
+
+  /** Some clients send a part as ListParts has described it. Its ETag implies the rest. */
+  private static final String[] PART_ELEMENTS =
+      Stream.concat(
+              Stream.of("PartNumber", "ETag", "Size", "LastModified"),
+              Stream.of(ChecksumAlgorithm.values()).map(ChecksumAlgorithm::xmlName))
+          .toArray(String[]::new);
 
   private MultipartOperations() {}
 
@@ -156,7 +164,7 @@ final class MultipartOperations {
   /** A client that has sent a part again may list it twice in a row. The later entry counts. */
   private static List<PartList.Part> parts(XmlElement document) {
     List<PartList.Part> parts = new ArrayList<>();
-    for (XmlElement element : document.all("Part")) {
+    for (XmlElement element : document.only("Part").children()) {
       PartList.Part part = part(element);
       if (!parts.isEmpty() && parts.getLast().number() == part.number()) {
         parts.removeLast();
@@ -167,6 +175,7 @@ final class MultipartOperations {
   }
 
   private static PartList.Part part(XmlElement element) {
+ element.onlyValues(PART_ELEMENTS);
     Integer number = Ints.tryParse(element.require("PartNumber").strip());
     if (number == null) {
       throw XmlElement.malformed("a PartNumber is not an integer");

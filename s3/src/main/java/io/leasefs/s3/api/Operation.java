@@ -10,8 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * The supported operations. A request selects the first one whose method, target and required
- * parameters it has, and is refused if it has a parameter that this one does not know. A read
- * ignores those that name no other operation, such as the ones that MinIO's client adds.
+ * parameters it has, and is refused if it has a parameter that this one does not know.
  */
 public enum Operation {
   LIST_BUCKETS("GET", Target.SERVICE, "", "prefix max-buckets continuation-token bucket-region"),
@@ -103,30 +102,16 @@ public enum Operation {
     COPY
   }
 
-  /** Parameters of any request, besides x-amz- ones: an SDK's label and a version 2 signature. */
+  /**
+   * Parameters of any request: an SDK's label and a version 2 signature. Those with x-amz- count as
+   * headers, and a read may have others with x-, which Amazon reserves for labels in logs.
+   */
   private static final ImmutableSet<String> COMMON =
       ImmutableSet.of(
           "x-id", "AWSAccessKeyId", "Expires", "Signature", "content-type", "content-md5");
 
-  /** The parameters that select an operation: here, at Amazon or, for events, at MinIO. */
-  private static final ImmutableSet<String> SUBRESOURCES =
-      Stream.concat(
-              Stream.of(values())
-                  .map(operation -> operation.required)
-                  .filter(name -> !name.isEmpty()),
-              Stream.of(
-                  "abac",
-                  "events",
-                  "metadataConfiguration",
-                  "metadataTable",
-                  "partNumber",
-                  "renameObject",
-                  "restore",
-                  "select",
-                  "session",
-                  "torrent",
-                  "versionId"))
-          .collect(ImmutableSet.toImmutableSet());
+  /** MinIO's clients add this to listings. As with Amazon, they work without the metadata. */
+  private static final String MINIO_METADATA = "metadata";
 
   private final String method;
   private final Target target;
@@ -173,12 +158,16 @@ public enum Operation {
         name.equals(required)
             || COMMON.contains(name)
             || optional.contains(name.startsWith("response-") ? "response-" : name)
-            || name.toLowerCase(Locale.ROOT).startsWith(S3Request.AMZ);
-    boolean isRead = method.equals("GET") || method.equals("HEAD");
-    if (!known && (!isRead || SUBRESOURCES.contains(name))) {
+            || name.toLowerCase(Locale.ROOT).startsWith(isRead() ? "x-" : S3Request.AMZ)
+            || (name.equals(MINIO_METADATA) && optional.contains("max-keys"));
+    if (!known) {
       throw S3Error.NOT_IMPLEMENTED.exception(
           method + " with the parameter '" + name + "' is not implemented.");
     }
+  }
+
+  boolean isRead() {
+    return method.equals("GET") || method.equals("HEAD");
   }
 
   /** S3's name, such as {@code PutObject}. */

@@ -50,7 +50,7 @@ public record S3Call(
 
   private S3Response run(Operation operation, Encryption encryption) {
     encryption.check(operation, request);
-    UnsupportedHeaders.check(request);
+    UnsupportedHeaders.check(operation, request);
     return switch (operation) {
       case LIST_BUCKETS -> BucketOperations.list(this);
       case CREATE_BUCKET -> BucketOperations.create(this);

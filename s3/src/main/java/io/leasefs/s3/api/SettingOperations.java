@@ -135,7 +135,7 @@ final class SettingOperations {
     FileStatus bucket = directory(call);
     List<XmlElement> rules =
         XmlElement.parse(body(call), "OwnershipControls").only("Rule").children();
-    if (rules.size() != 1 || !rules.getFirst().require("ObjectOwnership").equals(ENFORCED)) {
+    if (rules.size() != 1 || !rules.getFirst().onlyValues("ObjectOwnership").require("ObjectOwnership").equals(ENFORCED)) {
       throw S3Error.NOT_IMPLEMENTED.exception("ACLs cannot be enabled. Use a bucket policy.");
     }
     call.store().buckets().remove(bucket, Setting.NO_OWNERSHIP_CONTROLS);

@@ -15,9 +15,7 @@ final class VersionExpiry {
   private final LifecycleRules rules;
   private final Deque<String> prefixes;
 
-  /**
-   * With {@link #afterVersion}, the last version that was kept. A deleted one marks no position.
-   */
+  /** With {@link #afterVersion}, the last version that was kept. */
   private String afterKey = "";
 
   private Optional<VersionId> afterVersion = Optional.empty();
@@ -52,7 +50,7 @@ final class VersionExpiry {
         deleted++;
       } else {
         afterKey = listed.key();
-        afterVersion = Optional.of(lastingId(listed.version()));
+        afterVersion = Optional.of(listed.version().lastingId());
         newer += listed.version().latest() ? 0 : 1;
       }
     }
@@ -62,11 +60,6 @@ final class VersionExpiry {
       afterVersion = Optional.empty();
     }
     return deleted;
-  }
-
-  /** The id "null" may pass to a newer version, from which {@link #newer} was not counted. */
-  private static VersionId lastingId(ObjectVersion version) {
-    return version.id().isNull() ? VersionId.of(version.status().id()) : version.id();
   }
 
   private Optional<LifecycleRules.Expiry> expiry(Expirations.Listed listed, boolean oldest) {

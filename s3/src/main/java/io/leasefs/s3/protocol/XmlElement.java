@@ -95,6 +95,12 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
     return this;
   }
 
+  /** Like {@link #only}, for children that occur at most once and contain only text. */
+  public XmlElement onlyValues(String... names) {
+    only(names).children.forEach(child -> value(child.name));
+    return this;
+  }
+
   /** The child with this name. Fails if there are several. */
   public Optional<XmlElement> child(String child) {
     List<XmlElement> found = all(child);

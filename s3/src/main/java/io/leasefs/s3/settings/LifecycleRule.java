@@ -27,7 +27,7 @@ record LifecycleRule(
   private static final String NONCURRENT = "NoncurrentVersionExpiration";
   private static final String DELETE_MARKER = "ExpiredObjectDeleteMarker";
 
-  // MinIO's extensions, which are accepted and have no effect.
+  // MinIO's extensions. They are refused in new rules, but stored rules may have them.
   private static final String MARKER_EXPIRATION = "DelMarkerExpiration";
   private static final String ALL_VERSIONS = "ExpiredObjectAllVersions";
 
@@ -80,6 +80,16 @@ record LifecycleRule(
       throw S3Error.INVALID_REQUEST.exception(ABORT + " cannot be filtered by tag or size.");
     }
     return rule;
+  }
+
+  /** Fails if a new rule has an action that would never be carried out. */
+  static void checkImplemented(XmlElement xml) {
+    if (xml.child(MARKER_EXPIRATION).isPresent()
+        || xml.child("Expiration").filter(it -> it.flag(ALL_VERSIONS)).isPresent()) {
+      throw S3Error.NOT_IMPLEMENTED.exception(
+          "%s and %s are not implemented. Use %s and %s."
+              .formatted(MARKER_EXPIRATION, ALL_VERSIONS, NONCURRENT, DELETE_MARKER));
+    }
   }
 
   private static Noncurrent parseNoncurrent(XmlElement action) {

@@ -49,11 +49,15 @@ public final class LifecycleRules {
     return new LifecycleRules(rules.stream().filter(LifecycleRule::enabled).toList(), NONE.day);
   }
 
-  /** Returns a document in which every rule has an ID, without MinIO's time of the last update. */
+  /**
+   * Returns a new document as it is stored: every rule has an ID, and MinIO's time of the last update
+   * is left out.
+   */
   public static XmlElement withIds(byte[] document, Supplier<String> newId) {
     List<XmlElement> rules = new ArrayList<>();
     for (XmlElement rule :
         XmlElement.parse(document, ROOT).only("Rule", "ExpiryUpdatedAt").all("Rule")) {
+      LifecycleRule.checkImplemented(rule);
       String id = rule.value("ID").filter(given -> !given.isEmpty()).orElseGet(newId);
       List<XmlElement> parts = new ArrayList<>(List.of(new XmlElement("ID", id, List.of())));
       rule.children().stream().filter(part -> !part.name().equals("ID")).forEach(parts::add);

@@ -1,4 +1,7 @@
 package io.leasefs.s3.store;
+import io.leasefs.common.model.AclEntry;
+import java.util.Optional;
+import java.util.List;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
@@ -31,6 +34,41 @@ final class InheritedModes {
         .map(options::withDurability)
         .orElse(options)
         .following(parent.fileDefaults());
+  }
+
+  /** The options of a new object that gives nobody a permission which the replaced file denies. */
+  static CreateOptions fileIn(FileStatus parent, Optional<FileStatus> replaced) {
+    CreateOptions options = fileIn(parent);
+    return replaced
+        .filter(old -> !old.isDirectory() && !old.isSymlink())
+        .map(old -> {
+          int excess = excess(parent, old, FileMode.READ) | excess(parent, old, FileMode.WRITE);
+          int mode = FileMode.beforeUmask(options.creationMode()) & ~excess;
+          return options.withMode(FileMode.withUmask(mode, options.umasked()));
+        })
+        .orElse(options);
+  }
+
+  /** The bits of one permission that a new object must lack, for its group class and others. */
+  private static int excess(FileStatus parent, FileStatus old, int permission) {
+    int narrowed = old.acl().narrow(old.mode());
+    // With another group, any user may have been in either class.
+    List<AclEntry> allowed =
+        old.group().equals(parent.group())
+            ? old.acl().accessOr(old.mode())
+            : Acl.entriesOf((narrowed & (narrowed >> 3) & FileMode.ALL) * 011);
+    Acl.Inherited usual = parent.acl().inherit(fileIn(parent).creationMode(), false);
+    for (int excess : List.of(0, permission, permission << 3)) {
+      int mode = usual.mode() & ~excess;
+      if (Acl.grantsNoMore(usual.acl().withMode(mode).accessOr(mode), allowed, permission)) {
+        return excess;
+      }
+    }
+    return permission * 011;
+  }
+
+  static int modeOf(CreateOptions file, FileStatus parent) {
+    return parent.acl().inherit(file.creationMode(), false).mode();
   }
 
   /** Gives a file that was made elsewhere or earlier the permissions of a new object. */

@@ -31,7 +31,7 @@ final class ObjectLookup {
   /** Fails as {@link #stat} does. */
   OpenObject open(ObjectKey key) {
     if (key.isDirectory()) {
-      return new OpenObject(stat(key), null);
+      return new OpenObject(fs, stat(key), null);
     }
     Optional<FileReader> opened =
         key.version().isPresent() ? Optional.empty() : tryOpen(key.path());
@@ -39,7 +39,7 @@ final class ObjectLookup {
         opened
             .or(() -> tryOpen(FilePath.ofId(fileToOpen(key).id()).text()))
             .orElseThrow(key::missing);
-    return new OpenObject(
+    return new OpenObject(fs, 
         readable(key, reader.status().withPath(FilePath.parse(key.path()))), reader);
   }
 
@@ -81,7 +81,7 @@ final class ObjectLookup {
         && ask(key).filter(found -> found.id().isNull()).isPresent();
   }
 
-  private Optional<ObjectVersion> ask(ObjectKey key) {
+  Optional<ObjectVersion> ask(ObjectKey key) {
     return key.isDirectory()
         ? Optional.empty()
         : Lookups.ifPresent(() -> fs.versions().find(key.path(), key.version())).flatMap(it -> it);

@@ -94,7 +94,7 @@ public final class ObjectStore {
 
   /** Lists the versions of a versioned bucket that follow a version of the query's marker. */
   public VersionListing listVersions(
-      Bucket bucket, ObjectListing.Query query, Optional<VersionId> after) {
+      Bucket bucket, ObjectListing.Query query, VersionMarker after) {
     return new VersionScan(fs, lookup, bucket, query).run(after);
   }
 

@@ -1,4 +1,10 @@
 package io.leasefs.s3.store;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.client.LeaseFs;
+import java.util.zip.CRC32C;
 
 import io.leasefs.client.FileReader;
 import io.leasefs.s3.protocol.ByteRange;
@@ -10,13 +16,18 @@ import org.jspecify.annotations.Nullable;
 
 /** An object and a reader of exactly that file, which stays readable if it moves to the trash. */
 public final class OpenObject implements AutoCloseable {
+  private static final int BUFFER_BYTES = 256 << 10;
+
   private final StoredObject object;
 
   /** Null for a directory. */
   private final @Nullable FileReader reader;
 
-  OpenObject(StoredObject object, @Nullable FileReader reader) {
-    this.object = object;
+  private final LeaseFs fs;
+
+  OpenObject(LeaseFs fs, StoredObject object, @Nullable FileReader reader) {
+ this.fs = fs;
+ this.object = object;
     this.reader = reader;
   }
 
@@ -24,19 +35,28 @@ public final class OpenObject implements AutoCloseable {
     return object;
   }
 
-  /** Returns a range as a body. Closing the body closes this. */
+  /**
+   * Returns a range as a body. It fails instead of delivering its last bytes if the range has been
+   * overwritten meanwhile. Closing the body closes this.
+   */
   public S3Response.Body body(ByteRange range) {
     if (reader != null) {
       reader.limitReadAhead(range.offset() + range.length());
     }
     return new S3Response.Body() {
-      private long position = range.offset();
+      private final CRC32C sent = new CRC32C();
+ private long position = range.offset();
 
       @Override
       public void fill(ByteBuffer target) {
         int count = target.remaining();
-        if (reader != null) {
+        if (reader != null && count > 0) {
+          ByteBuffer filled = target.slice();
           read(reader, position, target, range.length() > count);
+          sent.update(filled);
+          if (position + count == range.offset() + range.length()) {
+            checkNotOverwritten(reader, range, sent.getValue());
+          }
         }
         position += count;
       }
@@ -46,6 +66,44 @@ public final class OpenObject implements AutoCloseable {
         OpenObject.this.close();
       }
     };
+  }
+
+  /**
+   * An append, a new time or a first tag also changes the content version, and an open file has
+   * none. So if the version does not settle the question, the range is read again.
+   */
+  private void checkNotOverwritten(FileReader file, ByteRange range, long checksum) {
+    String path = FilePath.ofId(file.file()).text();
+    long version = object.status().details().contentVersion();
+    // A file that the caller can no longer look up has been deleted or replaced as a whole.
+    boolean overwritten =
+        Tolerated.get(
+                () ->
+                    (version == FileDetails.UNSETTLED
+                            || fs.stat(path).details().contentVersion() != version)
+                        && checksumOf(path, range) != checksum,
+                ErrorCode.NOT_FOUND,
+                ErrorCode.PERMISSION)
+            .orElse(false);
+    if (overwritten) {
+      throw S3Error.SERVICE_UNAVAILABLE.exception(
+          "The file was overwritten while it was being read.");
+    }
+  }
+
+  private long checksumOf(String path, ByteRange range) {
+    CRC32C checksum = new CRC32C();
+    long end = range.offset() + range.length();
+    ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(range.length(), BUFFER_BYTES));
+    try (FileReader again = fs.open(path)) {
+      again.limitReadAhead(end);
+      for (long at = range.offset(); at < end; at += buffer.limit()) {
+        buffer.clear().limit((int) Math.min(buffer.capacity(), end - at));
+        read(again, at, buffer, range.length() > buffer.capacity());
+        checksum.update(buffer.flip());
+      }
+    }
+    return checksum.getValue();
   }
 
   /** Returns the whole object as the content of a copy with this metadata. */

@@ -35,8 +35,9 @@ final class Publisher {
     FileStatus place(Target target, FileStatus nearest);
   }
 
-  /** A path, and what may be replaced there. */
-  private record Target(String path, boolean replace, PublishOptions options) {}
+  /** A path, what may be replaced there, and what is there now. */
+  private record Target(
+      String path, boolean replace, PublishOptions options, Optional<FileStatus> current) {}
 
   /** A put that is never committed to its {@code path}, but renamed. */
   private record HiddenFile(AtomicPut put, String path, FilePath directory) {}
@@ -55,7 +56,9 @@ final class Publisher {
 
   /** Fails if a condition does not hold now, which spares the client its upload. */
   void check(ObjectKey key, WriteCondition condition) {
-    var _ = target(key, condition);
+    if (!condition.isNone()) {
+ var _ = target(key, condition);
+}
   }
 
   StoredObject put(ObjectKey key, Content content, WriteCondition condition) {
@@ -63,7 +66,7 @@ final class Publisher {
     return store(
         key.text(),
         content,
-        () -> inNearestDirectory(key, nearest -> begin(nearest.path(), nearest, key.path())),
+        () -> inNearestDirectory(key, nearest -> begin(nearest.path(), nearest, key.path(), Lookups.find(fs, key.path()))),
         placement -> placeObject(key, condition, placement));
   }
 
@@ -72,11 +75,11 @@ final class Publisher {
     // By id, because another request may move the upload's directory meanwhile.
     FilePath directory = FilePath.ofId(upload.directory().id());
     Target target =
-        new Target(directory.child(name).text(), true, PublishOptions.NONE.withSkipTrash(true));
+        new Target(directory.child(name).text(), true, PublishOptions.NONE.withSkipTrash(true), Optional.empty());
     return store(
         name,
         content,
-        () -> begin(directory, upload.directory(), upload.key().path()),
+        () -> begin(directory, upload.directory(), upload.key().path(), Optional.empty()),
         placement -> placement.place(target, upload.directory()));
   }
 
@@ -198,11 +201,11 @@ final class Publisher {
   }
 
   /** The master deletes the file if this gateway dies. */
-  private HiddenFile begin(FilePath parent, FileStatus directory, String target) {
+  private HiddenFile begin(FilePath parent, FileStatus directory, String target, Optional<FileStatus> replaced) {
     String path = StagingName.path(parent, StagingName.newId());
     try {
       return new HiddenFile(
-          fs.put(path, InheritedModes.fileIn(directory), false), path, directory.path());
+          fs.put(path, InheritedModes.fileIn(directory, replaced), false), path, directory.path());
     } catch (LeaseFsException failure) {
       throw Staging.renamed(failure, path, target);
     }
@@ -215,7 +218,7 @@ final class Publisher {
             smallFiles.put(
                 target.path(),
                 content,
-                InheritedModes.fileIn(nearest).withParents(false),
+                InheritedModes.fileIn(nearest, target.current()).withParents(false),
                 target.replace(),
                 Optional.empty(),
                 target.options().withXattrs(attributes)));
@@ -223,9 +226,14 @@ final class Publisher {
 
   private Placement renaming(FilePath from, FileStatus staged, ObjectMetadata metadata) {
     Xattrs attributes = S3Attributes.ofStagedFile(metadata, staged);
-    return (target, nearest) ->
-        fs.rename(
-            from.text(), target.path(), target.replace(), target.options().withXattrs(attributes));
+    return (target, nearest) -> {
+      int mode = InheritedModes.modeOf(InheritedModes.fileIn(nearest, target.current()), nearest);
+      if (mode != InheritedModes.modeOf(InheritedModes.fileIn(nearest), nearest)) {
+        fs.setMode(from.text(), mode);
+      }
+      return fs.rename(
+          from.text(), target.path(), target.replace(), target.options().withXattrs(attributes));
+    };
   }
 
   private FileStatus placeObject(ObjectKey key, WriteCondition condition, Placement placement) {
@@ -273,10 +281,10 @@ final class Publisher {
 
   private Target target(ObjectKey key, WriteCondition condition) {
     PublishOptions options = defaults.withLock(condition.lock());
-    if (condition.isNone()) {
-      return new Target(key.path(), true, options);
-    }
     Optional<FileStatus> current = Lookups.find(fs, key.path());
+    if (condition.isNone()) {
+      return new Target(key.path(), true, options, current);
+    }
     if (current.filter(FileStatus::isDirectory).isPresent()) {
       if (!directories.clear(FilePath.parse(key.path()))) {
         throw S3Error.KEY_CONFLICT.exception(key.path() + ": is a directory");
@@ -285,6 +293,6 @@ final class Publisher {
     }
     condition.check(current.map(status -> StoredObject.of(fs, key.text(), status)));
     return new Target(
-        key.path(), current.isPresent(), current.map(options::ifUnchanged).orElse(options));
+        key.path(), current.isPresent(), current.map(options::ifUnchanged).orElse(options), current);
   }
 }

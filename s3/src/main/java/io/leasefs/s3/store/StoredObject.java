@@ -1,4 +1,5 @@
 package io.leasefs.s3.store;
+import com.google.common.primitives.Longs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -99,23 +100,21 @@ public record StoredObject(
   }
 
   /**
-   * When its age begins. A file that is copied or moved here may keep an old modification time, so
-   * its change time counts too, unless that may only be the time of its tags.
+   * When its age begins. The change time counts too, because moves are not recorded below feature
+   * level 5, unless it may only be the time of the object's tags.
    */
   public long arrivedMillis() {
-    long written = Math.max(status.createdMillis(), status.modifiedMillis());
     boolean tagged = !metadata.tags().isEmpty() && S3Attributes.metadata(status).isPresent();
-    return tagged ? written : Math.max(written, status.details().changedMillis());
+    return Math.max(lastModifiedMillis(), tagged ? 0 : status.details().changedMillis());
   }
 
   /**
-   * Clients choose among a key's versions by this time. A restored or copied file keeps an old
-   * modification time, so a version counts from its creation at the earliest.
+   * Caches and the choice among versions rely on this time. A copied, moved or restored file keeps
+   * an old modification time, so an object counts from its arrival at its key at the earliest.
    */
   public long lastModifiedMillis() {
-    return status.versionId().equals(VersionId.NULL)
-        ? status.modifiedMillis()
-        : Math.max(status.createdMillis(), status.modifiedMillis());
+    return Longs.max(
+        status.createdMillis(), status.modifiedMillis(), status.details().arrivedMillis());
   }
 
   /** Lifecycle rules leave a directory alone unless it has been put as an object. */

@@ -1,4 +1,5 @@
 package io.leasefs.s3.store;
+import java.util.Optional;
 
 import io.leasefs.common.model.NameOrder;
 import io.leasefs.common.model.ObjectVersion;
@@ -7,14 +8,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** One page of a bucket's versions and common prefixes, by key and then newest first. */
-public record VersionListing(List<Item> items, boolean truncated) {
+/**
+ * One page of a bucket's versions and common prefixes, by key and then newest first.
+ *
+ * @param next with the key of the last item, where the next page begins; empty on the last page
+ */
+public record VersionListing(List<Item> items, Optional<VersionMarker> next) {
   /** A version, a marker or a common prefix. */
   public sealed interface Item {
     String key();
 
-    /** With the key, where the next page begins if this item is the last. */
-    VersionId id();
+    /** An id that cannot pass to another version, as "null" can. */
+    VersionId lastingId();
   }
 
   /** A version that has content, or a directory. */
@@ -27,21 +32,26 @@ public record VersionListing(List<Item> items, boolean truncated) {
     public String key() {
       return object.key();
     }
+
+    @Override
+    public VersionId lastingId() {
+      return VersionId.of(object.status().id());
+    }
   }
 
   /** A delete marker. */
   public record Marker(String key, ObjectVersion version) implements Item {
     @Override
-    public VersionId id() {
-      return version.id();
+    public VersionId lastingId() {
+ return version.lastingId();
     }
   }
 
   /** A common prefix. */
   public record Prefix(String key) implements Item {
     @Override
-    public VersionId id() {
-      return VersionId.NULL;
+    public VersionId lastingId() {
+ return VersionId.NULL;
     }
   }
 
@@ -53,6 +63,10 @@ public record VersionListing(List<Item> items, boolean truncated) {
                 page.commonPrefixes().stream().map(Prefix::new))
             .sorted(Comparator.comparing(Item::key, NameOrder::compare))
             .toList(),
-        page.isTruncated());
+        Optional.of(VersionMarker.after(VersionId.NULL)).filter(_ -> page.isTruncated()));
+  }
+
+  public boolean truncated() {
+    return next.isPresent();
   }
 }

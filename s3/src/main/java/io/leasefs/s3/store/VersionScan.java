@@ -1,4 +1,5 @@
 package io.leasefs.s3.store;
+import io.leasefs.common.api.KeyVersions;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.ObjectVersions;
@@ -39,14 +40,15 @@ final class VersionScan {
     this.query = query;
   }
 
-  VersionListing run(Optional<VersionId> versionMarker) {
+  VersionListing run(VersionMarker marker) {
     VersionListing current = VersionListing.of(new ListingScan(fs, bucket, query).run());
     if (query.maxKeys() == 0) {
       return current;
     }
-    Optional<VersionId> after = versionMarker.filter(_ -> markerIsListedFile());
-    Optional<Item> promoted = after.flatMap(this::currentIfDeleted);
-    // One more, because the common prefix of the marker is not listed again.
+    Optional<VersionId> last = marker.last().filter(_ -> markerIsListedFile());
+    Optional<ObjectVersion> first = last.flatMap(_ -> marker.next()).flatMap(this::find);
+    Optional<VersionId> after = first.map(ObjectVersion::lastingId).or(() -> last);
+    // One more shows the next page's first item. The marker's common prefix takes another.
     ObjectVersions.Page old =
         fs.versions()
             .listOld(
@@ -55,18 +57,36 @@ final class VersionScan {
                 query.delimiter(),
                 query.marker(),
                 after,
-                query.maxKeys() + 1);
-    List<Item> items = itemsOf(old);
+                query.maxKeys() + 2);
+    List<Item> items =
+        itemsOf(Stream.concat(first.stream(), old.versions().stream()).toList(), old.prefixes());
     Set<String> listed = new HashSet<>();
     items.forEach(item -> listed.add(item.key()));
+    Optional<Item> promoted =
+        last.filter(_ -> !listed.contains(query.marker())).flatMap(this::currentIfOlder);
     Stream.concat(promoted.stream(), current.items().stream())
         .filter(item -> !listed.contains(item.key()))
         .forEach(items::add);
     // The sort is stable, so each key's versions keep their order.
     items.sort(Comparator.comparing(Item::key, NameOrder::compare));
+    int size = Math.min(items.size(), query.maxKeys());
+    boolean truncated = items.size() > size || current.truncated() || old.more();
     return new VersionListing(
-        items.subList(0, Math.min(items.size(), query.maxKeys())),
-        items.size() > query.maxKeys() || current.truncated() || old.more());
+        items.subList(0, size), truncated ? Optional.of(markerAfter(items, size)) : Optional.empty());
+  }
+
+  private static VersionMarker markerAfter(List<Item> items, int size) {
+    Item last = items.get(size - 1);
+    if (size < items.size() && items.get(size).key().equals(last.key())) {
+      return new VersionMarker(
+          Optional.of(last.lastingId()), Optional.of(items.get(size).lastingId()));
+    }
+    return VersionMarker.END_OF_KEY;
+  }
+
+  /** Also finds the version "null" by its file id. */
+  private Optional<ObjectVersion> find(VersionId id) {
+    return lookup.ask(new ObjectKey(bucket, query.marker(), Optional.of(id)));
   }
 
   private boolean markerIsListedFile() {
@@ -80,30 +100,35 @@ final class VersionScan {
    * A client that deletes each page may leave the marker's key with one version, which it has not
    * seen. That version is then current, and neither source has it.
    */
-  private Optional<Item> currentIfDeleted(VersionId marker) {
-    return lookup.version(new ObjectKey(bucket, query.marker(), Optional.of(marker))).isPresent()
-        ? Optional.empty()
-        : Lookups.findObject(fs, new ObjectKey(bucket, query.marker())).map(Version::ofCurrent);
+  private Optional<Item> currentIfOlder(VersionId marker) {
+    if (find(marker).isPresent()) {
+      return Optional.empty();
+    }
+    return Lookups.findObject(fs, new ObjectKey(bucket, query.marker()))
+        .filter(object ->
+            object.status().id().value()
+                <= marker.file().orElseThrow(KeyVersions::nullVersionIsGone).value())
+        .map(Version::ofCurrent);
   }
 
-  private List<Item> itemsOf(ObjectVersions.Page page) {
+  private List<Item> itemsOf(List<ObjectVersion> versions, List<String> prefixes) {
     Iterator<StoredObject> objects =
         ContentEtags.apply(
                 fs,
-                page.versions().stream()
+                versions.stream()
                     .filter(version -> !version.marker())
                     .map(version ->
                         StoredObject.withoutChecksum(fs, keyOf(version), version.status()))
                     .toList())
             .iterator();
     List<Item> items = new ArrayList<>();
-    for (ObjectVersion version : page.versions()) {
+    for (ObjectVersion version : versions) {
       items.add(
           version.marker()
               ? new Marker(keyOf(version), version)
               : new Version(objects.next(), version.id(), version.latest()));
     }
-    page.prefixes().stream()
+    prefixes.stream()
         .filter(prefix -> NameOrder.compare(prefix, query.marker()) > 0)
         .forEach(prefix -> items.add(new Prefix(prefix)));
     return items;

@@ -57,8 +57,20 @@ class LifecycleRulesTest {
         "<NoncurrentVersionExpiration><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>"
             + DAY
       })
-  void theRulesOfMinioAreAccepted(String rule) {
+  void storedRulesOfMinioStillApply(String rule) {
     assertThat(parse(rule).ofObject("a", 1, Tags.NONE, NOON)).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "<Expiration><Days>1</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>",
+        "<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>"
+      })
+  void aNewRuleWithAnActionThatIsNotImplementedIsRefused(String action) {
+    String document = "<LifecycleConfiguration><Rule>" + action + "</Rule></LifecycleConfiguration>";
+    assertThatThrownBy(() -> LifecycleRules.withIds(document.getBytes(UTF_8), () -> "id"))
+        .hasMessageContaining("not implemented");
   }
 
   @ParameterizedTest
@@ -85,6 +97,6 @@ class LifecycleRulesTest {
             .collect(Collectors.joining());
     byte[] document =
         ("<LifecycleConfiguration>" + xml + "</LifecycleConfiguration>").getBytes(UTF_8);
-    return LifecycleRules.parse(LifecycleRules.withIds(document, () -> "").toDocument());
+    return LifecycleRules.parse(document);
   }
 }

@@ -31,7 +31,8 @@ public final class DetailsCodec {
         FileDetailsProto.newBuilder()
             .setChangedMillis(value.changedMillis())
             .setContentVersion(value.contentVersion())
-            .setXattrsHidden(value.xattrsHidden())
+            .setArrivedMillis(value.arrivedMillis())
+.setXattrsHidden(value.xattrsHidden())
             .setTimeSetSinceWrite(value.timeSetSinceWrite())
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
@@ -75,7 +76,7 @@ public final class DetailsCodec {
         from.hasAccessAcl() || from.hasDefaultAcl()
             ? new Acl(AclCodec.toModel(from.getAccessAcl()), AclCodec.toModel(from.getDefaultAcl()))
             : Acl.NONE,
-        versionsOf(from));
+        versionsOf(from), from.getArrivedMillis());
   }
 
   private static VersionDetails versionsOf(FileDetailsProto from) {

@@ -74,6 +74,7 @@ public final class BucketVersions {
    * Must be called for each entry that has got a name, unless it is an old version that returns.
    */
   public void placed(Inode entry, Arrival arrival, long wallMillis) {
+    namespace.arrivals.record(entry, wallMillis);
     Inode.Directory bucket = entry.isRegularFile() ? buckets.bucketOf(entry) : null;
     if (bucket == null) {
       return;
@@ -302,6 +303,7 @@ public final class BucketVersions {
       long wallMillis) {
     VersionedKey key = new VersionedKey(namespace, path);
     leaving(key, entry);
+    namespace.arrivals.keep(entry);
     Kept kept =
         keeps(bucket, entry)
             ? new Kept(false, entry.named().attributes.named(), key.directory.attributes)

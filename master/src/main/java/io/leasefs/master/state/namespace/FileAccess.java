@@ -308,10 +308,24 @@ public final class FileAccess {
   }
 
   /**
+   * Like {@link #mayListAlong}, for the path of a removed entry. It also checks the directories as
+   * they were at the removal, because they may be gone.
+   */
+  boolean mayListAbove(Trash.Entry removed, int fromDepth, int toDepth) {
+    if (unrestricted) {
+      return true;
+    }
+    FormerAncestors.Entry former = namespace.formerAncestors.of(namespace.known(removed.inode()));
+    return mayListAlong(removed.path(), fromDepth, toDepth)
+        && (former == null
+            || former.between(fromDepth, toDepth).stream().allMatch(then -> permits(then, LIST)));
+  }
+
+  /**
    * Whether the caller may search the directories above a path, as far as they exist, and list
    * those of them that have these depths. The root has depth 0.
    */
-  boolean mayListAlong(FilePath path, int fromDepth, int toDepth) {
+  private boolean mayListAlong(FilePath path, int fromDepth, int toDepth) {
     List<String> names = unrestricted ? List.of() : path.names();
     Inode at = namespace.root();
     for (int depth = 0; depth < names.size() && at instanceof Inode.Directory; depth++) {

@@ -56,10 +56,16 @@ public final class FileReads {
     this.chunks = chunks;
   }
 
-  public FileStatus status(FilePath path, Inode inode) {
+  public FileStatus status(FilePath path, Inode entry) {
+    FileStatus status = describe(path, entry);
+    long arrived = namespace.arrivals.of(entry);
+    return arrived == 0 ? status : status.withDetails(status.details().withArrivedMillis(arrived));
+  }
+
+  private FileStatus describe(FilePath path, Inode inode) {
     FileId id = new FileId(inode.id);
     return switch (inode) {
-      case Inode.Link link -> status(path, link.file);
+      case Inode.Link link -> describe(path, link.file);
       case Inode.Directory directory ->
           new FileStatus(
               path,

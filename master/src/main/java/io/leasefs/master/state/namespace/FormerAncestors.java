@@ -1,4 +1,5 @@
 package io.leasefs.master.state.namespace;
+import java.util.function.BooleanSupplier;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
@@ -31,22 +32,48 @@ public final class FormerAncestors {
    *
    * @param parent the id of its directory, which may have been purged since
    * @param restricted the attributes, at the time of the deletion, of the ancestors that not
-   *     everyone could search
+   *     everyone could search, from the parent upwards. If some users could search one of the
+   *     ancestors but not list it, these are all ancestors, so that each has a known depth.
    */
-  record Entry(long inode, long parent, List<InodeAttributes> restricted) {}
+  record Entry(long inode, long parent, List<InodeAttributes> restricted) {
+    /** The recorded ancestors with these depths. The root has depth 0. */
+    List<InodeAttributes> between(int fromDepth, int toDepth) {
+      int end = Math.clamp(toDepth + 1L, 0, restricted.size());
+      return restricted.reversed().subList(Math.min(fromDepth, end), end);
+    }
+  }
 
   private final NavigableMap<Long, Entry> entries = new TreeMap<>();
   private final Interner<List<InodeAttributes>> lists = Interners.newWeakInterner();
+  private final BooleanSupplier recordsHidden;
+
+  FormerAncestors(BooleanSupplier recordsHidden) {
+    this.recordsHidden = recordsHidden;
+  }
 
   /** Call when the inode is deleted from this directory. */
   public void add(Inode inode, Inode.Directory parent) {
-    Set<InodeAttributes> restricted = new LinkedHashSet<>();
+    List<InodeAttributes> all = new ArrayList<>();
     for (Inode.Directory at = parent; at != null; at = at.parent) {
-      if ((at.attributes.narrowedMode() & SEARCHABLE_BY_ALL) != SEARCHABLE_BY_ALL) {
-        restricted.add(at.attributes);
-      }
+      all.add(at.attributes);
     }
-    put(inode.id, parent.id, List.copyOf(restricted));
+    boolean hidden =
+        recordsHidden.getAsBoolean() && all.stream().anyMatch(FormerAncestors::hidesNames);
+    put(
+        inode.id,
+        parent.id,
+        hidden
+            ? List.copyOf(all)
+            : all.stream()
+                .filter(one -> (one.narrowedMode() & SEARCHABLE_BY_ALL) != SEARCHABLE_BY_ALL)
+                .distinct()
+                .toList());
+  }
+
+  /** Whether anybody may search the directory but not list it. */
+  private static boolean hidesNames(InodeAttributes directory) {
+    return directory.acl().accessOr(directory.mode()).stream()
+        .anyMatch(entry -> (entry.permissions() & FileAccess.LIST) == FileMode.EXECUTE);
   }
 
   private void put(long inode, long parent, List<InodeAttributes> restricted) {

@@ -1,4 +1,5 @@
 package io.leasefs.master.state.namespace;
+import io.leasefs.common.model.VersionId;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
@@ -111,7 +112,7 @@ public final class KeyVersionReads {
       }
       int named =
           common == null ? Integer.MAX_VALUE : slashes(common.substring(0, common.length() - 1));
-      if (!access.maySee(entry) || !access.mayListAlong(entry.path(), depth, named)) {
+      if (!access.maySee(entry) || !access.mayListAbove(entry, depth, named)) {
         at = Position.of(entry);
         visited = entry.ordinal();
         continue;
@@ -154,22 +155,45 @@ public final class KeyVersionReads {
     return one.compareTo(other) < 0 ? other : one;
   }
 
-  /** If the version is gone, its key is listed again, so that no other version is left out. */
   private Cursor start(Query query, String base) {
     String path = base + query.afterKey();
-    if (query.version().isEmpty()) {
+    Trash.Entry first = kept.after(Position.before(path));
+    if (query.version().isEmpty() || first == null || !first.path().text().equals(path)) {
       return new Cursor(new Position(path, 0), 0);
     }
-    Trash.Entry first = kept.after(Position.before(path));
-    Version last =
-        first != null && first.path().text().equals(path)
-            ? new VersionedKey(namespace, first.path()).find(query.version(), access)
-            : null;
+    VersionedKey key = new VersionedKey(namespace, first.path());
+    Version last = key.find(query.version(), access);
     if (last == null) {
-      return new Cursor(Position.before(path), 0);
+      return new Cursor(new Position(path, placeOfDeleted(key, query.version().get(), first)), 0);
     }
     Trash.Entry old = last.id().isImplied() ? null : last.old();
     return new Cursor(new Position(path, old == null ? HEAD : old.ordinal()), 0);
+  }
+
+  /**
+   * The ordinal below which a listing continues after a version that is gone. File ids grow with
+   * the time of creation, so a binary search finds the versions that were created before it.
+   */
+  private long placeOfDeleted(VersionedKey key, VersionId id, Trash.Entry newest) {
+    if (id.isNull() && !access.maySee(newest)) {
+      return 0;
+    }
+    long file = id.file().orElseThrow(KeyVersions::nullVersionIsGone).value();
+    long lastOlder = id.isImplied() ? file : file - 1;
+    long low = 0;
+    long high = newest.ordinal() + 1;
+    while (low < high) {
+      long middle = high - (high - low) / 2;
+      Trash.Entry old = key.newestBelow(middle);
+      if (old == null || namespace.known(old.inode()).named().id <= lastOlder) {
+        low = middle;
+      } else {
+        high = middle - 1;
+      }
+    }
+    boolean liveIsOlder =
+        low > newest.ordinal() && key.live != null && key.live.named().id <= lastOlder;
+    return liveIsOlder ? Long.MAX_VALUE : low;
   }
 
   private record Cursor(Position shown, long visited) {

@@ -62,7 +62,8 @@ public final class Namespace {
   public final PrivilegedXattrs privileged = new PrivilegedXattrs(this);
   final HoldTable holds = new HoldTable();
   private final RecentDeletions recentDeletions = new RecentDeletions();
-  public final FormerAncestors formerAncestors = new FormerAncestors();
+  public final FormerAncestors formerAncestors = new FormerAncestors(() -> has(Feature.HIDDEN_ANCESTORS));
+  public final ArrivalTimes arrivals = new ArrivalTimes(() -> has(Feature.ARRIVAL_TIMES));
   final EvictionTable evicted = new EvictionTable(this);
   private final RestoreTable restores = new RestoreTable();
   private final ErasurePolicies erasurePolicies = new ErasurePolicies(this);
@@ -134,6 +135,9 @@ public final class Namespace {
       buckets.read(source);
       trash.readKept(source, inodes);
       objectLocks.read(source);
+    }
+    if (source.format() >= 14) {
+      arrivals.read(source);
     }
   }
 
@@ -886,6 +890,9 @@ public final class Namespace {
       buckets.capture(snapshot);
       trash.captureKept(snapshot);
       objectLocks.capture(snapshot);
+    }
+    if (has(Feature.ARRIVAL_TIMES)) {
+      arrivals.capture(snapshot);
     }
   }
 

@@ -423,6 +423,7 @@ public final class Removals {
     holds.remove(inode.id);
     namespace.formerAncestors.remove(inode);
     namespace.evicted.forget(inode);
+    namespace.arrivals.forget(inode);
     namespace.objectLocks().forget(inode);
     namespace.restores().forget(inode.id);
     namespace.references().forget(inode.id);

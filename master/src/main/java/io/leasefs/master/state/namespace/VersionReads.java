@@ -141,7 +141,7 @@ public final class VersionReads {
         Trash.newestFirst(List.of(namespace.trash().before(before, Optional.empty()), kept))) {
       work += VISIT_WORK;
       Inode inode = entry.path().text().startsWith(prefix) ? trash.find(entry, entry.path()) : null;
-      if (inode != null) {
+      if (inode != null && mayLearnPath(entry, path)) {
         add(store(entry), entry.path(), inode);
       }
       if (work >= PAGE_WORK) {
@@ -149,6 +149,12 @@ public final class VersionReads {
       }
     }
     return Optional.empty();
+  }
+
+  /** The entry's own name needs no check: a caller who finds it owns it or could list it. */
+  private boolean mayLearnPath(Trash.Entry entry, FilePath given) {
+    return trash.isOwn(entry)
+        || access.mayListAbove(entry, given.names().size(), entry.path().names().size() - 2);
   }
 
   private Optional<String> children(FilePath path, long entry, String after) {

@@ -333,6 +333,7 @@ public final class SnapshotApplier {
     former.attributes = directory.attributes;
     former.quota = Quota.NONE;
     directory.setModified(operation.wallMillis());
+    namespace.arrivals.record(directory, operation.wallMillis());
     if (former.children.size() == 0) {
       namespace.removals().discard(former);
     } else {
