@@ -103,9 +103,9 @@ public final class ObjectVersions {
    *
    * @param delimiter if not empty, keys that contain it after the prefix are grouped by prefix
    * @param afterKey empty to begin with the first key
-   * @param afterVersion the version of {@code afterKey} to continue after, best given as its
-   *     {@link ObjectVersion#lastingId}; empty to skip that key. If that version has been deleted,
-   *     the listing continues with the versions that were created before it.
+   * @param afterVersion the version of {@code afterKey} to continue after, best given as its {@link
+   *     ObjectVersion#lastingId}; empty to skip that key. If that version has been deleted, the
+   *     listing continues with the versions that were created before it.
    * @param limit the most versions and prefixes together; at least 1
    */
   public Page listOld(

@@ -62,7 +62,8 @@ final class AccountTable implements AutoCloseable {
   }
 
   /**
-   * Applies these keys to new requests, and reports those whose identity cannot be used. Returns whether the keys have changed.
+   * Applies these keys to new requests, and reports those whose identity cannot be used. Returns
+   * whether the keys have changed.
    */
   synchronized boolean replace(List<AccessKey> listed, Consumer<LeaseFsException> problems) {
     if (closed) {

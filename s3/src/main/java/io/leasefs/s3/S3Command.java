@@ -116,7 +116,7 @@ public final class S3Command extends BaseCommand {
 
   @Option(
       names = "--private-buckets",
-      description = "Give new buckets mode 700, as the ACL private does.")
+      description = "Give new buckets mode 700. On by default; with =false they get 755.")
   private @Nullable Boolean privateBuckets;
 
   @Option(

@@ -88,7 +88,7 @@ class AccessKeysTest {
     String rights = "the rights must follow the access key and ':' without a space";
     String comma = "rights are separated by commas";
     String words = "the secret key consists only of words, like a heading or a remark";
- String quotes = "quotation marks are not supported";
+    String quotes = "quotation marks are not supported";
     String invisible = "the line contains the invisible character U+";
     String[][] slips = {
       {"app:read=data/my reports-of-2026 SECRET12", third},

@@ -149,8 +149,8 @@ class AnswersTest {
   @CsvSource({
     "GET, metadata, 200",
     "HEAD, other, 501",
-"GET, x-label, 200",
-"GET, start-after, 501",
+    "GET, x-label, 200",
+    "GET, start-after, 501",
     "GET, session, 501",
     "GET, retention, 501",
     "DELETE, other, 501",

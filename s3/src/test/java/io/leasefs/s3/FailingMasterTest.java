@@ -39,6 +39,7 @@ import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.DeleteCondition;
+import io.leasefs.s3.store.ObjectAcl;
 import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectListing;
 import io.leasefs.s3.store.ObjectStore;
@@ -296,7 +297,8 @@ class FailingMasterTest {
                 new ObjectKey(new Bucket(bucket), KEY),
                 id,
                 parts,
-                new WriteCondition(Optional.empty(), Optional.empty(), ObjectLock.NONE));
+                new WriteCondition(
+                    Optional.empty(), Optional.empty(), ObjectLock.NONE, ObjectAcl.INHERITED));
 
     assertThat(object.size()).isEqualTo(4);
   }

@@ -1,15 +1,4 @@
 package io.leasefs.s3;
-import io.leasefs.s3.protocol.ByteRange;
-import io.leasefs.s3.protocol.S3Response;
-import io.leasefs.s3.store.Bucket;
-import io.leasefs.s3.store.ObjectKey;
-import io.leasefs.s3.store.ObjectStore;
-import static org.assertj.core.api.Assertions.catchThrowable;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.leasefs.common.model.Acl;
-import io.leasefs.client.CreateOptions;
 
 import static io.leasefs.s3.TestGateways.assertFails;
 import static io.leasefs.s3.TestGateways.bytes;
@@ -24,9 +13,17 @@ import static io.leasefs.s3.TestGateways.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.leasefs.client.CreateOptions;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.Quota;
 import io.leasefs.s3.checksum.Digests;
+import io.leasefs.s3.protocol.ByteRange;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -44,8 +41,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.ChecksumMode;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
 import software.amazon.awssdk.services.s3.model.DeletedObject;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
@@ -362,7 +363,8 @@ class ObjectsTest {
     "DELETE, x-amz-object-lock-legal-hold, ON",
     "GET, x-minio-extract, true"
   })
-  void aHeaderThatWouldBeIgnoredIsRefused(String method, String name, String value) throws IOException {
+  void aHeaderThatWouldBeIgnoredIsRefused(String method, String name, String value)
+      throws IOException {
     put(bucket, "key", new byte[1]);
     assertThat(new RawRequest(method, "/" + bucket + "/key", Map.of()).header(name, value).send(""))
         .contains("<Code>NotImplemented</Code>", name);
@@ -387,6 +389,39 @@ class ObjectsTest {
   }
 
   @Test
+  void theAclPrivateClosesAnObjectInAnOpenBucket() {
+    put(bucket, "open", new byte[1]);
+    s3.putObject(
+        it -> it.bucket(bucket).key("small").acl("private"), RequestBody.fromBytes(new byte[1]));
+    s3.putObject(
+        it -> it.bucket(bucket).key("large").acl("private"),
+        RequestBody.fromBytes(new byte[300 << 10]));
+    s3.copyObject(it ->
+        it.sourceBucket(bucket)
+            .sourceKey("open")
+            .destinationBucket(bucket)
+            .destinationKey("copy")
+            .acl("private"));
+    String id =
+        s3.createMultipartUpload(it -> it.bucket(bucket).key("parts").acl("private")).uploadId();
+    String etag =
+        s3.uploadPart(
+                it -> it.bucket(bucket).key("parts").uploadId(id).partNumber(1),
+                RequestBody.fromBytes(new byte[1]))
+            .eTag();
+    other.completeMultipartUpload(it ->
+        it.bucket(bucket)
+            .key("parts")
+            .uploadId(id)
+            .multipartUpload(
+                all -> all.parts(CompletedPart.builder().partNumber(1).eTag(etag).build())));
+
+    assertThat(List.of("open", "small", "large", "copy", "parts"))
+        .map(key -> fs.stat("/" + bucket + "/" + key).mode())
+        .containsExactly(0644, 0600, 0600, 0600, 0600);
+  }
+
+  @Test
   void aReplacementNeverWidensPermissions() {
     String path = "/" + bucket + "/key";
     put(bucket, "source", new byte[1]);
@@ -396,7 +431,10 @@ class ObjectsTest {
             () -> put(bucket, "key", new byte[300 << 10]),
             () ->
                 s3.copyObject(it ->
-                    it.sourceBucket(bucket).sourceKey("source").destinationBucket(bucket).destinationKey("key")))) {
+                    it.sourceBucket(bucket)
+                        .sourceKey("source")
+                        .destinationBucket(bucket)
+                        .destinationKey("key")))) {
       put(bucket, "key", new byte[1]);
       for (int mode : new int[] {0644, 0640, 0600}) {
         fs.setMode(path, mode);

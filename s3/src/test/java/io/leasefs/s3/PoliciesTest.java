@@ -158,10 +158,23 @@ class PoliciesTest {
   }
 
   @Test
-  void aCloneOfABucketHasNoSettings() {
-    setPolicy(s3, bucket, PUBLIC);
+  void aCloneOfABucketKeepsOnlyTheDenialsOfItsPolicy() {
+    setPolicy(
+        s3,
+        bucket,
+        PUBLIC
+            + ", {'Effect': 'Deny', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/private/*'}");
     fs.clone(root, root + "-clone");
     assertThat(unsignedGet(gateway, root + "-clone/public/a")).isEqualTo(403);
+    String clone = bucket + "-clone";
+    assertFails("AccessDenied", () -> s3.getObjectAsBytes(it -> it.bucket(clone).key("private/a")));
+    assertThat(TestGateways.get(clone, "public/a")).hasSize(1);
+    assertThat(s3.getBucketPolicy(it -> it.bucket(clone)).policy())
+        .contains("Deny")
+        .doesNotContain("Allow");
+
+    s3.deleteBucketPolicy(it -> it.bucket(clone));
+    assertThat(TestGateways.get(clone, "private/a")).hasSize(1);
   }
 
   @Test

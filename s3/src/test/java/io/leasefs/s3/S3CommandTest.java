@@ -44,7 +44,11 @@ class S3CommandTest {
   void bucketsArePrivateUnlessThatIsTurnedOff() {
     ConfigReader reader = new ConfigReader(GatewayKeys.all());
     assertThat(reader.read(List.of(), Map.of()).get(GatewayKeys.PRIVATE_BUCKETS)).isTrue();
-    assertThat(reader.read(List.of("--private-buckets=false"), Map.of()).get(GatewayKeys.PRIVATE_BUCKETS)).isFalse();
+    assertThat(
+            reader
+                .read(List.of("--private-buckets=false"), Map.of())
+                .get(GatewayKeys.PRIVATE_BUCKETS))
+        .isFalse();
   }
 
   @Test

@@ -1,5 +1,4 @@
 package io.leasefs.s3;
-import java.util.function.Function;
 
 import static io.leasefs.s3.TestGateways.GUEST;
 import static io.leasefs.s3.TestGateways.assertFails;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -372,7 +372,8 @@ class VersioningTest {
   void aClientThatPrunesEachPageSeesEachVersionOnce(int size) {
     List<String> ids = new ArrayList<>();
     // The files are moved in from the newest to the oldest, so their ids do not give their order.
-    IntStream.range(0, 8).forEach(i -> fs.touch("/" + name + "/" + i, CreateOptions.DEFAULT, 1_000));
+    IntStream.range(0, 8)
+        .forEach(i -> fs.touch("/" + name + "/" + i, CreateOptions.DEFAULT, 1_000));
     for (int i = 7; i >= 0; i--) {
       fs.rename("/" + name + "/" + i, "/" + name + "/key", true);
       ids.addFirst(fs.stat("/" + name + "/key").versionId().text());

@@ -1,6 +1,6 @@
 package io.leasefs.common.api;
-import io.leasefs.common.error.LeaseFsException;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;

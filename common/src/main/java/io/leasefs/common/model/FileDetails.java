@@ -42,7 +42,7 @@ public record FileDetails(
     boolean timeSetSinceWrite,
     Acl acl,
     VersionDetails versions,
- long arrivedMillis) {
+    long arrivedMillis) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -126,12 +126,47 @@ public record FileDetails(
   }
 
   /** Details without a time of arrival. */
-  public FileDetails(long changedMillis, long contentVersion, Optional<String> linkTarget, Xattrs xattrs, int links, ExactTimes times, OptionalLong holeBytes, boolean xattrsHidden, boolean timeSetSinceWrite, Acl acl, VersionDetails versions) {
-    this(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, xattrsHidden, timeSetSinceWrite, acl, versions, 0);
+  public FileDetails(
+      long changedMillis,
+      long contentVersion,
+      Optional<String> linkTarget,
+      Xattrs xattrs,
+      int links,
+      ExactTimes times,
+      OptionalLong holeBytes,
+      boolean xattrsHidden,
+      boolean timeSetSinceWrite,
+      Acl acl,
+      VersionDetails versions) {
+    this(
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        xattrs,
+        links,
+        times,
+        holeBytes,
+        xattrsHidden,
+        timeSetSinceWrite,
+        acl,
+        versions,
+        0);
   }
 
   public FileDetails withArrivedMillis(long millis) {
-    return new FileDetails(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, xattrsHidden, timeSetSinceWrite, acl, versions, millis);
+    return new FileDetails(
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        xattrs,
+        links,
+        times,
+        holeBytes,
+        xattrsHidden,
+        timeSetSinceWrite,
+        acl,
+        versions,
+        millis);
   }
 
   public FileDetails withVersions(VersionDetails other) {
@@ -148,7 +183,8 @@ public record FileDetails(
             xattrsHidden,
             timeSetSinceWrite,
             acl,
-            other, arrivedMillis);
+            other,
+            arrivedMillis);
   }
 
   public FileDetails withAcl(Acl other) {
@@ -165,7 +201,8 @@ public record FileDetails(
             xattrsHidden,
             timeSetSinceWrite,
             other,
-            versions, arrivedMillis);
+            versions,
+            arrivedMillis);
   }
 
   /** These details for a caller who may not read the extended attributes. */
@@ -181,7 +218,8 @@ public record FileDetails(
         true,
         timeSetSinceWrite,
         acl,
-        versions, arrivedMillis);
+        versions,
+        arrivedMillis);
   }
 
   public FileDetails withXattrs(Xattrs all) {
@@ -196,7 +234,8 @@ public record FileDetails(
         false,
         timeSetSinceWrite,
         acl,
-        versions, arrivedMillis);
+        versions,
+        arrivedMillis);
   }
 
   /** These details as the master stores them in the reply to a change. */

@@ -458,7 +458,10 @@ class BucketVersionsTest {
   void removalsRevealNoNameFromADirectoryThatCannotBeListed() {
     admin.raiseLevel(5);
     for (String top : List.of("/b/home", "/b/former")) {
-      ok(ann.mkdir(top, 0711), ann.mkdir(top + "/hidden", 0755), ann.put(top + "/hidden/k", 0644, 1));
+      ok(
+          ann.mkdir(top, 0711),
+          ann.mkdir(top + "/hidden", 0755),
+          ann.put(top + "/hidden/k", 0644, 1));
     }
     ok(ann.delete("/b/home/hidden/k"), ann.delete("/b/former"));
     emptyTrash();
@@ -480,12 +483,16 @@ class BucketVersionsTest {
     ok(put("/b/d/k", 1), put("/b/other", 1));
     ok(changeAt(5_000, "/b/d", rename("/b/e")), changeAt(7_000, "/b/other", rename("/b/e/other")));
     assertThat(admin.stat("/b/e/k").details().arrivedMillis()).isEqualTo(5_000);
-    assertThat(admin.reloaded().stat(path("/b/e/other")).details().arrivedMillis()).isEqualTo(7_000);
+    assertThat(admin.reloaded().stat(path("/b/e/other")).details().arrivedMillis())
+        .isEqualTo(7_000);
 
     ok(changeAt(8_000, "/b/e/k", UNLINK));
     assertThat(versions("/b/e/k").getLast().status().details().arrivedMillis()).isEqualTo(5_000);
 
-    ok(put("/plain", 1), admin.delete("/plain"), changeAt(9_000, "/plain", new PathChange.Restore()));
+    ok(
+        put("/plain", 1),
+        admin.delete("/plain"),
+        changeAt(9_000, "/plain", new PathChange.Restore()));
     assertThat(admin.stat("/plain").details().arrivedMillis()).isEqualTo(9_000);
   }
 

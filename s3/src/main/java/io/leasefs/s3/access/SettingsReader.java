@@ -153,7 +153,7 @@ public final class SettingsReader {
             .findFirst()
             .or(() ->
                 accounts.values().stream()
-                    .filter(it -> it.user().identity().isEmpty())
+                    .filter(it -> it.user().identity().isEmpty() && stored.get().isMeantFor(bucket))
                     .findFirst());
     if (setter.isEmpty()) {
       LOG.warn(

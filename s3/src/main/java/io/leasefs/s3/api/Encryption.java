@@ -92,7 +92,10 @@ public record Encryption(boolean ofDisks) {
       throw XmlElement.malformed(ROOT + " must have one Rule");
     }
     rules
-        .getFirst().only(DEFAULT, "BucketKeyEnabled", "BlockedEncryptionTypes").child(DEFAULT).map(rule -> rule.onlyValues("SSEAlgorithm", "KMSMasterKeyID"))
+        .getFirst()
+        .only(DEFAULT, "BucketKeyEnabled", "BlockedEncryptionTypes")
+        .child(DEFAULT)
+        .map(rule -> rule.onlyValues("SSEAlgorithm", "KMSMasterKeyID"))
         .ifPresent(
             rule -> check(rule.require("SSEAlgorithm"), rule.find("KMSMasterKeyID").isPresent()));
     return S3Response.ok();

@@ -1,5 +1,4 @@
 package io.leasefs.s3.api;
-import io.leasefs.s3.store.VersionMarker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -16,6 +15,7 @@ import io.leasefs.s3.store.StoredObject;
 import io.leasefs.s3.store.Upload;
 import io.leasefs.s3.store.UploadListing;
 import io.leasefs.s3.store.VersionListing;
+import io.leasefs.s3.store.VersionMarker;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
@@ -117,7 +117,9 @@ final class ListOperations {
     if (marker.isPresent() && query.marker().isEmpty()) {
       throw S3Error.INVALID_ARGUMENT.exception("version-id-marker needs a key-marker.");
     }
-    return marker.map(text -> VersionMarker.parse(text, VersionOperations::parse)).orElse(VersionMarker.END_OF_KEY);
+    return marker
+        .map(text -> VersionMarker.parse(text, VersionOperations::parse))
+        .orElse(VersionMarker.END_OF_KEY);
   }
 
   S3Response uploads() {

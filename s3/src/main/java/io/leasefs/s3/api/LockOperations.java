@@ -58,7 +58,8 @@ final class LockOperations {
 
   private static DefaultRetention defaultIn(XmlElement rule) {
     XmlElement retention =
-        rule.only("DefaultRetention").child("DefaultRetention")
+        rule.only("DefaultRetention")
+            .child("DefaultRetention")
             .orElseThrow(() -> XmlElement.malformed("Rule has no DefaultRetention"))
             .onlyValues("Mode", "Days", "Years");
     RetentionMode mode = LockHeaders.mode(retention.require("Mode"), XmlElement::malformed);
@@ -89,7 +90,8 @@ final class LockOperations {
 
   /** An empty document removes the retention. */
   static S3Response putRetention(S3Call call) {
-    XmlElement document = RequestContent.xml(call, "Retention").onlyValues("Mode", "RetainUntilDate");
+    XmlElement document =
+        RequestContent.xml(call, "Retention").onlyValues("Mode", "RetainUntilDate");
     Optional<Retention> retention =
         document.children().isEmpty()
             ? Optional.empty()

@@ -1,5 +1,4 @@
 package io.leasefs.s3.api;
-import java.util.stream.Stream;
 
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
@@ -15,6 +14,7 @@ import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
 import io.leasefs.s3.store.MultipartUploads;
+import io.leasefs.s3.store.ObjectAcl;
 import io.leasefs.s3.store.OpenObject;
 import io.leasefs.s3.store.PartList;
 import io.leasefs.s3.store.StoredObject;
@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /** The operations of one multipart upload. */
 final class MultipartOperations {
@@ -51,6 +52,7 @@ final class MultipartOperations {
                 ObjectHeaders.of(request),
                 TagOperations.sent(call),
                 LockHeaders.sent(call),
+                ObjectAcl.of(request),
                 algorithm,
                 isFullObject(request, algorithm));
     S3Response response =
@@ -175,7 +177,7 @@ final class MultipartOperations {
   }
 
   private static PartList.Part part(XmlElement element) {
- element.onlyValues(PART_ELEMENTS);
+    element.onlyValues(PART_ELEMENTS);
     Integer number = Ints.tryParse(element.require("PartNumber").strip());
     if (number == null) {
       throw XmlElement.malformed("a PartNumber is not an integer");

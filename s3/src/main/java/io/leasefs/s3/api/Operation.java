@@ -6,7 +6,6 @@ import com.google.common.collect.ImmutableSet;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import java.util.Locale;
-import java.util.stream.Stream;
 
 /**
  * The supported operations. A request selects the first one whose method, target and required

@@ -13,6 +13,7 @@ import io.leasefs.s3.protocol.XmlWriter;
 import io.leasefs.s3.settings.CorsRules;
 import io.leasefs.s3.settings.LifecycleRules;
 import io.leasefs.s3.settings.PublicAccessBlock;
+import io.leasefs.s3.store.ObjectAcl;
 import io.leasefs.s3.store.Setting;
 import io.leasefs.s3.store.StoredSetting;
 import java.util.List;
@@ -127,7 +128,7 @@ final class SettingOperations {
   }
 
   static boolean hasPrivateAcl(S3Call call) {
-    return call.request().header("x-amz-acl").filter("private"::equals).isPresent();
+    return ObjectAcl.of(call.request()) == ObjectAcl.PRIVATE;
   }
 
   /** ACLs are always disabled, so the only change accepted is to disable them. */
@@ -135,7 +136,12 @@ final class SettingOperations {
     FileStatus bucket = directory(call);
     List<XmlElement> rules =
         XmlElement.parse(body(call), "OwnershipControls").only("Rule").children();
-    if (rules.size() != 1 || !rules.getFirst().onlyValues("ObjectOwnership").require("ObjectOwnership").equals(ENFORCED)) {
+    if (rules.size() != 1
+        || !rules
+            .getFirst()
+            .onlyValues("ObjectOwnership")
+            .require("ObjectOwnership")
+            .equals(ENFORCED)) {
       throw S3Error.NOT_IMPLEMENTED.exception("ACLs cannot be enabled. Use a bucket policy.");
     }
     call.store().buckets().remove(bucket, Setting.NO_OWNERSHIP_CONTROLS);

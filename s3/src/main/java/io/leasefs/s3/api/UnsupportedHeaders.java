@@ -1,14 +1,14 @@
 package io.leasefs.s3.api;
-import com.google.common.collect.Maps;
-import java.util.Objects;
-import java.util.regex.Pattern;
 
+import com.google.common.collect.Maps;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Refuses a request with a header that the gateway would otherwise silently ignore. Amazon keeps
@@ -45,10 +45,14 @@ final class UnsupportedHeaders {
   /** Headers of unsupported features, with the values that ask for nothing. */
   private static final Map<String, Set<String>> DEFAULTS =
       Map.of(
-          "x-amz-storage-class", Set.of("", "STANDARD"),
-          "x-amz-server-side-encryption-bucket-key-enabled", Set.of("false", "False"),
-          "x-amz-bucket-namespace", Set.of("global"),
- "x-amz-object-ownership", Set.of("BucketOwnerEnforced"));
+          "x-amz-storage-class",
+          Set.of("", "STANDARD"),
+          "x-amz-server-side-encryption-bucket-key-enabled",
+          Set.of("false", "False"),
+          "x-amz-bucket-namespace",
+          Set.of("global"),
+          "x-amz-object-ownership",
+          Set.of("BucketOwnerEnforced"));
 
   private static final Set<String> PRIVATE_ACLS =
       Set.of("", "private", "bucket-owner-full-control");

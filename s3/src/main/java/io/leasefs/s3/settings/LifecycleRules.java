@@ -50,8 +50,8 @@ public final class LifecycleRules {
   }
 
   /**
-   * Returns a new document as it is stored: every rule has an ID, and MinIO's time of the last update
-   * is left out.
+   * Returns a new document as it is stored: every rule has an ID, and MinIO's time of the last
+   * update is left out.
    */
   public static XmlElement withIds(byte[] document, Supplier<String> newId) {
     List<XmlElement> rules = new ArrayList<>();

@@ -1,13 +1,13 @@
 package io.leasefs.s3.store;
-import io.leasefs.common.model.AclEntry;
-import java.util.Optional;
-import java.util.List;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * The modes of new directories and objects: 0755 and 0644, and writable by whoever may write to
@@ -17,6 +17,7 @@ import io.leasefs.common.model.FileStatus;
 final class InheritedModes {
   static final int DEFAULT_DIRECTORY = FileMode.withUmask(0777, FileMode.DEFAULT_UMASK);
   static final int PRIVATE_DIRECTORY = 0700;
+  private static final int PRIVATE_FILE = 0600;
   private static final int SHARED_WRITE = 0022;
 
   private InheritedModes() {}
@@ -37,8 +38,11 @@ final class InheritedModes {
   }
 
   /** The options of a new object that gives nobody a permission which the replaced file denies. */
-  static CreateOptions fileIn(FileStatus parent, Optional<FileStatus> replaced) {
+  static CreateOptions fileIn(FileStatus parent, Optional<FileStatus> replaced, ObjectAcl acl) {
     CreateOptions options = fileIn(parent);
+    if (acl == ObjectAcl.PRIVATE) {
+      return options.withMode(PRIVATE_FILE);
+    }
     return replaced
         .filter(old -> !old.isDirectory() && !old.isSymlink())
         .map(old -> {

@@ -38,6 +38,7 @@ public final class MultipartUploads {
       SortedMap<String, String> headers,
       Tags tags,
       ObjectLock lock,
+      ObjectAcl acl,
       Optional<ChecksumAlgorithm> algorithm,
       boolean fullObject) {
     if (key.isDirectory()) {
@@ -50,7 +51,12 @@ public final class MultipartUploads {
               Durability durability = nearest.fileDefaults().durability();
               Fields fields =
                   Upload.toFields(key, headers, tags, lock, algorithm, fullObject, durability);
-              return Staging.create(fs, key, ownPrefix, nearest, S3Attributes.ofUpload(fields));
+              return Staging.create(
+                  fs,
+                  key,
+                  ownPrefix,
+                  nearest,
+                  S3Attributes.ofUpload(fields.put("acl", acl.name())));
             });
     return new Upload(key, directory, headers, tags, lock, algorithm, fullObject);
   }
@@ -131,7 +137,7 @@ public final class MultipartUploads {
                     joined.status(),
                     key,
                     joined.metadata().withTags(upload.tags()),
-                    condition.withLock(upload.lockAt(Instant.now()))));
+                    condition.completing(upload, Instant.now())));
       }
       Staging.abandon(fs, key, upload.directory());
       return published.get();

@@ -39,8 +39,8 @@ final class ObjectLookup {
         opened
             .or(() -> tryOpen(FilePath.ofId(fileToOpen(key).id()).text()))
             .orElseThrow(key::missing);
-    return new OpenObject(fs, 
-        readable(key, reader.status().withPath(FilePath.parse(key.path()))), reader);
+    return new OpenObject(
+        fs, readable(key, reader.status().withPath(FilePath.parse(key.path()))), reader);
   }
 
   private FileStatus fileToOpen(ObjectKey key) {

@@ -1,17 +1,17 @@
 package io.leasefs.s3.store;
+
+import io.leasefs.client.FileReader;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.client.LeaseFs;
-import java.util.zip.CRC32C;
-
-import io.leasefs.client.FileReader;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** An object and a reader of exactly that file, which stays readable if it moves to the trash. */
@@ -26,8 +26,8 @@ public final class OpenObject implements AutoCloseable {
   private final LeaseFs fs;
 
   OpenObject(LeaseFs fs, StoredObject object, @Nullable FileReader reader) {
- this.fs = fs;
- this.object = object;
+    this.fs = fs;
+    this.object = object;
     this.reader = reader;
   }
 
@@ -45,7 +45,7 @@ public final class OpenObject implements AutoCloseable {
     }
     return new S3Response.Body() {
       private final CRC32C sent = new CRC32C();
- private long position = range.offset();
+      private long position = range.offset();
 
       @Override
       public void fill(ByteBuffer target) {

@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -35,9 +36,17 @@ final class Publisher {
     FileStatus place(Target target, FileStatus nearest);
   }
 
-  /** A path, what may be replaced there, and what is there now. */
+  /** A path, what may be replaced there, and what limits the permissions of the new file. */
   private record Target(
-      String path, boolean replace, PublishOptions options, Optional<FileStatus> current) {}
+      String path,
+      boolean replace,
+      PublishOptions options,
+      Optional<FileStatus> current,
+      ObjectAcl acl) {
+    CreateOptions fileIn(FileStatus directory) {
+      return InheritedModes.fileIn(directory, current, acl);
+    }
+  }
 
   /** A put that is never committed to its {@code path}, but renamed. */
   private record HiddenFile(AtomicPut put, String path, FilePath directory) {}
@@ -57,8 +66,8 @@ final class Publisher {
   /** Fails if a condition does not hold now, which spares the client its upload. */
   void check(ObjectKey key, WriteCondition condition) {
     if (!condition.isNone()) {
- var _ = target(key, condition);
-}
+      var _ = target(key, condition);
+    }
   }
 
   StoredObject put(ObjectKey key, Content content, WriteCondition condition) {
@@ -66,7 +75,16 @@ final class Publisher {
     return store(
         key.text(),
         content,
-        () -> inNearestDirectory(key, nearest -> begin(nearest.path(), nearest, key.path(), Lookups.find(fs, key.path()))),
+        () ->
+            inNearestDirectory(
+                key,
+                nearest ->
+                    begin(
+                        nearest.path(),
+                        nearest,
+                        key.path(),
+                        InheritedModes.fileIn(
+                            nearest, Lookups.find(fs, key.path()), condition.acl()))),
         placement -> placeObject(key, condition, placement));
   }
 
@@ -75,11 +93,21 @@ final class Publisher {
     // By id, because another request may move the upload's directory meanwhile.
     FilePath directory = FilePath.ofId(upload.directory().id());
     Target target =
-        new Target(directory.child(name).text(), true, PublishOptions.NONE.withSkipTrash(true), Optional.empty());
+        new Target(
+            directory.child(name).text(),
+            true,
+            PublishOptions.NONE.withSkipTrash(true),
+            Optional.empty(),
+            ObjectAcl.INHERITED);
     return store(
         name,
         content,
-        () -> begin(directory, upload.directory(), upload.key().path(), Optional.empty()),
+        () ->
+            begin(
+                directory,
+                upload.directory(),
+                upload.key().path(),
+                target.fileIn(upload.directory())),
         placement -> placement.place(target, upload.directory()));
   }
 
@@ -201,11 +229,11 @@ final class Publisher {
   }
 
   /** The master deletes the file if this gateway dies. */
-  private HiddenFile begin(FilePath parent, FileStatus directory, String target, Optional<FileStatus> replaced) {
+  private HiddenFile begin(
+      FilePath parent, FileStatus directory, String target, CreateOptions options) {
     String path = StagingName.path(parent, StagingName.newId());
     try {
-      return new HiddenFile(
-          fs.put(path, InheritedModes.fileIn(directory, replaced), false), path, directory.path());
+      return new HiddenFile(fs.put(path, options, false), path, directory.path());
     } catch (LeaseFsException failure) {
       throw Staging.renamed(failure, path, target);
     }
@@ -218,7 +246,7 @@ final class Publisher {
             smallFiles.put(
                 target.path(),
                 content,
-                InheritedModes.fileIn(nearest, target.current()).withParents(false),
+                target.fileIn(nearest).withParents(false),
                 target.replace(),
                 Optional.empty(),
                 target.options().withXattrs(attributes)));
@@ -227,7 +255,7 @@ final class Publisher {
   private Placement renaming(FilePath from, FileStatus staged, ObjectMetadata metadata) {
     Xattrs attributes = S3Attributes.ofStagedFile(metadata, staged);
     return (target, nearest) -> {
-      int mode = InheritedModes.modeOf(InheritedModes.fileIn(nearest, target.current()), nearest);
+      int mode = InheritedModes.modeOf(target.fileIn(nearest), nearest);
       if (mode != InheritedModes.modeOf(InheritedModes.fileIn(nearest), nearest)) {
         fs.setMode(from.text(), mode);
       }
@@ -283,7 +311,7 @@ final class Publisher {
     PublishOptions options = defaults.withLock(condition.lock());
     Optional<FileStatus> current = Lookups.find(fs, key.path());
     if (condition.isNone()) {
-      return new Target(key.path(), true, options, current);
+      return new Target(key.path(), true, options, current, condition.acl());
     }
     if (current.filter(FileStatus::isDirectory).isPresent()) {
       if (!directories.clear(FilePath.parse(key.path()))) {
@@ -293,6 +321,10 @@ final class Publisher {
     }
     condition.check(current.map(status -> StoredObject.of(fs, key.text(), status)));
     return new Target(
-        key.path(), current.isPresent(), current.map(options::ifUnchanged).orElse(options), current);
+        key.path(),
+        current.isPresent(),
+        current.map(options::ifUnchanged).orElse(options),
+        current,
+        condition.acl());
   }
 }

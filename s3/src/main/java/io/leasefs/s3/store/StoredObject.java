@@ -1,11 +1,10 @@
 package io.leasefs.s3.store;
-import com.google.common.primitives.Longs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.Longs;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
 import java.util.Collections;

@@ -31,7 +31,8 @@ import java.util.zip.InflaterInputStream;
  * </pre>
  *
  * <p>Clones, restores and mirrors copy the attribute to other directories, and anyone who may write
- * to a directory can set it. A setting therefore acts only for the directories that it names.
+ * to a directory can set it. A setting therefore allows and deletes nothing in an unrelated
+ * directory.
  *
  * @param bucketName the bucket's name when the setting was made
  * @param document empty if it cannot be decoded
@@ -60,7 +61,8 @@ public record StoredSetting(String bucketName, String document, List<Binding> bi
   /**
    * Ignores a setting that came with a copy of another directory. A copy under the same name is a
    * restored or mirrored bucket, and loses only its lifecycle rules, which would delete the
-   * restored objects.
+   * restored objects. Any copy keeps its policy, because that may deny something; see {@link
+   * #isMeantFor}.
    */
   public static Optional<StoredSetting> of(FileStatus bucket, Setting setting) {
     return bucket
@@ -74,6 +76,12 @@ public record StoredSetting(String bucketName, String document, List<Binding> bi
   /** Like {@link #of}, but also returns a setting that was made for another directory. */
   public static Optional<StoredSetting> ofAnyOrigin(FileStatus bucket, Setting setting) {
     return bucket.details().xattrs().get(setting.attribute()).map(StoredSetting::decode);
+  }
+
+  /** Whether it was made for this directory or for its name. Otherwise it must allow nothing. */
+  public boolean isMeantFor(FileStatus bucket) {
+    return bucketName.equals(bucket.path().name())
+        || bindings.stream().anyMatch(binding -> binding.isFor(bucket));
   }
 
   /** The key that made it for this directory, or else the one that made it last. */
@@ -96,7 +104,8 @@ public record StoredSetting(String bucketName, String document, List<Binding> bi
 
   private static boolean applies(FileStatus bucket, Setting setting, Fields fields) {
     boolean sameName = fields.get("bucket").equals(PercentEncoding.encode(bucket.path().name()));
-    return bindings(fields).stream().anyMatch(binding -> binding.isFor(bucket))
+    return setting == Setting.POLICY
+        || bindings(fields).stream().anyMatch(binding -> binding.isFor(bucket))
         || (sameName && setting != Setting.LIFECYCLE);
   }
 

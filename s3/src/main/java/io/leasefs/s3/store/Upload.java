@@ -71,6 +71,12 @@ public record Upload(
                 : Durability.REPLICATED);
   }
 
+  ObjectAcl acl() {
+    return S3Attributes.upload(directory)
+        .flatMap(fields -> Enums.getIfPresent(ObjectAcl.class, fields.get("acl")).toJavaUtil())
+        .orElse(ObjectAcl.INHERITED);
+  }
+
   static Fields toFields(
       ObjectKey key,
       SortedMap<String, String> headers,

@@ -1,11 +1,11 @@
 package io.leasefs.s3.store;
-import java.util.Optional;
 
 import io.leasefs.common.model.NameOrder;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -43,7 +43,7 @@ public record VersionListing(List<Item> items, Optional<VersionMarker> next) {
   public record Marker(String key, ObjectVersion version) implements Item {
     @Override
     public VersionId lastingId() {
- return version.lastingId();
+      return version.lastingId();
     }
   }
 
@@ -51,7 +51,7 @@ public record VersionListing(List<Item> items, Optional<VersionMarker> next) {
   public record Prefix(String key) implements Item {
     @Override
     public VersionId lastingId() {
- return VersionId.NULL;
+      return VersionId.NULL;
     }
   }
 

@@ -1,8 +1,8 @@
 package io.leasefs.s3.store;
-import io.leasefs.common.api.KeyVersions;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.ObjectVersions;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.model.NameOrder;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
@@ -72,7 +72,8 @@ final class VersionScan {
     int size = Math.min(items.size(), query.maxKeys());
     boolean truncated = items.size() > size || current.truncated() || old.more();
     return new VersionListing(
-        items.subList(0, size), truncated ? Optional.of(markerAfter(items, size)) : Optional.empty());
+        items.subList(0, size),
+        truncated ? Optional.of(markerAfter(items, size)) : Optional.empty());
   }
 
   private static VersionMarker markerAfter(List<Item> items, int size) {

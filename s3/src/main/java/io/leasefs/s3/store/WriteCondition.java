@@ -3,24 +3,34 @@ package io.leasefs.s3.store;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
  * The terms without which a write must not happen: its If-Match and If-None-Match headers, and the
- * lock of the new object.
+ * lock and ACL of the new object.
  */
 public record WriteCondition(
-    Optional<String> ifMatch, Optional<String> ifNoneMatch, ObjectLock lock) {
+    Optional<String> ifMatch, Optional<String> ifNoneMatch, ObjectLock lock, ObjectAcl acl) {
   static final WriteCondition NONE =
-      new WriteCondition(Optional.empty(), Optional.empty(), ObjectLock.NONE);
+      new WriteCondition(Optional.empty(), Optional.empty(), ObjectLock.NONE, ObjectAcl.INHERITED);
 
   public static WriteCondition of(S3Request request) {
     return new WriteCondition(
-        request.header("if-match"), request.header("if-none-match"), ObjectLock.NONE);
+        request.header("if-match"),
+        request.header("if-none-match"),
+        ObjectLock.NONE,
+        ObjectAcl.of(request));
   }
 
   public WriteCondition withLock(ObjectLock added) {
-    return new WriteCondition(ifMatch, ifNoneMatch, added);
+    return new WriteCondition(ifMatch, ifNoneMatch, added, acl);
+  }
+
+  /** Adds what was asked for when an upload began. */
+  WriteCondition completing(Upload upload, Instant now) {
+    return new WriteCondition(
+        ifMatch, ifNoneMatch, upload.lockAt(now), acl == ObjectAcl.PRIVATE ? acl : upload.acl());
   }
 
   /** Whether the write does not depend on the current object. */

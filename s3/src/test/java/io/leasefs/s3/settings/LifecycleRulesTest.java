@@ -68,7 +68,8 @@ class LifecycleRulesTest {
         "<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>"
       })
   void aNewRuleWithAnActionThatIsNotImplementedIsRefused(String action) {
-    String document = "<LifecycleConfiguration><Rule>" + action + "</Rule></LifecycleConfiguration>";
+    String document =
+        "<LifecycleConfiguration><Rule>" + action + "</Rule></LifecycleConfiguration>";
     assertThatThrownBy(() -> LifecycleRules.withIds(document.getBytes(UTF_8), () -> "id"))
         .hasMessageContaining("not implemented");
   }

@@ -32,7 +32,7 @@ public final class DetailsCodec {
             .setChangedMillis(value.changedMillis())
             .setContentVersion(value.contentVersion())
             .setArrivedMillis(value.arrivedMillis())
-.setXattrsHidden(value.xattrsHidden())
+            .setXattrsHidden(value.xattrsHidden())
             .setTimeSetSinceWrite(value.timeSetSinceWrite())
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
@@ -76,7 +76,8 @@ public final class DetailsCodec {
         from.hasAccessAcl() || from.hasDefaultAcl()
             ? new Acl(AclCodec.toModel(from.getAccessAcl()), AclCodec.toModel(from.getDefaultAcl()))
             : Acl.NONE,
-        versionsOf(from), from.getArrivedMillis());
+        versionsOf(from),
+        from.getArrivedMillis());
   }
 
   private static VersionDetails versionsOf(FileDetailsProto from) {

@@ -1,5 +1,4 @@
 package io.leasefs.master.state.namespace;
-import java.util.function.BooleanSupplier;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
@@ -16,6 +15,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**

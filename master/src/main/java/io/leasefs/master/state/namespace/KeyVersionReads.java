@@ -1,5 +1,4 @@
 package io.leasefs.master.state.namespace;
-import io.leasefs.common.model.VersionId;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
@@ -15,6 +14,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionDetails;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.namespace.KeptEntries.Position;

@@ -62,7 +62,8 @@ public final class Namespace {
   public final PrivilegedXattrs privileged = new PrivilegedXattrs(this);
   final HoldTable holds = new HoldTable();
   private final RecentDeletions recentDeletions = new RecentDeletions();
-  public final FormerAncestors formerAncestors = new FormerAncestors(() -> has(Feature.HIDDEN_ANCESTORS));
+  public final FormerAncestors formerAncestors =
+      new FormerAncestors(() -> has(Feature.HIDDEN_ANCESTORS));
   public final ArrivalTimes arrivals = new ArrivalTimes(() -> has(Feature.ARRIVAL_TIMES));
   final EvictionTable evicted = new EvictionTable(this);
   private final RestoreTable restores = new RestoreTable();
