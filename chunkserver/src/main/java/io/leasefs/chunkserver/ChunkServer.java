@@ -51,6 +51,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
@@ -466,9 +467,15 @@ public final class ChunkServer implements ChunkApi {
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return sync(chunk, version, seal, ChunkPosition.NONE);
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     // The caller may only write the chunk, so the answer must not confirm a guessed checksum.
     Optional<ChunkSeal> named = seal.map(ChunkSeal::withoutChecksum);
-    return permits.confirm(chunk, degraded.sync(chunk, named, queries.sync(chunk, version, named)));
+    return permits.confirm(chunk, degraded.sync(chunk, named, queries.sync(chunk, version, named, follows)));
   }
 
   @Override

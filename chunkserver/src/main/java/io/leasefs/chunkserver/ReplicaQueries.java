@@ -3,6 +3,7 @@ package io.leasefs.chunkserver;
 import io.leasefs.chunkserver.copy.CopySource;
 import io.leasefs.chunkserver.read.DiskReaders;
 import io.leasefs.chunkserver.read.ReadFailure;
+import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.ChunkStore;
@@ -23,6 +24,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import java.io.IOException;
 import java.util.List;
@@ -61,14 +63,17 @@ final class ReplicaQueries {
     return withReplica(request.chunk(), (loop, answer) -> startCopy(loop, request, parts, answer));
   }
 
-  CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+  CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     return withReplica(
         chunk,
         (loop, answer) -> {
           StoredChunk stored = loop.stored();
           SealedReplica sealed = loop.volume().sealed(chunk);
           boolean current = loop.core().holdsAcknowledged(version, seal);
-          if (current && stored != null) {
+          if (loop.core().hasLost(follows)) {
+            answer.completeExceptionally(ReplicaCore.lostWrites(chunk));
+          } else if (current && stored != null) {
             loop.markActive();
             loop.afterDisk(() -> stored.queue().sync(answer));
           } else if (current && sealed != null) {
@@ -92,7 +97,7 @@ final class ReplicaQueries {
    */
   CompletableFuture<Void> syncWithDirectory(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return sync(chunk, version, seal)
+    return sync(chunk, version, seal, ChunkPosition.NONE)
         .thenCompose(_ ->
             withReplica(
                 chunk,

@@ -15,12 +15,12 @@ import java.util.Optional;
  * @param replication the number of replicas; 0 for the directory's or else the cluster's default
  * @param chunkBytes the chunk size, 1 MiB to 1 GiB; 0 for the directory's or else the cluster's
  *     default
- * @param durability whether every write is fsynced before it is acknowledged
+ * @param durability when the data is fsynced
  * @param mode permission bits; enforced in secure mode
  * @param umasked further bits, which a umask has removed from the mode. They count only in a
  *     directory with a default ACL.
- * @param durabilityChosen whether {@code REPLICATED} applies even in a directory whose file
- *     defaults are {@code SYNCED}. {@link #withDurability} sets it.
+ * @param durabilityChosen whether the durability applies even in a directory whose file defaults
+ *     set another, as {@code SYNCED} always does. {@link #withDurability} sets it.
  */
 public record CreateOptions(
     boolean parents,
@@ -35,7 +35,7 @@ public record CreateOptions(
    * umask 022.
    */
   public static final CreateOptions DEFAULT =
-      new CreateOptions(false, 0, 0, Durability.REPLICATED, 0644, FileMode.DEFAULT_UMASK, false);
+      new CreateOptions(false, 0, 0, Durability.ON_CLOSE, 0644, FileMode.DEFAULT_UMASK, false);
 
   /** Options without a umask, unless the mode is a result of {@link FileMode#withUmask}. */
   public CreateOptions(
@@ -108,7 +108,7 @@ public record CreateOptions(
 
   private Choices choices() {
     return new Choices(
-        replication != 0, chunkBytes != 0, durabilityChosen || durability != Durability.REPLICATED);
+        replication != 0, chunkBytes != 0, durabilityChosen || durability == Durability.SYNCED);
   }
 
   SmallFiles.Create request(String path) {

@@ -97,7 +97,7 @@ public final class Delegations {
    */
   public Optional<FileHandle> createFile(
       FileStatus directory, String name, int mode, String owner, String group) {
-    return create(directory, name, NewEntry.openFile(mode, Durability.REPLICATED), owner, group)
+    return create(directory, name, NewEntry.openFile(mode, Durability.ON_CLOSE), owner, group)
         .map(file -> handles.handle(handles.table().adoptDelegated(file), file));
   }
 

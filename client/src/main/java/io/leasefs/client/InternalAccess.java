@@ -65,6 +65,11 @@ public final class InternalAccess {
     client.handles().table().find(status.id()).ifPresent(file -> Waits.change(file.finishWrites()));
   }
 
+  /** Makes what the client's handles have written to the file as durable as a close would. */
+  public static void syncAsAtClose(LeaseFs client, FileStatus status) {
+    client.handles().table().find(status.id()).ifPresent(file -> Waits.change(file.finish()));
+  }
+
   /** Keeps the client's handles from moving this modification time back when they close. */
   public static void timeShown(LeaseFs client, FileStatus status) {
     client

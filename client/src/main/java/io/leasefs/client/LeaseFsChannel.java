@@ -181,7 +181,8 @@ public final class LeaseFsChannel implements SeekableByteChannel {
     }
     openWriters.remove(this);
     reader.close();
-    return editor.close();
+    CompletableFuture<Void> synced = editor.finish();
+    return CompletableFuture.allOf(synced, synced.exceptionally(failure -> null).thenCompose(over -> editor.close()));
   }
 
   private <T> T await(CompletableFuture<T> change) {

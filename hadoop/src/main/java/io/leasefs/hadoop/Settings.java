@@ -60,15 +60,9 @@ final class Settings {
   /** The options of new files, apart from those that Hadoop passes with each call. */
   CreateOptions newFiles() throws IOException {
     return apply(
-        CreateOptions.DEFAULT, "durability", (base, text) -> base.withDurability(durability(text)));
-  }
-
-  private static Durability durability(String text) {
-    return switch (text) {
-      case "replicated" -> Durability.REPLICATED;
-      case "synced" -> Durability.SYNCED;
-      default -> throw new IllegalArgumentException("use replicated or synced");
-    };
+        CreateOptions.DEFAULT,
+        "durability",
+        (base, text) -> base.withDurability(Durability.parse(text)));
   }
 
   /** There is no general key for the masters: it would send every URI to the same cluster. */

@@ -7,6 +7,7 @@ import static java.util.Objects.requireNonNull;
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.VersionStart;
+import io.leasefs.common.model.ChunkPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -333,6 +334,17 @@ final class ChunkLog {
       }
     }
     return -1;
+  }
+
+  /**
+   * Whether a committed version has replaced this mutation's version without keeping the mutation.
+   */
+  boolean hasLost(ChunkPosition write) {
+    if (write.version() == 0 || write.version() >= version()) {
+      return false;
+    }
+    long end = endOf(write.version());
+    return end >= 0 && end < committedSerial && end < write.serial();
   }
 
   /**

@@ -16,6 +16,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
@@ -57,6 +58,9 @@ final class PrimaryRole {
 
   /** Set when the lease may no longer be used. Journaled mutations may still commit. */
   private boolean ended;
+
+  /** Whether a frame has asked that the seal be fsynced. A later version's seal always is. */
+  private boolean forcesSeal;
 
   private boolean lateRefusalNoted;
   private long usedAt;
@@ -288,7 +292,8 @@ final class PrimaryRole {
       return;
     }
     boolean seals = frame.seals() && frame.kind() != MutationKind.ABORT;
-    append(
+    forcesSeal |= frame.durability() != Durability.REPLICATED;
+    Mutation mutation =
         new Mutation(
             version(),
             log.lastSerial() + 1,
@@ -301,7 +306,8 @@ final class PrimaryRole {
             length,
             seals ? Mutation.SEALS : 0,
             checksums,
-            payload));
+            payload);
+    append(frame.durability() == Durability.SYNCED ? mutation.asForced() : mutation);
     long sequence = frame.kind() == MutationKind.ABORT ? frame.offset() : frame.sequence();
     Result result = log.table().find(frame.session(), sequence);
     if (result != null) {
@@ -355,7 +361,8 @@ final class PrimaryRole {
   private void append(Mutation mutation) {
     checkState(!ended, "a serial is assigned after the lease: %s", replica);
     lastOrderedAt = replica.now();
-    replica.append(mutation, false, link != null, null);
+    replica.append(
+        forcesSeal && mutation.seals() ? mutation.asForced() : mutation, false, link != null, null);
     if (link != null) {
       link.forwardNewest();
     }

@@ -302,7 +302,8 @@ final class Replica {
     // Fsync the seal of a reopened chunk. If all replicas lost it in a power cut, none would match
     // the master's log, and the chunk's older data would be unreadable too.
     boolean reseals = mutation.seals() && mutation.version() > 1;
-    disk.append(mutation, force || reseals || spec.durability() == Durability.SYNCED, whenDone);
+    boolean synced = mutation.forced() || spec.durability() == Durability.SYNCED;
+    disk.append(mutation, force || reseals || synced, whenDone);
     if (mutation.seals()) {
       checksumSerial = mutation.serial();
       checksumId = disk.checksum(mutation.serial(), mutation.chunkLength());

@@ -9,7 +9,11 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.MemberProgress;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.LeaseGrant;
@@ -201,7 +205,14 @@ public final class ReplicaCore {
   private void frame(long ticket, Frame frame, long until) {
     checkState(primary == null || secondary == null, "both primary and secondary: %s", replica);
     SealPoint seal = replica.log.committedSeal();
-    if (primary != null && primary.leads() && frame.version() == primary.version()) {
+    if (hasLost(frame.follows())) {
+      LeaseFsException loss = lostWrites(replica.handle());
+      replica.emit(
+          new ReplicaAction.Answer(
+              ticket,
+              new FrameAnswer.Refused(
+                  loss.code(), String.valueOf(loss.getMessage()), loss.reason())));
+    } else if (primary != null && primary.leads() && frame.version() == primary.version()) {
       primary.frame(ticket, frame);
     } else if (seal != null
         && seal.checksum().isPresent()
@@ -872,6 +883,21 @@ public final class ReplicaCore {
    */
   public ReplicaImage.Snapshot snapshot() {
     return replica.log.snapshot();
+  }
+
+  /** Whether the chunk has been recovered without this acknowledged write. */
+  public boolean hasLost(ChunkPosition write) {
+    return replica.log.hasLost(write);
+  }
+
+  /** The failure for a writer whose write the chunk {@linkplain #hasLost has lost}. */
+  public static LeaseFsException lostWrites(ChunkHandle chunk) {
+    return new LeaseFsException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        ErrorReason.WRITES_LOST,
+        "a power failure has taken earlier writes from chunk "
+            + chunk
+            + " before they were synced");
   }
 
   /** The serial of this version's start, if it is in the history. */

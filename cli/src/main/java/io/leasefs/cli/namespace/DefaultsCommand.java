@@ -18,7 +18,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -150,7 +149,9 @@ final class DefaultsCommand extends CommandGroup {
     @Option(
         names = "--durability",
         paramLabel = "KIND",
-        description = "'synced' to fsync every write, or 'replicated', which is the cluster's.")
+        description =
+            "When data is fsynced: 'on-close', which is the cluster's, 'synced' at every write, or"
+                + " 'replicated' in the background.")
     private @Nullable String durability;
 
     @Override
@@ -197,13 +198,7 @@ final class DefaultsCommand extends CommandGroup {
     }
 
     private static Durability parseDurability(String text) {
-      return switch (text) {
-        case "synced" -> Durability.SYNCED;
-        case "replicated", CLUSTER -> Durability.REPLICATED;
-        default ->
-            throw invalid(
-                "--durability: unknown kind '" + text + "'", "write synced or replicated");
-      };
+      return text.equals(CLUSTER) ? FileDefaults.NONE.durability() : Durability.parse(text);
     }
   }
 
@@ -240,7 +235,10 @@ final class DefaultsCommand extends CommandGroup {
     return directory
         .fileDefaults()
         .orElse(
-            new FileDefaults(cluster.replication(), cluster.chunkBytes(), Durability.REPLICATED));
+            new FileDefaults(
+                cluster.replication(),
+                cluster.chunkBytes(),
+                Durability.ON_CLOSE.at(cluster.featureLevel())));
   }
 
   private static Map<String, Object> json(FileStatus directory, MasterApi.Greeting cluster) {
@@ -252,8 +250,8 @@ final class DefaultsCommand extends CommandGroup {
         "chunkBytesFrom", source(own.chunkBytes() != 0),
         "replication", all.replication(),
         "replicationFrom", source(own.replication() != 0),
-        "durability", all.durability().name().toLowerCase(Locale.ROOT),
-        "durabilityFrom", source(own.durability() != Durability.REPLICATED));
+        "durability", all.durability().text(),
+        "durabilityFrom", source(own.durability() != FileDefaults.NONE.durability()));
   }
 
   private static String source(boolean own) {

@@ -3,7 +3,6 @@ package io.leasefs.cli.output;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /** Formats a file's status. */
@@ -34,7 +33,7 @@ public final class FileRows {
         "lengthIncomplete", status.folder() ? null : status.lengthIncomplete(),
         "replication", status.folder() ? null : status.replication(),
         "chunkBytes", status.folder() ? null : status.chunkBytes(),
-        "durability", status.folder() ? null : status.durability().name().toLowerCase(Locale.ROOT),
+        "durability", status.folder() ? null : status.durability().text(),
         "mode", String.format("%04o", status.mode()),
         "owner", FileStatus.displayName(status.owner()),
         "group", FileStatus.displayName(status.group()),

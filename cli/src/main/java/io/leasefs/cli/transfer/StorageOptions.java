@@ -21,13 +21,15 @@ final class StorageOptions {
       description = "Chunk size, 1MiB to 1GiB. Default: the directory's or the cluster's.")
   private String chunkSize = "0";
 
-  @Option(names = "--sync", description = "Wait until every replica has fsynced the data.")
+  @Option(
+      names = "--sync",
+      description = "Give new files the durability 'synced', which fsyncs every write.")
   private boolean sync;
 
   /** Turns the options of a source into those of its copy: only the mode is kept. */
   UnaryOperator<CreateOptions> settings(boolean parents) {
     long chunkBytes = Quantities.parseSize(chunkSize);
-    Durability durability = sync ? Durability.SYNCED : Durability.REPLICATED;
+    Durability durability = sync ? Durability.SYNCED : Durability.ON_CLOSE;
     return source ->
         new CreateOptions(parents, replication, chunkBytes, durability, source.creationMode());
   }

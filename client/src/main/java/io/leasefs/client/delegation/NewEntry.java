@@ -27,7 +27,7 @@ public record NewEntry(
   public static NewEntry of(PathChange creation) {
     int mode = creation instanceof PathChange.Mkdir mkdir ? mkdir.mode() : 0;
     return new NewEntry(
-        Optional.of(creation), mode, Optional.empty(), Xattrs.NONE, false, Durability.REPLICATED);
+        Optional.of(creation), mode, Optional.empty(), Xattrs.NONE, false, Durability.ON_CLOSE);
   }
 
   public static NewEntry openFile(int mode, Durability durability) {
@@ -36,7 +36,7 @@ public record NewEntry(
 
   public static NewEntry emptyFile(int mode, Xattrs xattrs) {
     return new NewEntry(
-        Optional.empty(), mode, Optional.empty(), xattrs, false, Durability.REPLICATED);
+        Optional.empty(), mode, Optional.empty(), xattrs, false, Durability.ON_CLOSE);
   }
 
   public NewEntry with(Optional<PathChange.SetOwner> owner) {

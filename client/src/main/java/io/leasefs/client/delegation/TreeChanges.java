@@ -2,6 +2,7 @@ package io.leasefs.client.delegation;
 
 import com.google.common.base.Utf8;
 import io.leasefs.client.write.small.Draft;
+import io.leasefs.common.api.Choices;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
@@ -117,11 +118,13 @@ final class TreeChanges {
         link.isPresent() ? LINK_PERMISSIONS : parent.acl.inherit(mode, directory);
     FileDefaults settings =
         file
-            ? parent
-                .fileDefaults()
+            ? Choices.of(0, 0, entry.durability())
+                .remaining(parent.fileDefaults())
                 .orElse(
                     new FileDefaults(
-                        defaults.replication(), defaults.chunkBytes(), entry.durability()))
+                        defaults.replication(),
+                        defaults.chunkBytes(),
+                        entry.durability().at(defaults.featureLevel())))
             : directory ? parent.fileDefaults() : LINK_SETTINGS;
     return new FileStatus(
         checkedPath(parent, name),

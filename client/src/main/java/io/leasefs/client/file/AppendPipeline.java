@@ -29,18 +29,26 @@ final class AppendPipeline {
   private final FileContext context;
   private final AsyncAppender appender;
   private final FileSync fileSync;
+  private final Consumer<Throwable> lost;
   private final long startNanos;
   private final ArrayDeque<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
   private volatile Optional<AppendResult> newest = Optional.empty();
   private volatile Optional<SealedChunk> seal = Optional.empty();
   private volatile boolean failed;
   private boolean sent;
+
+  /** Whether a close must still have bytes fsynced, or report that it cannot. */
+  private volatile boolean unfinished;
+
   private long end;
 
   /**
    * @param length the file's length, which matters only if the opening is exclusive
+   * @param lost is told if acknowledged bytes are not on disk when a close needs them there
    */
-  AppendPipeline(FileContext context, AsyncAppender appender, long length) {
+  AppendPipeline(
+      FileContext context, AsyncAppender appender, long length, Consumer<Throwable> lost) {
+    this.lost = lost;
     this.context = context;
     this.appender = appender;
     this.fileSync = context.fileSync(appender);
@@ -78,12 +86,19 @@ final class AppendPipeline {
   private void transmit(Extent extent, boolean endsChunk) {
     ByteBuffer payload = extent.bytes();
     end += extent.length();
+    unfinished = !endsChunk && appender.syncsOnClose();
     track(
         extent.isAppend()
             ? appender.appendNext(payload, Checksums.of(payload, Frame.PIECE), endsChunk)
             : appender.appendCut(payload, endsChunk),
         written -> extent.finish(written.sentOnce()),
-        failure -> extent.fail(failure, false));
+        failure -> {
+          // A buffered extent's failure is a loss, which every close reports.
+          if (!extent.writers.isEmpty()) {
+            unfinished = false;
+          }
+          extent.fail(failure, false);
+        });
   }
 
   private void track(
@@ -118,9 +133,27 @@ final class AppendPipeline {
     return fileSync.sync(newest);
   }
 
+  /** Like {@link #settle}, and has the extents fsynced if a close needs that. Never fails. */
+  CompletableFuture<Void> finish() {
+    boolean needed = unfinished;
+    unfinished = false;
+    if (needed && !failed) {
+      track(appender.finish(), written -> {}, lost);
+    } else if (needed && newest.isPresent()) {
+      // The stream has ended with a write whose caller got the failure.
+      return settle()
+          .thenCompose(settled -> sync())
+          .exceptionally(failure -> {
+            lost.accept(failure);
+            return null;
+          });
+    }
+    return settle();
+  }
+
   /**
-   * Sends a last, claimed extent and closes the opening. Only the extents report failures, because
-   * acknowledged bytes stay in the file even if the master never receives the close.
+   * Sends a last, claimed extent and closes the opening. Never fails, because acknowledged bytes
+   * stay in the file even if the master never receives the close.
    */
   CompletableFuture<Void> close(@Nullable Extent last, Optional<Long> writtenMillis) {
     boolean small =
@@ -159,9 +192,10 @@ final class AppendPipeline {
     if (last != null) {
       transmit(last, seals);
     } else if (seals && sent && !failed) {
-      track(appender.seal(), written -> {}, failure -> {});
+      track(appender.seal(), written -> {}, unfinished ? lost : failure -> {});
+      unfinished = false;
     }
-    return settle()
+    return finish()
         .thenCompose(
             settled -> closeOpening(seals && !failed ? seal : Optional.empty(), writtenMillis, 1));
   }

@@ -122,7 +122,8 @@ public final class Descriptor {
 
   /**
    * Waits for all earlier writes to the file, like {@code close} on one of the descriptor's
-   * duplicates. If it has written, the file's length and time are then final. It stays usable.
+   * duplicates. If it has written, the file's length and time are then final, and its bytes are on
+   * disk unless the file is only replicated. It stays usable.
    */
   public CompletableFuture<Void> close() {
     long count;
@@ -161,6 +162,7 @@ public final class Descriptor {
     }
     reportLossOnce();
     writes++;
+    file.written(this);
   }
 
   /** Called under the file's lock. */
@@ -191,6 +193,9 @@ public final class Descriptor {
   private void closed(long count) {
     synchronized (file) {
       writesAtClose = Math.max(writesAtClose, count);
+      if (writesAtClose == writes) {
+        file.closed(this);
+      }
       if (loss != null) {
         file.reported(loss);
         throw loss;

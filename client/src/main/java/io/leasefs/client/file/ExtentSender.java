@@ -48,6 +48,9 @@ final class ExtentSender {
 
     /** Has {@link ExtentSender#settle} called after the calls that are waiting. Any thread. */
     void requestSettle();
+
+    /** Acknowledged bytes could not be fsynced for a close. Any thread. */
+    void lost(Throwable failure);
   }
 
   private final FileContext context;
@@ -95,7 +98,7 @@ final class ExtentSender {
 
   /** Continues with the exclusive opening that has created the file. */
   void adopt(AsyncAppender creator) {
-    stream.set(new AppendPipeline(context, creator, 0));
+    stream.set(new AppendPipeline(context, creator, 0, users::lost));
   }
 
   boolean isOpen() {
@@ -211,7 +214,10 @@ final class ExtentSender {
                 .handle((length, failure) -> {
                   stream.set(
                       new AppendPipeline(
-                          context, exclusive, failure == null ? length : Long.MAX_VALUE));
+                          context,
+                          exclusive,
+                          failure == null ? length : Long.MAX_VALUE,
+                          users::lost));
                   return null;
                 }));
   }
@@ -327,6 +333,27 @@ final class ExtentSender {
         .thenRun(() -> othersUnsynced = false);
   }
 
+  /**
+   * Has the writers' bytes fsynced if the file's durability asks for that at a close. Never fails.
+   */
+  CompletableFuture<Void> finish() {
+    return finishOverwrites()
+        .thenCompose(finished -> {
+          AppendPipeline pipeline = pipeline();
+          return pipeline == null ? Steps.done() : pipeline.finish();
+        });
+  }
+
+  private CompletableFuture<Void> finishOverwrites() {
+    return overwrites
+        .settle()
+        .thenCompose(settled -> editor == null ? Steps.done() : editor.finish())
+        .exceptionally(failure -> {
+          users.lost(failure);
+          return null;
+        });
+  }
+
   /** Sends the extent, if any, and lets other clients write. Never fails. */
   CompletableFuture<Void> share(@Nullable Extent last) {
     boolean streamed = isStreaming();
@@ -342,8 +369,8 @@ final class ExtentSender {
   CompletableFuture<Void> close(@Nullable Extent last) {
     return resumeStream(last)
         .thenCompose(resumed -> endStream(last))
-        .thenCompose(ended -> overwrites.settle())
-        .thenCompose(settled -> closeAppender())
+        .thenCompose(ended -> finishOverwrites())
+        .thenCompose(finished -> closeAppender())
         .thenCompose(closed -> {
           AsyncEditor closing = editor;
           Optional<Long> time = takeWrittenMillis();
@@ -452,6 +479,6 @@ final class ExtentSender {
     }
     return closeAppender()
         .thenCompose(closed -> opener.appender(checked))
-        .thenApply(opened -> appender = new AppendPipeline(context, opened, 0));
+        .thenApply(opened -> appender = new AppendPipeline(context, opened, 0, users::lost));
   }
 }

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * every earlier write of any descriptor. A step continues if its caller stops waiting. The lock
  * guards the buffer and the descriptors' state, and is never held while a step runs.
  *
- * <p>Only the failure of an extent is a loss. The buffered extents behind it are dropped, so that
- * the file holds a prefix of a sequential writer's bytes.
+ * <p>A loss is the failure of an extent, or of the fsync that a close needs. The buffered extents
+ * behind a failed one are dropped, so that the file holds a prefix of a sequential writer's bytes.
  *
  * <p>A small file that was created under a delegation is in the memory of {@link DelegatedFiles},
  * and needs neither buffer nor writers.
@@ -88,6 +88,9 @@ public final class OpenFile {
 
   /** The descriptors that have written to a delegation's memory. */
   private final Set<Descriptor> memoryWriters = new LinkedHashSet<>();
+
+  /** The descriptors that have written since their last close. */
+  private final Set<Descriptor> unclosedWriters = new LinkedHashSet<>();
 
   /** Incomplete while a delegation keeps the writers open after a close. */
   private CompletableFuture<Void> keptWriters = Steps.done();
@@ -151,6 +154,11 @@ public final class OpenFile {
               @Override
               public void requestSettle() {
                 Futures.ignore(flush());
+              }
+
+              @Override
+              public void lost(Throwable failure) {
+                lostUnsynced(Futures.failureOf(failure));
               }
             });
   }
@@ -237,7 +245,26 @@ public final class OpenFile {
         keptWriters = new CompletableFuture<>();
       }
     }
-    return keeps ? share() : CompletableFuture.allOf(delegated.commit(id), finishWrites());
+    return CompletableFuture.allOf(
+        keeps ? share() : CompletableFuture.allOf(delegated.commit(id), finishWrites()),
+        after(writers::finish));
+  }
+
+  /** Makes all earlier writes as durable as a close would, and fails if that loses bytes. */
+  public CompletableFuture<Void> finish() {
+    long before = losses();
+    return CompletableFuture.allOf(delegated.commit(id), after(writers::finish))
+        .thenRun(() -> throwLossAfter(before));
+  }
+
+  /** Called under this file's lock. */
+  void written(Descriptor writer) {
+    unclosedWriters.add(writer);
+  }
+
+  /** Called under this file's lock. */
+  void closed(Descriptor writer) {
+    unclosedWriters.remove(writer);
   }
 
   /** Completes when no delegation keeps the writers open. */
@@ -257,13 +284,23 @@ public final class OpenFile {
 
   synchronized void forget(Descriptor released) {
     memoryWriters.remove(released);
+    unclosedWriters.remove(released);
   }
 
   void lostInMemory(LeaseFsException failure) {
+    lose(memoryWriters, failure);
+  }
+
+  private void lostUnsynced(LeaseFsException failure) {
+    delegated.changedByWriters(id);
+    lose(unclosedWriters, failure);
+  }
+
+  private void lose(Set<Descriptor> descriptors, LeaseFsException failure) {
     synchronized (this) {
       losses++;
       lastLoss = failure;
-      memoryWriters.forEach(writer -> writer.lost(failure));
+      descriptors.forEach(writer -> writer.lost(failure));
     }
     changed();
     listener.lost(id, failure);

@@ -104,7 +104,10 @@ final class Settings {
     CreateOptions options = CreateOptions.DEFAULT;
     options =
         apply(options, "replication", (base, text) -> base.withReplication(replication(text)));
-    return apply(options, "durability", (base, text) -> base.withDurability(durability(text)));
+    return apply(
+        options,
+        "durability",
+        (base, text) -> base.withDurability(Durability.parse(text.toLowerCase(Locale.ROOT))));
   }
 
   /** Whether deleted and replaced files go to the trash. */
@@ -193,14 +196,6 @@ final class Settings {
       throw new IllegalArgumentException("use a number of replicas, such as 3");
     }
     return Integer.parseInt(text);
-  }
-
-  private static Durability durability(String text) {
-    return switch (text.toLowerCase(Locale.ROOT)) {
-      case "replicated" -> Durability.REPLICATED;
-      case "synced" -> Durability.SYNCED;
-      default -> throw new IllegalArgumentException("use replicated or synced");
-    };
   }
 
   private static boolean trueOrFalse(String text) {

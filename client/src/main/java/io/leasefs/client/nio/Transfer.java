@@ -261,7 +261,7 @@ final class Transfer {
         && from.openWriters() == 0
         && from.replication()
             == (wanted.replication() == 0 ? cluster.replication() : wanted.replication())
-        && from.durability() == wanted.durability()
+        && from.durability() == wanted.durability().at(cluster.featureLevel())
         && (directory.chunkBytes() == 0 || from.chunkBytes() == wanted.chunkBytes())
         && from.details().xattrs().names().stream()
             .allMatch(name -> withAttributes && name.startsWith(UserView.PREFIX))

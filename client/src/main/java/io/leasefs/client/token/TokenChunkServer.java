@@ -12,6 +12,7 @@ import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
@@ -37,7 +38,13 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return call(new Request(Access.STATUS, chunk), api -> api.sync(chunk, version, seal));
+    return sync(chunk, version, seal, ChunkPosition.NONE);
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
+    return call(new Request(Access.STATUS, chunk), api -> api.sync(chunk, version, seal, follows));
   }
 
   @Override

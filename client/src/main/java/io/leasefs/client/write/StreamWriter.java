@@ -545,6 +545,9 @@ public final class StreamWriter implements AutoCloseable {
     } else if (failure == null && sealsAtClose && written > 0) {
       underWay.add(new UnderWay(appender.seal(), 0, false));
     }
+    if (failure == null && !sealsAtClose && written > 0 && appender.syncsOnClose()) {
+      underWay.add(new UnderWay(appender.finish(), 0, false));
+    }
     releaseBuffers();
     while (!underWay.isEmpty()) {
       settleFirst();

@@ -199,6 +199,7 @@ public final class WriterFactory {
     AsyncEditor editor = openEditor(path, token);
     try {
       Waits.change(Growth.extend(context, editor, FilePath.parse(path), token, length));
+      Waits.change(editor.finish());
     } finally {
       // If the close fails, the editor's session expires and closes the file.
       Waits.change(editor.close().exceptionally(failure -> null));

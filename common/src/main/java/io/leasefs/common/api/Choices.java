@@ -13,7 +13,7 @@ public record Choices(boolean replication, boolean chunkBytes, boolean durabilit
 
   /** Takes every value for a choice, except those that stand for the cluster's defaults. */
   public static Choices of(int replication, long chunkBytes, Durability durability) {
-    return new Choices(replication != 0, chunkBytes != 0, durability != Durability.REPLICATED);
+    return new Choices(replication != 0, chunkBytes != 0, durability != Durability.ON_CLOSE);
   }
 
   /** Leaves out the defaults that these choices override. */
@@ -21,6 +21,6 @@ public record Choices(boolean replication, boolean chunkBytes, boolean durabilit
     return new FileDefaults(
         replication ? 0 : defaults.replication(),
         chunkBytes ? 0 : defaults.chunkBytes(),
-        durability ? Durability.REPLICATED : defaults.durability());
+        durability ? Durability.ON_CLOSE : defaults.durability());
   }
 }

@@ -4,6 +4,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
@@ -187,6 +188,15 @@ public interface ChunkApi {
   default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return CompletableFuture.failedFuture(
         new LeaseFsException(ErrorCode.INTERNAL, "this chunkserver does not support sync"));
+  }
+
+  /**
+   * Like the other sync, but fails with the reason WRITES_LOST if the chunk has lost this write.
+   */
+  @Internal
+  default CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
+    return sync(chunk, version, seal);
   }
 
   /** Like {@link #sync}, for a chunkserver. It acknowledges no write, so it needs no site lease. */

@@ -2,6 +2,8 @@ package io.leasefs.common.api;
 
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.SessionId;
@@ -28,6 +30,10 @@ import java.util.Optional;
  * @param checksums CRC32C of each 64 KiB piece, counted from the payload's start
  * @param payload 0 to 1 MiB; shared, so readers must duplicate the buffer
  * @param birth a copy of the primary's lease grant, on the first frame of a new chunk
+ * @param durability what the frame needs beyond the chunk's own durability. SYNCED has the chunk
+ *     fsynced before the answer. It and ON_CLOSE also have the chunk's seal fsynced.
+ * @param follows an acknowledged write of this client that may not be on disk. The frame is refused
+ *     if the chunk has lost that write.
  */
 public record Frame(
     FileId file,
@@ -43,7 +49,44 @@ public record Frame(
     boolean seals,
     Checksums checksums,
     ByteBuffer payload,
-    Optional<LeaseGrant> birth) {
+    Optional<LeaseGrant> birth,
+    Durability durability,
+    ChunkPosition follows) {
+  /** A frame that needs no fsync, and depends on no earlier write. */
+  public Frame(
+      FileId file,
+      ChunkHandle chunk,
+      long version,
+      long token,
+      SessionId session,
+      long sequence,
+      long floor,
+      long after,
+      MutationKind kind,
+      long offset,
+      boolean seals,
+      Checksums checksums,
+      ByteBuffer payload,
+      Optional<LeaseGrant> birth) {
+    this(
+        file,
+        chunk,
+        version,
+        token,
+        session,
+        sequence,
+        floor,
+        after,
+        kind,
+        offset,
+        seals,
+        checksums,
+        payload,
+        birth,
+        Durability.REPLICATED,
+        ChunkPosition.NONE);
+  }
+
   /** The maximum payload of a frame, and therefore the maximum size of a record. */
   public static final int MAX_PAYLOAD = 1 << 20;
 
@@ -61,7 +104,21 @@ public record Frame(
   /** Returns this frame with the same bytes in another buffer. */
   public Frame withPayload(ByteBuffer copy) {
     return new Frame(
-        file, chunk, version, token, session, sequence, floor, after, kind, offset, seals,
-        checksums, copy, birth);
+        file,
+        chunk,
+        version,
+        token,
+        session,
+        sequence,
+        floor,
+        after,
+        kind,
+        offset,
+        seals,
+        checksums,
+        copy,
+        birth,
+        durability,
+        follows);
   }
 }

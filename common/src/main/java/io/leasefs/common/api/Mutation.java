@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
  * @param payload the data, or empty once it is on disk and has been released; readers must
  *     duplicate the buffer
  * @param payloadBytes the original length of the payload
+ * @param forced whether the members fsync the chunk before they acknowledge it; not journaled
  */
 public record Mutation(
     long version,
@@ -38,7 +39,40 @@ public record Mutation(
     long detail,
     Checksums checksums,
     ByteBuffer payload,
-    int payloadBytes) {
+    int payloadBytes,
+    boolean forced) {
+  /** Creates a mutation that needs no fsync. */
+  public Mutation(
+      long version,
+      long serial,
+      MutationKind kind,
+      long offset,
+      FileId file,
+      SessionId session,
+      long sequence,
+      long floor,
+      long chunkLength,
+      long detail,
+      Checksums checksums,
+      ByteBuffer payload,
+      int payloadBytes) {
+    this(
+        version,
+        serial,
+        kind,
+        offset,
+        file,
+        session,
+        sequence,
+        floor,
+        chunkLength,
+        detail,
+        checksums,
+        payload,
+        payloadBytes,
+        /* forced= */ false);
+  }
+
   /** Creates a mutation that holds its whole payload. */
   public Mutation(
       long version,
@@ -120,6 +154,25 @@ public record Mutation(
         detail,
         checksums,
         replacement,
-        payloadBytes);
+        payloadBytes,
+        forced);
+  }
+
+  public Mutation asForced() {
+    return new Mutation(
+        version,
+        serial,
+        kind,
+        offset,
+        file,
+        session,
+        sequence,
+        floor,
+        chunkLength,
+        detail,
+        checksums,
+        payload,
+        payloadBytes,
+        /* forced= */ true);
   }
 }

@@ -30,6 +30,11 @@ public enum ErrorReason {
 
   /** An administrator has evicted this client. It is carried only by name. */
   CLIENT_EVICTED,
+  /**
+   * A power failure has taken acknowledged writes that were not synced. The code is
+   * OUTCOME_UNKNOWN.
+   */
+  WRITES_LOST,
 
   /** Too few masters are up to elect a leader. */
   NO_QUORUM(ErrorCode.NOT_LEADER, "no quorum", String::startsWith),

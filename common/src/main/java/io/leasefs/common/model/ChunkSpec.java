@@ -6,7 +6,7 @@ package io.leasefs.common.model;
  * @param handle its identifier
  * @param file the file it belongs to; after a concat, a replica may still name a former one
  * @param capacityBytes its maximum length: the chunk size of its file, or less under a quota
- * @param durability what an acknowledgement guarantees
+ * @param durability what every acknowledgement guarantees; never {@code ON_CLOSE}
  * @param origin known only to the replicas, and empty in the log and in layouts
  */
 public record ChunkSpec(
@@ -22,6 +22,7 @@ public record ChunkSpec(
   public static final long MAX_CAPACITY = 1L << 30;
 
   public ChunkSpec {
+    durability = durability.ofChunks();
     if (capacityBytes < 1 || capacityBytes > MAX_CAPACITY) {
       throw new IllegalArgumentException("1 <= capacity <= 1 GiB: " + capacityBytes);
     }

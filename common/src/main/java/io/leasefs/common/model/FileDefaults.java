@@ -8,11 +8,11 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
  *
  * @param replication 1 to 16, or 0 for the cluster's default
  * @param chunkBytes 1 MiB to 1 GiB, or 0 for the cluster's default
- * @param durability {@code REPLICATED} is the default of every cluster
+ * @param durability {@code ON_CLOSE} is the default of every cluster
  */
 public record FileDefaults(int replication, long chunkBytes, Durability durability) {
   /** Leaves every setting to the cluster. */
-  public static final FileDefaults NONE = new FileDefaults(0, 0, Durability.REPLICATED);
+  public static final FileDefaults NONE = new FileDefaults(0, 0, Durability.ON_CLOSE);
 
   private static final int MAX_REPLICATION = 16;
 
@@ -40,7 +40,7 @@ public record FileDefaults(int replication, long chunkBytes, Durability durabili
     return new FileDefaults(
         replication == 0 ? other.replication : replication,
         chunkBytes == 0 ? other.chunkBytes : chunkBytes,
-        durability == Durability.REPLICATED ? other.durability : durability);
+        durability == Durability.ON_CLOSE ? other.durability : durability);
   }
 
   /** Whether a file has every setting that these defaults name. */

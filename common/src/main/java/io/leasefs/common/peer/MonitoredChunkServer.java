@@ -10,6 +10,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.StreamEnd;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
@@ -53,7 +54,13 @@ record MonitoredChunkServer(FailureDetector detector, ServerAddress address, Chu
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return unary(() -> server.sync(chunk, version, seal));
+    return sync(chunk, version, seal, ChunkPosition.NONE);
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
+    return unary(() -> server.sync(chunk, version, seal, follows));
   }
 
   @Override

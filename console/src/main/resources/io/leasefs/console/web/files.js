@@ -257,7 +257,7 @@ const fileBody = ({ status, chunks, next }) => [
     "actions",
     span(
       "",
-      `${count(status.chunkCount, "chunk")}, replication ${status.replication}, durability ${status.durability.toLowerCase()}`,
+      `${count(status.chunkCount, "chunk")}, replication ${status.replication}, durability ${status.durability.toLowerCase().replace("_", "-")}`,
     ),
     state.session?.admin && h("a", { href: link({ leases: status.path }) }, "Show leases"),
     pager(next),

@@ -44,7 +44,7 @@ public record VolumeParameters(int mode, long maxFiles, FileDefaults fileDefault
         new FileDefaults(
                 replication(parameters.get("replication")),
                 chunkBytes(parameters.get("chunkSize")),
-                durability(parameters.getOrDefault("durability", "replicated")))
+                Durability.parse(parameters.getOrDefault("durability", Durability.ON_CLOSE.text())))
             .checked(),
         name == null ? "" : namespace + "/" + name);
   }
@@ -70,14 +70,5 @@ public record VolumeParameters(int mode, long maxFiles, FileDefaults fileDefault
       throw invalid("chunkSize '" + text + "' is out of range", "use 1MiB to 1GiB");
     }
     return bytes;
-  }
-
-  private static Durability durability(String text) {
-    return switch (text) {
-      case "replicated" -> Durability.REPLICATED;
-      case "synced" -> Durability.SYNCED;
-      default ->
-          throw invalid("durability '" + text + "' is not valid", "use replicated or synced");
-    };
   }
 }

@@ -189,7 +189,7 @@ final class DirectoryEntries {
   }
 
   private NewEntry newFile(Operations.Caller caller, FileStatus parent, int mode) {
-    return owners.owned(NewEntry.openFile(mode, Durability.REPLICATED), parent, caller);
+    return owners.owned(NewEntry.openFile(mode, Durability.ON_CLOSE), parent, caller);
   }
 
   private Operations.Created opened(
@@ -276,6 +276,7 @@ final class DirectoryEntries {
     FileStatus source = parentOf(from, name);
     FileStatus target = parentOf(to, newName);
     moveOnto(
+        () -> find(from, name),
         to,
         newName,
         replace,
@@ -294,6 +295,7 @@ final class DirectoryEntries {
     FileStatus target = parentOf(to, newName);
     var owner = owners.assignment(lookups.status(from), caller);
     moveOnto(
+        () -> find(from, name),
         to,
         newName,
         replace,
@@ -304,11 +306,15 @@ final class DirectoryEntries {
 
   /** The rename is given the entry that it replaces. */
   private void moveOnto(
+      Supplier<Optional<FileStatus>> source,
       Inode to,
       String newName,
       boolean replace,
       Function<Optional<FileStatus>, CompletableFuture<FileStatus>> rename) {
     Optional<FileStatus> replaced = replace ? find(to, newName) : Optional.empty();
+    if (replaced.isPresent() && openFiles.hasWriters()) {
+      source.get().ifPresent(this::syncBeforeReplacing);
+    }
     Runnable move = () -> move(to, () -> Waits.change(rename.apply(replaced)));
     replaced.ifPresentOrElse(old -> unlink(old, move), move);
   }
@@ -318,8 +324,17 @@ final class DirectoryEntries {
     FileStatus other = find(otherDirectory, otherName).orElseThrow(Errno.ENOENT::exception);
     FilePath path = FilePath.parse(directory.addressOf(name));
     FilePath otherPath = FilePath.parse(otherDirectory.addressOf(otherName));
+    syncBeforeReplacing(one);
+    syncBeforeReplacing(other);
     move(directory, () -> Waits.change(namespace.exchange(one.id(), path, other.id(), otherPath)));
     move(otherDirectory, () -> one.withPath(other.path()));
+  }
+
+  /** As on ext4, a file that is still open takes another's name only once its data is on disk. */
+  private void syncBeforeReplacing(FileStatus file) {
+    if (openFiles.mayBeWritten(file.id())) {
+      InternalAccess.syncAsAtClose(fs, file);
+    }
   }
 
   private void move(Inode directory, Supplier<FileStatus> rename) {

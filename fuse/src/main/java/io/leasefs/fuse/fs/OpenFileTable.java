@@ -150,6 +150,11 @@ final class OpenFileTable implements AutoCloseable {
     return file != null && file.openedForWriting;
   }
 
+  /** Whether {@link #mayBeWritten} holds for any file. */
+  synchronized boolean hasWriters() {
+    return files.values().stream().anyMatch(file -> file.openedForWriting);
+  }
+
   void release(OpenHandle handle) {
     handles.remove(handle.number);
     handle.close();

@@ -3,6 +3,7 @@ package io.leasefs.master.log;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
@@ -47,6 +48,7 @@ final class FileOperationCodec {
         .setReplication(o.replication())
         .setChunkBytes(o.chunkBytes())
         .setDurability(ProtoCodec.toProto(o.durability()))
+        .setSyncOnClose(o.durability() == Durability.ON_CLOSE)
         .setMode(o.mode())
         .addAllFirstChunk(each(o.firstChunk(), SharedFieldsCodec::toProto))
         .setWallMillis(o.wallMillis())
@@ -61,7 +63,7 @@ final class FileOperationCodec {
         from.getParents(),
         from.getReplication(),
         from.getChunkBytes(),
-        ProtoCodec.toModel(from.getDurability()),
+        ProtoCodec.toModel(from.getDurability(), from.getSyncOnClose()),
         from.getMode(),
         FileDefaultsCodec.toModel(from.hasChoices(), from.getChoices()),
         each(from.getFirstChunkList(), SharedFieldsCodec::toModel),

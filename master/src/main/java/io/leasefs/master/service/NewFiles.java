@@ -40,13 +40,16 @@ record NewFiles(int defaultReplication, long defaultChunkBytes, FeatureLevel lev
 
   private Choices guess(Create create, boolean mayBeFilledIn) {
     if (create.replication() == 0 || create.chunkBytes() == 0) {
-      return Choices.of(create.replication(), create.chunkBytes(), create.durability());
+      return new Choices(
+          create.replication() != 0,
+          create.chunkBytes() != 0,
+          create.durability() == Durability.SYNCED);
     }
     return mayBeFilledIn
         ? new Choices(
             create.replication() != defaultReplication,
             create.chunkBytes() != defaultChunkBytes,
-            create.durability() != Durability.REPLICATED)
+            create.durability() == Durability.SYNCED)
         : Choices.ALL;
   }
 }

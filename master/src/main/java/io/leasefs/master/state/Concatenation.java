@@ -100,7 +100,7 @@ public final class Concatenation {
       if (namespace.links().hasSeveralKeptNames(source)) {
         throw invalid(path + ": has hard links, which would lose their content");
       }
-      if (source.durability() != target.durability()) {
+      if (source.durability().ofChunks() != target.durability().ofChunks()) {
         throw invalid(path + ": its durability differs from that of " + operation.target());
       }
       if (source.chunkBytes() > target.chunkBytes()) {

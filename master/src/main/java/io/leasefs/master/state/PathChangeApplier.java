@@ -254,7 +254,13 @@ final class PathChangeApplier {
   Inode setFileDefaults(FilePath path, FileDefaults defaults, ChangeContext in) {
     namespace.featureLevel().require(Feature.FILE_DEFAULTS);
     Inode.Directory directory = namespace.requireDirectory(path);
-    namespace.setFileDefaults(directory, defaults.checked());
+    // Below that level, all files that are not synced are replicated, and a directory cannot say
+    // so.
+    boolean storable =
+        namespace.has(Feature.SYNC_ON_CLOSE) || defaults.durability() == Durability.SYNCED;
+    FileDefaults stored =
+        storable ? defaults : defaults.withDurability(FileDefaults.NONE.durability());
+    namespace.setFileDefaults(directory, stored.checked());
     directory.changedMillis = in.wallMillis();
     return directory;
   }

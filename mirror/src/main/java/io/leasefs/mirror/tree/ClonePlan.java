@@ -54,7 +54,7 @@ record ClonePlan(List<Segment> segments, RangeMap<Long, Place> places) {
   static List<Offer> offers(ChunkMap wanted, ChunkMap donor) {
     FileStatus status = donor.status();
     if (status.chunkBytes() > wanted.status().chunkBytes()
-        || status.durability() != wanted.status().durability()) {
+        || status.durability().ofChunks() != wanted.status().durability().ofChunks()) {
       return List.of();
     }
     return wanted.positionsOf(donor).stream()

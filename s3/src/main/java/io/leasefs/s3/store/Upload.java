@@ -66,9 +66,7 @@ public record Upload(
   static Optional<Durability> durabilityOfParts(FileStatus directory) {
     return S3Attributes.upload(directory)
         .map(fields ->
-            fields.get("durability").equals(Durability.SYNCED.name())
-                ? Durability.SYNCED
-                : Durability.REPLICATED);
+            Enums.getIfPresent(Durability.class, fields.get("durability")).or(Durability.ON_CLOSE));
   }
 
   ObjectAcl acl() {

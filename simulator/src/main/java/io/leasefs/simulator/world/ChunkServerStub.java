@@ -12,6 +12,7 @@ import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
@@ -495,6 +496,12 @@ final class ChunkServerStub implements ChunkApi {
 
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return sync(chunk, version, seal, ChunkPosition.NONE);
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     return network
         .monitoredCall(
             from,
@@ -504,7 +511,7 @@ final class ChunkServerStub implements ChunkApi {
             CALL_NANOS,
             (ChunkApi chunks) ->
                 chunks
-                    .sync(chunk, version, seal)
+                    .sync(chunk, version, seal, follows)
                     .thenRun(() -> succeeds(observer -> observer.synced(chunk)))
                     .thenApply(_ -> true))
         .thenAccept(_ -> {});

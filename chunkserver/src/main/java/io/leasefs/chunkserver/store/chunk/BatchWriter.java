@@ -96,14 +96,13 @@ final class BatchWriter {
               append.mutation().seals()
                   && (append.force() || mayHaveSyncedBytes(append.mutation()));
           begin(append.id(), append.force() || durableSeal);
-          group.needsData |= durableSeal;
+          group.needsData |= append.force() || durableSeal;
           group.streams |= append.mutation().payloadBytes() > ChunkFile.SMALL_PAYLOAD;
           overwrites.expectMore(append.mutation().payloadBytes() > 0 && !append.mutation().seals());
           if (append.mutation().kind() == MutationKind.VERSION_START) {
             watermarks.promise(append.mutation().version());
           }
-          appender()
-              .add(append.mutation(), fsyncs.explicit.expectedAfter(append.mutation().serial()));
+          appender().add(append.mutation(), isSyncExpected(append.mutation()));
         }
         case StorePromise promise -> {
           begin(promise.id(), true);
@@ -195,6 +194,11 @@ final class BatchWriter {
         }
       }
     }
+  }
+
+  private boolean isSyncExpected(Mutation mutation) {
+    return (mutation.forced() && !mutation.seals())
+        || fsyncs.explicit.expectedAfter(mutation.serial());
   }
 
   /**

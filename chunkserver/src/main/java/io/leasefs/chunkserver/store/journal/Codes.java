@@ -73,7 +73,7 @@ final class Codes {
 
   static byte of(Durability durability) {
     return switch (durability) {
-      case REPLICATED -> 0;
+      case REPLICATED, ON_CLOSE -> 0;
       case SYNCED -> 1;
     };
   }

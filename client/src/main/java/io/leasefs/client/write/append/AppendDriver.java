@@ -131,6 +131,10 @@ final class AppendDriver implements ChunkWrites.Listener {
     return submit(writerToken, ticket -> core.seal(ticket, stream, now()));
   }
 
+  CompletableFuture<Written> sync(WriteStream stream, long writerToken) {
+    return submit(writerToken, ticket -> core.sync(ticket, stream, now()));
+  }
+
   CompletableFuture<Void> makeHole(HoleChange hole) {
     return router.change(
         path() + ": make a hole", (master, id) -> master.makeHole(id, file(), hole));

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SealedChunk;
 import java.nio.ByteBuffer;
@@ -102,6 +103,16 @@ public final class AsyncAppender {
    */
   public CompletableFuture<Written> seal() {
     return writes.seal(stream, token);
+  }
+
+  /** Whether the stream must end with {@link #seal} or {@link #finish}, to be on disk at close. */
+  public boolean syncsOnClose() {
+    return status.durability() == Durability.ON_CLOSE;
+  }
+
+  /** Has the stream's parts fsynced, and leaves the chunk open. Requires {@link #syncsOnClose}. */
+  public CompletableFuture<Written> finish() {
+    return writes.sync(stream, token);
   }
 
   /** Call it while no append is in flight. Fails as UNSUPPORTED if a master is too old. */

@@ -24,6 +24,7 @@ final class ChunkCursor<T> {
   private final WriteWindow<T> window;
   private final List<WriteAction<T>> actions;
   private final AppendShare share = new AppendShare();
+  final UnsyncedAppends unsynced = new UnsyncedAppends();
 
   @Nullable ChunkLayout chunk;
   Optional<ChunkSeal> seal = Optional.empty();

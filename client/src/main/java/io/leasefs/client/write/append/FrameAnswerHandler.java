@@ -4,6 +4,7 @@ import io.leasefs.client.write.frame.WritableChunks;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkLayout;
@@ -38,6 +39,7 @@ final class FrameAnswerHandler<T> {
     if (answer instanceof FrameAnswer.Applied applied) {
       applied(write, applied, now);
     } else if (answer instanceof FrameAnswer.NotApplied) {
+      cursor.unsynced.confirm();
       write.displace();
       if (cursor.seal.isEmpty()) {
         // The chunk was sealed or the session has ended. The layout shows which.
@@ -54,7 +56,11 @@ final class FrameAnswerHandler<T> {
         timers.deadline.queued(now);
         write.displace();
         cursor.sealed(full.seal(), full.version());
+        cursor.unsynced.confirm();
       }
+    } else if (answer instanceof FrameAnswer.Refused refused
+        && refused.reason() == ErrorReason.WRITES_LOST) {
+      writesLost(refused, now);
     } else if (answer instanceof FrameAnswer.Refused refused) {
       refused(write, refused, now);
     } else {
@@ -76,6 +82,7 @@ final class FrameAnswerHandler<T> {
     } else if (window.boundary == write.sequence) {
       window.boundary = 0;
     }
+    sender.acknowledged(write, applied);
     sender.complete(write, Optional.of(resultOf(write, applied)), applied.seal());
   }
 
@@ -145,6 +152,7 @@ final class FrameAnswerHandler<T> {
         // The chunk has forgotten this session and accepts no more of its writes. A write that was
         // sent before may be in the chunk; one that was sent only once is not.
         sender.sessionLost = true;
+        cursor.unsynced.confirm();
         if (write.sendings > 1) {
           window.fail(write, new LeaseFsException(refused.code(), refused.message()));
         } else {
@@ -152,6 +160,15 @@ final class FrameAnswerHandler<T> {
         }
       }
     }
+  }
+
+  /** Ends the streams that have a gap. Other writes continue without the lost ones. */
+  private void writesLost(FrameAnswer.Refused refused, long now) {
+    var loss = new LeaseFsException(refused.code(), refused.reason(), refused.message());
+    cursor.unsynced.streams().forEach(stream -> window.fail(stream, loss));
+    cursor.unsynced.clear();
+    window.resendOutstanding();
+    timers.pause(now);
   }
 
   /**

@@ -136,6 +136,7 @@ public final class OpenFiles {
     WriteCore<CompletableFuture<Written>> core =
         new WriteCore<>(
             open.status().id(),
+            open.status().durability(),
             open.session(),
             firstSequence,
             token,

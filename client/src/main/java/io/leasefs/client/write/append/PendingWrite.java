@@ -35,6 +35,9 @@ final class PendingWrite<T> {
   long cumulative;
   boolean sealsHere;
 
+  /** Whether this empty append exists only to have the current chunk fsynced. */
+  boolean onlySyncs;
+
   private State state = State.UNSENT;
 
   /** The server that was sent the latest frame. */
@@ -66,7 +69,12 @@ final class PendingWrite<T> {
 
   /** Whether this is a part of a stream that does not ask for a seal. */
   boolean isWithinStream() {
-    return stream != null && !endsChunk;
+    return stream != null && !endsChunk && !onlySyncs;
+  }
+
+  /** Whether a seal does this write's job, so that it does not move to the next chunk. */
+  boolean endsWithSeal() {
+    return kind == MutationKind.SEAL || onlySyncs;
   }
 
   /** Whether the current chunk still owes a definite answer. */

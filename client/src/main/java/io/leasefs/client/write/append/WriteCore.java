@@ -10,6 +10,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Location;
@@ -57,6 +58,7 @@ public final class WriteCore<T> {
    */
   WriteCore(
       FileId file,
+      Durability durability,
       SessionId session,
       long firstSequence,
       long token,
@@ -71,7 +73,7 @@ public final class WriteCore<T> {
     window = new WriteWindow<>(actions);
     cursor = new ChunkCursor<>(window, actions);
     timers = new WriteTimers<>(limits, window, now);
-    sender = new WriteSender<>(file, session, limits, window, cursor, timers, actions);
+    sender = new WriteSender<>(file, durability, session, limits, window, cursor, timers, actions);
     answers = new FrameAnswerHandler<>(window, cursor, timers, sender);
     window.nextSequence = firstSequence;
     sender.token = token;
@@ -103,6 +105,20 @@ public final class WriteCore<T> {
   public List<WriteAction<T>> seal(T tag, @Nullable WriteStream stream, long now) {
     return submit(
         new PendingWrite<>(tag, MutationKind.SEAL, EMPTY, Checksums.NONE, true, stream, now), now);
+  }
+
+  /**
+   * Has the current chunk fsynced after all earlier appends. In a file that is ON_CLOSE, all
+   * earlier chunks are on disk already, because they are sealed.
+   */
+  public List<WriteAction<T>> sync(T tag, WriteStream stream, long now) {
+    if (isIdle() && cursor.unsynced.isEmpty() && !stream.isBroken()) {
+      return List.of(new WriteAction.Completed<>(tag, Optional.empty(), Optional.empty(), true));
+    }
+    PendingWrite<T> write =
+        new PendingWrite<>(tag, MutationKind.APPEND, EMPTY, Checksums.NONE, false, stream, now);
+    write.onlySyncs = true;
+    return submit(write, now);
   }
 
   /**

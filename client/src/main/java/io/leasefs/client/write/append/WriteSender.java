@@ -3,12 +3,15 @@ package io.leasefs.client.write.append;
 import io.leasefs.client.retry.RecoveryHint;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.SealedChunk;
@@ -29,6 +32,7 @@ import java.util.Optional;
 final class WriteSender<T> {
 
   private final FileId file;
+  private final Durability durability;
   private final WriteLimits limits;
   private final WriteWindow<T> window;
   private final ChunkCursor<T> cursor;
@@ -49,6 +53,7 @@ final class WriteSender<T> {
 
   WriteSender(
       FileId file,
+      Durability durability,
       SessionId session,
       WriteLimits limits,
       WriteWindow<T> window,
@@ -56,6 +61,7 @@ final class WriteSender<T> {
       WriteTimers<T> timers,
       List<WriteAction<T>> actions) {
     this.file = file;
+    this.durability = durability;
     this.session = session;
     this.limits = limits;
     this.window = window;
@@ -78,6 +84,10 @@ final class WriteSender<T> {
       return;
     }
     if (cursor.seal.isPresent() || sessionLost) {
+      if (window.firstOutstanding() == null
+          && cursor.unsynced.awaitsConfirmationBy(cursor.chunk.handle())) {
+        offerFirstWrite(now);
+      }
       if (window.firstOutstanding() == null) {
         leave(now);
       } else {
@@ -90,6 +100,15 @@ final class WriteSender<T> {
     }
     sendAhead(now);
     cursor.askLayout();
+  }
+
+  /** The chunk will refuse the write, and its answer shows whether it has lost earlier ones. */
+  private void offerFirstWrite(long now) {
+    if (window.numbered.isEmpty()) {
+      window.numberNext();
+    }
+    Objects.requireNonNull(window.firstWaiting()).keepPlace();
+    timers.heardAt = now;
   }
 
   private void withoutChunk(long now) {
@@ -178,10 +197,13 @@ final class WriteSender<T> {
     }
   }
 
-  /** Completes leading seal requests when the chunk is already sealed or there is none. */
+  /**
+   * Completes leading requests for a seal or a sync when the chunk is already sealed or there is
+   * none.
+   */
   private void completeSeals(Optional<ChunkSeal> by, long now) {
     PendingWrite<T> first = window.firstWaiting();
-    while (first != null && first.kind == MutationKind.SEAL) {
+    while (first != null && first.endsWithSeal()) {
       if (!window.queue.remove(first)) {
         window.remove(first);
       }
@@ -193,11 +215,11 @@ final class WriteSender<T> {
 
   void complete(
       PendingWrite<T> write, Optional<AppendResult> result, Optional<ChunkSeal> sealedBy) {
-    boolean seals = write.kind == MutationKind.SEAL;
+
     actions.add(
         new WriteAction.Completed<>(
             write.tag,
-            seals ? Optional.empty() : result,
+            write.endsWithSeal() ? Optional.empty() : result,
             sealedBy.map(by -> new SealedChunk(cursor.layout().handle(), by)),
             write.sendings <= 1));
   }
@@ -277,7 +299,31 @@ final class WriteSender<T> {
         seals,
         write.checksums,
         write.payload,
-        grant);
+        grant,
+        neededBy(write),
+        cursor.unsynced.newestIn(in.handle()));
+  }
+
+  /** A record is finished once it is acknowledged, but a part of a stream is not. */
+  private Durability neededBy(PendingWrite<T> write) {
+    if (durability != Durability.ON_CLOSE) {
+      return Durability.REPLICATED;
+    }
+    return write.stream == null || write.onlySyncs ? Durability.SYNCED : Durability.ON_CLOSE;
+  }
+
+  /** Keeps track of the acknowledged writes that may not be on disk. */
+  void acknowledged(PendingWrite<T> write, FrameAnswer.Applied applied) {
+    ChunkHandle chunk = cursor.layout().handle();
+    var position = new ChunkPosition(applied.version(), applied.serial());
+    if (applied.seal().isPresent() || neededBy(write) == Durability.SYNCED) {
+      cursor.unsynced.clearThrough(position);
+    } else if (write.stream != null && durability != Durability.SYNCED) {
+      cursor.unsynced.add(write.stream, chunk, position);
+    }
+    if (sessionLost || cursor.seal.isPresent()) {
+      cursor.unsynced.confirm();
+    }
   }
 
   void wantLayout(long now) {

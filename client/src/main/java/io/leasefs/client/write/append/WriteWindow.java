@@ -130,6 +130,18 @@ final class WriteWindow<T> {
     }
   }
 
+  /** Fails all unfinished and future writes of the stream. */
+  void fail(WriteStream stream, LeaseFsException failure) {
+    stream.breakWith(failure);
+    List<PendingWrite<T>> all = new ArrayList<>(numbered.values());
+    all.addAll(queue);
+    for (PendingWrite<T> write : all) {
+      if (write.stream == stream) {
+        failOne(write, failure);
+      }
+    }
+  }
+
   private void failOne(PendingWrite<T> write, LeaseFsException failure) {
     if (!queue.remove(write) && !remove(write)) {
       return; // Already failed with an earlier write of its stream.

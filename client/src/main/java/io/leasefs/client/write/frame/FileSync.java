@@ -6,12 +6,16 @@ import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileStatus;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -45,6 +49,9 @@ public final class FileSync {
   /** The last chunk as of the previous call; saves asking the master while writes stay in it. */
   private @Nullable ChunkLayout last;
 
+  /** The writes whose loss must fail the current call. */
+  private Map<ChunkHandle, ChunkPosition> unsynced = Map.of();
+
   /** For a caller that is not a writer, and so cannot have a failed member replaced. */
   public FileSync(ClientEdges edges, MasterRouter router, long timeoutNanos, FileStatus file) {
     this(edges, router, timeoutNanos, () -> file, () -> CompletableFuture.completedFuture(true));
@@ -70,6 +77,8 @@ public final class FileSync {
    */
   public CompletableFuture<Void> sync(Optional<AppendResult> newest) {
     Call call = new Call(Integer.MAX_VALUE);
+    unsynced =
+        newest.map(result -> Map.of(result.chunk(), ChunkPosition.of(result))).orElse(Map.of());
     ChunkLayout known = last;
     firstIndex = known == null ? 0 : known.index();
     if (known != null
@@ -90,6 +99,13 @@ public final class FileSync {
    * @param written the layouts that the writes used, by ascending index; not empty
    */
   public CompletableFuture<Void> sync(List<ChunkLayout> written) {
+    return sync(written, Map.of());
+  }
+
+  /** Like {@link #sync(List)}, and fails if a chunk has lost the caller's newest write to it. */
+  public CompletableFuture<Void> sync(
+      List<ChunkLayout> written, Map<ChunkHandle, ChunkPosition> newest) {
+    unsynced = newest;
     Call call = new Call(written.get(written.size() - 1).index());
     last = null;
     firstIndex = written.get(0).index();
@@ -129,7 +145,11 @@ public final class FileSync {
           chunk.locations().stream()
               .map(location -> edges.network().chunkServer(location.address()))
               .map(server ->
-                  server.sync(chunk.handle(), chunk.configuration().version(), chunk.seal()))
+                  server.sync(
+                      chunk.handle(),
+                      chunk.configuration().version(),
+                      chunk.seal(),
+                      unsynced.getOrDefault(chunk.handle(), ChunkPosition.NONE)))
               .toArray(CompletableFuture<?>[]::new));
     } catch (LeaseFsException refused) {
       return CompletableFuture.failedFuture(refused);
@@ -205,7 +225,9 @@ public final class FileSync {
           failure.code().reaction() == ErrorCode.Reaction.TELL
               && failure.code() != ErrorCode.NOT_FOUND;
       // A first attempt may have been slow for longer than the timeout before it failed.
-      if (permanent
+      if (failure.reason() == ErrorReason.WRITES_LOST) {
+        result.completeExceptionally(FileErrors.about(status.get().path(), failure));
+      } else if (permanent
           || (failures > 1 && edges.clock().nanos() + pause - progressAt > timeoutNanos)) {
         result.completeExceptionally(
             new LeaseFsException(

@@ -19,9 +19,12 @@ import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -30,6 +33,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,6 +66,9 @@ public final class AsyncEditor {
   /** A lookup may reopen a chunk or fill a hole, and too many of those at once would time out. */
   private static final int MAX_LOOKUPS = 8;
 
+  /** Far more than the master keeps open in one file. It has sealed, and so fsynced, the others. */
+  private static final int MAX_UNSYNCED_CHUNKS = 16_384;
+
   /**
    * One atomic write.
    *
@@ -85,6 +92,9 @@ public final class AsyncEditor {
   /** The chunks written since the last sync, by index. Of too many, the inner ones are left out. */
   private final ConcurrentSkipListMap<Integer, ChunkLayout> unsynced =
       new ConcurrentSkipListMap<>();
+
+  /** The newest acknowledged write to each of those chunks, oldest first. Guarded by this. */
+  private final Map<ChunkHandle, ChunkPosition> newest = new LinkedHashMap<>();
 
   /** The running lookups that other writes may wait for, by offset divided by the chunk size. */
   private final Map<Long, CompletableFuture<Void>> lookups = new ConcurrentHashMap<>();
@@ -182,7 +192,42 @@ public final class AsyncEditor {
       return CompletableFuture.completedFuture(null);
     }
     FileSync sync = new FileSync(edges, router, timeoutNanos, opening::status, this::probe);
-    return sync.sync(List.copyOf(unsynced.values())).thenRun(unsynced::clear);
+    return sync.sync(List.copyOf(unsynced.values()), newestWrites())
+        .whenComplete((done, failure) -> {
+          // A loss is reported once, as by fsync on Linux.
+          if (failure == null || Futures.failureOf(failure).reason() == ErrorReason.WRITES_LOST) {
+            forgetNewestWrites();
+          }
+        })
+        .thenRun(unsynced::clear);
+  }
+
+  /** Syncs if the file's durability asks for that at a close. */
+  public CompletableFuture<Void> finish() {
+    return opening.status().durability() == Durability.ON_CLOSE && !newestWrites().isEmpty()
+        ? sync()
+        : CompletableFuture.allOf();
+  }
+
+  private synchronized Map<ChunkHandle, ChunkPosition> newestWrites() {
+    return Map.copyOf(newest);
+  }
+
+  private synchronized void forgetNewestWrites() {
+    newest.clear();
+  }
+
+  private synchronized ChunkPosition newestWrite(ChunkHandle chunk) {
+    return newest.getOrDefault(chunk, ChunkPosition.NONE);
+  }
+
+  private synchronized void noteAcknowledged(ChunkHandle chunk, FrameAnswer.Applied at) {
+    ChunkPosition position = newestWrite(chunk).max(new ChunkPosition(at.version(), at.serial()));
+    newest.remove(chunk);
+    newest.put(chunk, position);
+    if (newest.size() > MAX_UNSYNCED_CHUNKS) {
+      newest.remove(newest.keySet().iterator().next());
+    }
   }
 
   /** The last chunk stays open while it is idle, so only a mutation exposes a failed member. */
@@ -273,7 +318,11 @@ public final class AsyncEditor {
             false,
             checksums,
             payload,
-            Optional.empty());
+            Optional.empty(),
+            opening.status().durability() == Durability.ON_CLOSE
+                ? Durability.ON_CLOSE
+                : Durability.REPLICATED,
+            newestWrite(chunk.handle()));
   }
 
   private static LeaseFsException removed(ChunkLayout chunk) {
@@ -621,6 +670,7 @@ public final class AsyncEditor {
       int bytes = frame.payload().remaining();
       if (outcome instanceof WriteAttempt.Applied applied) {
         FrameAnswer.Applied at = applied.answer();
+        noteAcknowledged(frame.chunk(), at);
         knownLength.accumulateAndGet(offset + bytes, Math::max);
         result.complete(
             new Part(

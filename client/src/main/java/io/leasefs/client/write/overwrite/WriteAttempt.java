@@ -200,7 +200,8 @@ final class WriteAttempt implements ChunkWrites.Listener {
       result.complete(new NotApplied(refusal));
     } else if (answer instanceof FrameAnswer.Refused refused) {
       if (refused.code() == ErrorCode.FENCED || refused.code() == ErrorCode.OUTCOME_UNKNOWN) {
-        result.completeExceptionally(new LeaseFsException(refused.code(), refused.message()));
+        result.completeExceptionally(
+            new LeaseFsException(refused.code(), refused.reason(), refused.message()));
       } else if (rounds == 0) {
         refusal = Optional.of(refused.code());
       }

@@ -276,7 +276,7 @@ final class ChunkUploader {
       entries.add(entry);
       chunks.add(chunk);
       bytes += entry.bytes();
-      if (entry.upload.synced() && !chunk.sync()) {
+      if (entry.upload.needsSync() && !chunk.sync()) {
         toSync.add(chunk);
       }
     }

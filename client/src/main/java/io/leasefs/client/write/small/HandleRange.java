@@ -58,7 +58,7 @@ final class HandleRange {
         new ChunkSpec(handle, file, upload.chunkBytes(), upload.durability(), upload.origin()),
         upload.checksum(),
         upload.content(),
-        upload.synced() && reservation.syncs());
+        upload.needsSync() && reservation.syncs());
   }
 
   /** This many handles have been committed or given up. */

@@ -48,6 +48,11 @@ record Upload(
             ChunkOrigin.NONE));
   }
 
+  /** Whether the client must ask for an fsync, which chunks that are SYNCED get by themselves. */
+  boolean needsSync() {
+    return synced || durability == Durability.ON_CLOSE;
+  }
+
   Upload withSettings(FileDefaults all) {
     return new Upload(
         file,

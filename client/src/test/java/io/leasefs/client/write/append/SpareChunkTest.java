@@ -12,6 +12,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ class SpareChunkTest {
   private final WriteCore<Integer> core =
       new WriteCore<>(
           Layouts.FILE,
+          Durability.REPLICATED,
           new SessionId(42),
           1,
           0,

@@ -14,6 +14,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
@@ -46,7 +47,15 @@ class WriteCoreTest {
 
   private WriteCore<String> core(Optional<ChunkLayout> last) {
     return new WriteCore<>(
-        Layouts.FILE, SESSION, 1, 0, WriteLimits.DEFAULT, last, Optional.empty(), now);
+        Layouts.FILE,
+        Durability.REPLICATED,
+        SESSION,
+        1,
+        0,
+        WriteLimits.DEFAULT,
+        last,
+        Optional.empty(),
+        now);
   }
 
   private void take(List<WriteAction<String>> actions) {
@@ -247,6 +256,7 @@ class WriteCoreTest {
     WriteCore<String> small =
         new WriteCore<>(
             Layouts.FILE,
+            Durability.REPLICATED,
             SESSION,
             1,
             0,

@@ -13,6 +13,8 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
@@ -21,6 +23,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.AppliedProto;
 import io.leasefs.proto.v1.ChainProgressProto;
 import io.leasefs.proto.v1.ChunkFullProto;
+import io.leasefs.proto.v1.ChunkPositionProto;
 import io.leasefs.proto.v1.CommittedAnswerProto;
 import io.leasefs.proto.v1.CommittedProto;
 import io.leasefs.proto.v1.CommittedQueryProto;
@@ -101,7 +104,12 @@ public final class ChunkCodec {
             .setAfter(value.after())
             .setKind(MUTATION_KIND.toProto(value.kind()))
             .setOffset(value.offset())
-            .setSeals(value.seals());
+            .setSeals(value.seals())
+            .setSync(value.durability() == Durability.SYNCED)
+            .setSyncSeal(value.durability() == Durability.ON_CLOSE);
+    if (!value.follows().equals(ChunkPosition.NONE)) {
+      builder.setFollows(toProto(value.follows()));
+    }
     for (int i = 0; i < value.checksums().size(); i++) {
       builder.addChecksums(value.checksums().at(i));
     }
@@ -125,7 +133,27 @@ public final class ChunkCodec {
         header.getSeals(),
         checksums(header.getChecksumsList()),
         value.payload(),
-        header.hasBirth() ? Optional.of(ProtoCodec.toModel(header.getBirth())) : Optional.empty());
+        header.hasBirth() ? Optional.of(ProtoCodec.toModel(header.getBirth())) : Optional.empty(),
+        durabilityOf(header),
+        toModel(header.getFollows()));
+  }
+
+  private static Durability durabilityOf(FrameHeaderProto header) {
+    if (header.getSync()) {
+      return Durability.SYNCED;
+    }
+    return header.getSyncSeal() ? Durability.ON_CLOSE : Durability.REPLICATED;
+  }
+
+  public static ChunkPositionProto toProto(ChunkPosition value) {
+    return ChunkPositionProto.newBuilder()
+        .setVersion(value.version())
+        .setSerial(value.serial())
+        .build();
+  }
+
+  public static ChunkPosition toModel(ChunkPositionProto value) {
+    return new ChunkPosition(value.getVersion(), value.getSerial());
   }
 
   public static NamedAnswerProto toProto(ChunkApi.NamedAnswer value) {
@@ -376,6 +404,7 @@ public final class ChunkCodec {
         .setChunkLength(value.chunkLength())
         .setDetail(value.detail())
         .setPayloadBytes(value.payloadBytes())
+        .setForced(value.forced())
         .build();
   }
 
@@ -393,7 +422,8 @@ public final class ChunkCodec {
         value.getDetail(),
         checksums(value.getChecksumsList()),
         payload,
-        value.getPayloadBytes());
+        value.getPayloadBytes(),
+        value.getForced());
   }
 
   public static Envelope<PeerHeaderProto> introduction(

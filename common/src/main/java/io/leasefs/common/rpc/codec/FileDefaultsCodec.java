@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.Choices;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.proto.v1.ChoicesProto;
 import io.leasefs.proto.v1.FileDefaultsProto;
@@ -15,12 +16,15 @@ public final class FileDefaultsCodec {
         .setReplication(value.replication())
         .setChunkBytes(value.chunkBytes())
         .setDurability(ProtoCodec.toProto(value.durability()))
+        .setReplicatedByChoice(value.durability() == Durability.REPLICATED)
         .build();
   }
 
   static FileDefaults toModel(FileDefaultsProto from) {
     return new FileDefaults(
-        from.getReplication(), from.getChunkBytes(), ProtoCodec.toModel(from.getDurability()));
+        from.getReplication(),
+        from.getChunkBytes(),
+        ProtoCodec.toModel(from.getDurability(), !from.getReplicatedByChoice()));
   }
 
   public static ChoicesProto toProto(Choices value) {

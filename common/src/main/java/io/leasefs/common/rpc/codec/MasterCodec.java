@@ -9,6 +9,7 @@ import io.leasefs.common.api.Problem;
 import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -130,6 +131,7 @@ public final class MasterCodec {
         .setReplication(value.replication())
         .setChunkBytes(value.chunkBytes())
         .setDurability(ProtoCodec.toProto(value.durability()))
+        .setSyncOnClose(value.durability() == Durability.ON_CLOSE)
         .setMode(value.mode())
         .setFirstChunk(value.firstChunk());
   }
@@ -140,7 +142,7 @@ public final class MasterCodec {
         value.getParents(),
         value.getReplication(),
         value.getChunkBytes(),
-        ProtoCodec.toModel(value.getDurability()),
+        ProtoCodec.toModel(value.getDurability(), value.getSyncOnClose()),
         value.getMode(),
         value.getFirstChunk(),
         FileDefaultsCodec.toModel(value.hasChoices(), value.getChoices()));

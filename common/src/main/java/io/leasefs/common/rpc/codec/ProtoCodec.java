@@ -5,6 +5,7 @@ import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.api.MastersApi.Vitals;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkOrigin;
@@ -74,8 +75,7 @@ import java.util.function.Function;
  * IllegalArgumentException}, or a {@code LeaseFsException} with INVALID_ARGUMENT or INVALID_PATH.
  */
 public final class ProtoCodec {
-  private static final EnumTable<Durability, DurabilityProto> DURABILITY =
-      new EnumTable<>(Durability.class, DurabilityProto.class, "DURABILITY_");
+
   private static final EnumTable<EventKind, EventKindProto> EVENT_KIND =
       new EnumTable<>(EventKind.class, EventKindProto.class, "EVENT_KIND_");
   private static final EnumTable<ErrorCode, ErrorCodeProto> ERROR_CODE =
@@ -102,12 +102,26 @@ public final class ProtoCodec {
     return result;
   }
 
+  /** A message that can hold ON_CLOSE has a flag for it, which older peers ignore. */
   public static DurabilityProto toProto(Durability value) {
-    return DURABILITY.toProto(value);
+    return value == Durability.SYNCED
+        ? DurabilityProto.DURABILITY_SYNCED
+        : DurabilityProto.DURABILITY_REPLICATED;
   }
 
   public static Durability toModel(DurabilityProto value) {
-    return DURABILITY.toModel(value);
+    return switch (value) {
+      case DURABILITY_REPLICATED -> Durability.REPLICATED;
+      case DURABILITY_SYNCED -> Durability.SYNCED;
+      case DURABILITY_UNSPECIFIED, UNRECOGNIZED ->
+          throw LeaseFsException.invalid("unknown or missing Durability in a message");
+    };
+  }
+
+  /** ON_CLOSE travels as REPLICATED, with a flag that distinguishes the two. */
+  public static Durability toModel(DurabilityProto value, boolean onClose) {
+    Durability durability = toModel(value);
+    return onClose && durability == Durability.REPLICATED ? Durability.ON_CLOSE : durability;
   }
 
   public static EventKindProto toProto(EventKind value) {
@@ -365,6 +379,8 @@ public final class ProtoCodec {
         .setReplication(value.replication())
         .setChunkBytes(value.chunkBytes())
         .setDurability(toProto(value.durability()))
+        .setSyncOnClose(!value.folder() && value.durability() == Durability.ON_CLOSE)
+        .setReplicatedByChoice(value.folder() && value.durability() == Durability.REPLICATED)
         .setMode(value.acl().narrow(value.mode()))
         .setModifiedMillis(value.modifiedMillis())
         .setCreatedMillis(value.createdMillis())
@@ -387,7 +403,9 @@ public final class ProtoCodec {
         value.getLengthBytes(),
         value.getReplication(),
         value.getChunkBytes(),
-        toModel(value.getDurability()),
+        toModel(
+            value.getDurability(),
+            value.getFolder() ? !value.getReplicatedByChoice() : value.getSyncOnClose()),
         details.acl().applyTo(value.getMode()),
         value.getModifiedMillis(),
         value.getCreatedMillis(),

@@ -23,6 +23,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
@@ -198,6 +199,7 @@ public final class SmallFilesCodec {
         .setReplication(value.replication())
         .setChunkBytes(value.chunkBytes())
         .setDurability(ProtoCodec.toProto(value.durability()))
+        .setSyncOnClose(value.durability() == Durability.ON_CLOSE)
         .setMode(value.mode())
         .setExclusive(value.exclusive())
         .setOverwrite(value.overwrite())
@@ -210,7 +212,7 @@ public final class SmallFilesCodec {
         from.getParents(),
         from.getReplication(),
         from.getChunkBytes(),
-        ProtoCodec.toModel(from.getDurability()),
+        ProtoCodec.toModel(from.getDurability(), from.getSyncOnClose()),
         from.getMode(),
         from.getExclusive(),
         from.getOverwrite(),

@@ -8,6 +8,7 @@ import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
@@ -61,29 +62,41 @@ public interface ChunkRpcs extends ChunkApi {
                     : Optional.empty();
             return request.getForPeer()
                 ? chunks.syncForPeer(chunk, request.getVersion(), seal)
-                : chunks.sync(chunk, request.getVersion(), seal);
+                : chunks.sync(
+                    chunk, request.getVersion(), seal, ChunkCodec.toModel(request.getFollows()));
           },
           done -> SyncResponse.getDefaultInstance(),
           MethodTable::nothing);
 
   @Override
   default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return callSync(chunk, version, seal, /* forPeer= */ false);
+    return sync(chunk, version, seal, ChunkPosition.NONE);
+  }
+
+  @Override
+  default CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
+    return callSync(chunk, version, seal, follows, /* forPeer= */ false);
   }
 
   @Override
   default CompletableFuture<Void> syncForPeer(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return callSync(chunk, version, seal, /* forPeer= */ true);
+    return callSync(chunk, version, seal, ChunkPosition.NONE, /* forPeer= */ true);
   }
 
   private CompletableFuture<Void> callSync(
-      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, boolean forPeer) {
+      ChunkHandle chunk,
+      long version,
+      Optional<ChunkSeal> seal,
+      ChunkPosition follows,
+      boolean forPeer) {
     SyncRequest.Builder request =
         SyncRequest.newBuilder()
             .setAccessToken(accessToken())
             .setChunk(chunk.value())
             .setVersion(version)
+            .setFollows(ChunkCodec.toProto(follows))
             .setForPeer(forPeer);
     seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
     return SYNC.call(calls(), request.build(), FailureDetector.MAX_WAIT_NANOS);

@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.master.state.format.SharedAcls;
 
@@ -32,7 +33,8 @@ public record InodeAttributes(
   }
 
   static InodeAttributes ofDirectory(int mode) {
-    return new InodeAttributes(mode, Acl.NONE, "", "", 0, Durability.REPLICATED, 0, false, false);
+    return new InodeAttributes(
+        mode, Acl.NONE, "", "", 0, FileDefaults.NONE.durability(), 0, false, false);
   }
 
   static InodeAttributes ofFile(int mode, int replication, Durability durability, long chunkBytes) {
@@ -46,8 +48,9 @@ public record InodeAttributes(
         .inheriting(parent.attributes.acl, creationMode, true);
   }
 
-  static InodeAttributes ofFile(SmallFiles.Create file, Inode.Directory parent) {
-    return ofFile(0, file.replication(), file.durability(), file.chunkBytes())
+  static InodeAttributes ofFile(
+      SmallFiles.Create file, Inode.Directory parent, FeatureLevel level) {
+    return ofFile(0, file.replication(), file.durability().at(level), file.chunkBytes())
         .inheriting(parent.attributes.acl, file.mode(), false);
   }
 

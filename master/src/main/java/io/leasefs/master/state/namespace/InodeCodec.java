@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Quota;
+import io.leasefs.master.state.format.DurabilityCodec;
 import io.leasefs.master.state.format.ModeCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
@@ -36,18 +37,20 @@ final class InodeCodec {
     sink.bytes(inode.name);
     sink.number(inode.createdMillis - createdMillis);
     sink.number(inode.modifiedMillis - inode.createdMillis);
-    boolean newAttributes = !inode.attributes.equals(attributes);
+    InodeAttributes stored =
+        inode instanceof Inode.Directory ? convertDirectory(inode.attributes) : inode.attributes;
+    boolean newAttributes = !stored.equals(attributes);
     id = inode.id;
     parentId = parent;
     createdMillis = inode.createdMillis;
-    attributes = inode.attributes;
+    attributes = stored;
     sink.flag(newAttributes);
     if (newAttributes) {
       ModeCodec.write(sink, attributes.mode() | (attributes.named() ? NAMED : 0), attributes.acl());
       sink.text(attributes.owner());
       sink.text(attributes.group());
       sink.number(attributes.replication());
-      sink.flag(attributes.durability() == Durability.SYNCED);
+      DurabilityCodec.write(sink, attributes.durability());
       sink.number(attributes.chunkBytes());
       sink.flag(attributes.sparse());
     }
@@ -147,14 +150,16 @@ final class InodeCodec {
                   values.texts.share(source.text()),
                   values.texts.share(source.text()),
                   (int) source.number(),
-                  readDurability(source),
+                  DurabilityCodec.read(source),
                   source.number(),
                   source.format() >= 8 && source.flag(),
                   (permissions.mode() & NAMED) != 0));
     }
     Inode inode;
     if (source.flag()) {
-      Inode.Directory directory = new Inode.Directory(id, name, attributes, createdMillis);
+      Inode.Directory directory =
+          new Inode.Directory(
+              id, name, values.attributes.share(convertDirectory(attributes)), createdMillis);
       Usage usage =
           new Usage(
               source.number(), source.number(), source.number(), source.number(), source.number());
@@ -213,7 +218,7 @@ final class InodeCodec {
       } else {
         InodeAttributes attributes =
             InodeAttributes.ofFile(
-                mode, (int) source.number(), readDurability(source), source.number());
+                mode, (int) source.number(), DurabilityCodec.read(source), source.number());
         inode =
             readChunks(
                 source,
@@ -242,8 +247,10 @@ final class InodeCodec {
     return quota.equals(Quota.NONE) ? Quota.NONE : quota;
   }
 
-  private static Durability readDurability(StateSource source) {
-    return source.flag() ? Durability.SYNCED : Durability.REPLICATED;
+  /** Converts a directory's attributes to those that are stored, and back. */
+  private static InodeAttributes convertDirectory(InodeAttributes directory) {
+    Durability converted = DurabilityCodec.ofDirectory(directory.durability());
+    return directory.withFileDefaults(directory.fileDefaults().withDurability(converted));
   }
 
   private static Inode.File readChunks(StateSource source, int count, Inode.File file) {

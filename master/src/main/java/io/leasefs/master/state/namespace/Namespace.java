@@ -671,7 +671,8 @@ public final class Namespace {
       checkNotReserved(slot.name());
     }
     Inode.Directory parent = make(slot, user, ids, wallMillis);
-    InodeAttributes attributes = owned(InodeAttributes.ofFile(create, parent), user, parent);
+    InodeAttributes attributes =
+        owned(InodeAttributes.ofFile(create, parent, featureLevel()), user, parent);
     Inode.File file = addFile(parent, ids.getAsLong(), slot.name(), attributes, wallMillis);
     if (startsHidden(file.name)) {
       writers.beginPut(file.id, session);
@@ -716,7 +717,8 @@ public final class Namespace {
       checkQuota(slot, lengthBytes);
     }
     Inode.Directory parent = make(slot, user, () -> reserveIds(1, ordinal), wallMillis);
-    InodeAttributes attributes = owned(InodeAttributes.ofFile(create, parent), user, parent);
+    InodeAttributes attributes =
+        owned(InodeAttributes.ofFile(create, parent, featureLevel()), user, parent);
     Inode.File file = addFile(parent, id, path.name(), attributes, wallMillis);
     versions.placed(file, Arrival.WHOLE, wallMillis);
     return file;

@@ -30,6 +30,7 @@ import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.format.DurabilityCodec;
 import io.leasefs.master.state.format.ModeCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
@@ -171,7 +172,11 @@ final class ResultCodec {
           sink.number(status.lengthBytes());
           sink.number(status.replication());
           sink.number(status.chunkBytes());
-          sink.flag(status.durability() == Durability.SYNCED);
+          DurabilityCodec.write(
+              sink,
+              status.folder()
+                  ? DurabilityCodec.ofDirectory(status.durability())
+                  : status.durability());
           ModeCodec.write(sink, status.mode(), status.acl());
           sink.number(status.modifiedMillis());
           sink.number(status.createdMillis());
@@ -203,7 +208,8 @@ final class ResultCodec {
     long lengthBytes = source.number();
     int replication = (int) source.number();
     long chunkBytes = source.number();
-    Durability durability = source.flag() ? Durability.SYNCED : Durability.REPLICATED;
+    Durability stored = DurabilityCodec.read(source);
+    Durability durability = directory ? DurabilityCodec.ofDirectory(stored) : stored;
     ModeCodec.Permissions permissions = ModeCodec.read(source);
     return Optional.of(
         new FileStatus(

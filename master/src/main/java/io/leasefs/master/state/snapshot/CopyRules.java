@@ -297,7 +297,8 @@ final class CopyRules {
       throw LeaseFsException.at(
           target.text(), ErrorCode.FENCED, "has a fencing token and cannot receive a clone");
     }
-    if (source.durability() != file.durability() || source.chunkBytes() > file.chunkBytes()) {
+    if (source.durability().ofChunks() != file.durability().ofChunks()
+        || source.chunkBytes() > file.chunkBytes()) {
       throw invalid(
           target + ": needs the durability and at least the chunk size of " + copy.source());
     }
