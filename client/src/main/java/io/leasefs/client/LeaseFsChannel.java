@@ -182,7 +182,8 @@ public final class LeaseFsChannel implements SeekableByteChannel {
     openWriters.remove(this);
     reader.close();
     CompletableFuture<Void> synced = editor.finish();
-    return CompletableFuture.allOf(synced, synced.exceptionally(failure -> null).thenCompose(over -> editor.close()));
+    return CompletableFuture.allOf(
+        synced, synced.exceptionally(failure -> null).thenCompose(over -> editor.close()));
   }
 
   private <T> T await(CompletableFuture<T> change) {

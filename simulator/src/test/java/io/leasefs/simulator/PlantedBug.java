@@ -81,7 +81,8 @@ record PlantedBug(
           Workload.FILE_DEFAULTS,
           Workload.EVICTION,
           Workload.BUCKETS,
-          Workload.OVERLOAD);
+          Workload.OVERLOAD,
+          Workload.BLACKOUT);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 

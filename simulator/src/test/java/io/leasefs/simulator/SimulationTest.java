@@ -106,6 +106,25 @@ class SimulationTest {
     assertThat(outcome.acknowledged()).isPositive();
   }
 
+  static LongStream blackoutSeeds() {
+    return LongStream.iterate(1, seed -> seed + 1).filter(SimulationTest::isBlackout).limit(12);
+  }
+
+  private static boolean isBlackout(long seed) {
+    return Workload.draw(seed).contains(Workload.BLACKOUT) && !isOverload(seed);
+  }
+
+  @ParameterizedTest
+  @MethodSource("blackoutSeeds")
+  @Tag("slow")
+  void whatIsFinishedWithDefaultSettingsSurvivesAPowerCutOfAllMachines(long seed) {
+    Outcome outcome = outcomeOf(seed);
+
+    assertPassed(outcome);
+    assertThat(outcome.workloads()).containsExactly("BLACKOUT");
+    assertThat(outcome.acknowledged()).isPositive();
+  }
+
   /** A drain leaves three servers for three replicas, and one of them is slow. */
   @Test
   @Tag("slow")
@@ -144,7 +163,7 @@ class SimulationTest {
   @Test
   void theseSeedsRunEveryWorkload() {
     assertThat(seeds().boxed().flatMap(seed -> Workload.draw(seed).stream()))
-        .hasSameElementsAs(EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD)));
+        .hasSameElementsAs(EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD, Workload.BLACKOUT)));
   }
 
   @ParameterizedTest
@@ -176,7 +195,9 @@ class SimulationTest {
         .forEach(row -> missing.add(row.group(1)));
     assertThat(missing).contains("I1", "I28");
 
-    LongStream.concat(LongStream.concat(seeds(), overloadSeeds()), LongStream.rangeClosed(1, 100))
+    LongStream.concat(
+            LongStream.concat(seeds(), LongStream.concat(overloadSeeds(), blackoutSeeds())),
+            LongStream.rangeClosed(1, 100))
         .takeWhile(_ -> !missing.isEmpty())
         .forEach(seed -> missing.removeAll(outcomeOf(seed).coverage().evaluated().keySet()));
 
@@ -244,7 +265,7 @@ class SimulationTest {
     int withThree = 0;
     int elections = 0;
     for (long seed = 33; withThree < 4; seed++) {
-      if (SimulatedGroup.size(seed) != 3 || isOverload(seed)) {
+      if (SimulatedGroup.size(seed) != 3 || isOverload(seed) || isBlackout(seed)) {
         continue;
       }
       withThree++;

@@ -77,7 +77,10 @@ public record Swarm(
     KILL_CHUNKSERVER,
     /** A chunkserver's machine loses power. */
     POWER_CUT,
-    /** All chunkserver machines lose power at once. Only used with synced files. */
+    /**
+     * All chunkserver machines lose power at once. Only used with synced files, and in a blackout
+     * run.
+     */
     POWER_OUT,
     /** A chunkserver dies in the middle of a task, at a disk operation. */
     DIE_AT_DISK,
@@ -325,7 +328,7 @@ public record Swarm(
    */
   public boolean losesAcknowledged() {
     return faults.stream().anyMatch(LOSING::contains)
-        || (durability == Durability.REPLICATED && faults.contains(Fault.POWER_CUT));
+        || (durability != Durability.SYNCED && faults.contains(Fault.POWER_CUT));
   }
 
   /** Returns whether several servers lose power, and with it acknowledged data. */

@@ -50,6 +50,7 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
   private final SmallFileClient smallFiles;
   private final NamespaceClient other;
   private final boolean leasesHold;
+  private final boolean upgrading;
   private final List<Entry> entries = new ArrayList<>();
   private FileDefaults cluster = FileDefaults.NONE;
 
@@ -84,6 +85,7 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
     this.other = client.newNamespaceClient();
     this.loop = process.host().loop();
     this.leasesHold = rules.leasesHold;
+    this.upgrading = upgrading;
   }
 
   @Override
@@ -94,7 +96,7 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
         .greeting()
         .thenCompose(master -> {
           cluster =
-              new FileDefaults(master.replication(), master.chunkBytes(), Durability.REPLICATED);
+              new FileDefaults(master.replication(), master.chunkBytes(), Durability.ON_CLOSE);
           return client.mkdirs(ROOT.child(newName()));
         })
         .thenAccept(made -> {
@@ -165,8 +167,14 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
   }
 
   /** Power failures need the run's durability, so every file asks for at least that. */
+  private Durability anyDurability() {
+    return random.nextInt(3) == 0 || client.swarm.durability() == Durability.SYNCED
+        ? client.swarm.durability()
+        : Durability.ON_CLOSE;
+  }
+
   private CompletableFuture<?> create(Entry parent) {
-    FileDefaults chosen = FileDefaults.NONE.withDurability(client.swarm.durability());
+    FileDefaults chosen = FileDefaults.NONE.withDurability(anyDurability());
     return mount
         .namespace
         .createFile(parent.status, newName(), NewEntry.openFile(0644, chosen.durability()))
@@ -182,7 +190,7 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
   }
 
   private CompletableFuture<?> put(Entry parent) {
-    FileDefaults chosen = anySettings().withDurability(client.swarm.durability());
+    FileDefaults chosen = anySettings().withDurability(anyDurability());
     var file =
         new SmallFiles.Create(
                 parent.status.path().child(newName()),
@@ -207,7 +215,9 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
       all = stronger.replication() == 0 ? all : all.withReplication(stronger.replication());
       all = stronger.chunkBytes() == 0 ? all : all.withChunkBytes(stronger.chunkBytes());
       all =
-          stronger.durability() == Durability.SYNCED ? all.withDurability(Durability.SYNCED) : all;
+          stronger.durability() == Durability.ON_CLOSE
+              ? all
+              : all.withDurability(stronger.durability());
     }
     return all;
   }
@@ -240,9 +250,14 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
   private void check(Entry entry, FileStatus seen) {
     loop.evaluated(NAME);
     var settings = new FileDefaults(seen.replication(), seen.chunkBytes(), seen.durability());
-    if (!settings.equals(entry.expected) && !isExempt()) {
+    if (!comparable(settings).equals(comparable(entry.expected)) && !isExempt()) {
       client.violated(NAME, seen.path() + " has " + settings + " instead of " + entry.expected);
     }
+  }
+
+  /** Until the upgrade is finalized, the cluster does not distinguish on-close from replicated. */
+  private FileDefaults comparable(FileDefaults settings) {
+    return upgrading ? settings.withDurability(settings.durability().ofChunks()) : settings;
   }
 
   private boolean isExempt() {

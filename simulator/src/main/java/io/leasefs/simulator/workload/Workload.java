@@ -69,7 +69,12 @@ public enum Workload {
   /** An operator evicts clients that are frozen or cut off, while the leader changes. */
   EVICTION(4),
   /** Versioned buckets, and attempts to change their locked files. */
-  BUCKETS(4);
+  BUCKETS(4),
+  /**
+   * All servers lose power under default settings. It replaces all faults and other workloads,
+   * except {@link #OVERLOAD}.
+   */
+  BLACKOUT(20);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -49,7 +49,7 @@ public final class PowerFailures {
     node.boot++;
     machines.powerOff(node.host);
     node.disk.cutPower();
-    if (swarm.durability() == Durability.REPLICATED) {
+    if (swarm.durability() != Durability.SYNCED) {
       checks.acknowledgements.forgets(node.id);
       checks.creations.lostPower(
           node.id,

@@ -1,14 +1,15 @@
 package io.leasefs.master.state.format;
 
-import java.util.List;
 import io.leasefs.common.model.Durability;
+import java.util.List;
 
 /**
  * Stores the durability of a file, or a directory's default, as a number. The number 2 needs format
  * 14. In a directory, 0 means that it sets no default, so the meanings of 0 and 2 are exchanged.
  */
 public final class DurabilityCodec {
-  private static final List<Durability> BY_NUMBER = List.of(Durability.REPLICATED, Durability.SYNCED, Durability.ON_CLOSE);
+  private static final List<Durability> BY_NUMBER =
+      List.of(Durability.REPLICATED, Durability.SYNCED, Durability.ON_CLOSE);
 
   private DurabilityCodec() {}
 
