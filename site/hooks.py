@@ -26,7 +26,7 @@ from pygments.lexers import get_lexer_by_name
 from pygments.util import ClassNotFound
 
 ROOT = Path(__file__).resolve().parent.parent
-OUTSIDE_DOCS = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md"]
+OUTSIDE_DOCS = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"]
 
 log = logging.getLogger("mkdocs.hooks")
 

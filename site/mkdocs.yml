@@ -6,7 +6,7 @@ strict: true
 use_directory_urls: false
 hooks: [hooks.py]
 plugins: [search]
-watch: [../README.md, ../ARCHITECTURE.md, ../CONTRIBUTING.md]
+watch: [../README.md, ../ARCHITECTURE.md, ../CONTRIBUTING.md, ../CHANGELOG.md]
 
 theme:
   name: material
@@ -48,6 +48,7 @@ nav:
       - Erasure coding: docs/operating/erasure-coding.md
       - NFS and SMB: docs/operating/exports.md
       - Upgrade: docs/operating/upgrade.md
+      - Changelog: CHANGELOG.md
       - Runbooks: docs/operating/runbooks.md
   - Reference:
       - Guarantees: docs/reference/guarantees.md

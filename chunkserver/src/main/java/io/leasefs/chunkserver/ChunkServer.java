@@ -475,7 +475,8 @@ public final class ChunkServer implements ChunkApi {
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     // The caller may only write the chunk, so the answer must not confirm a guessed checksum.
     Optional<ChunkSeal> named = seal.map(ChunkSeal::withoutChecksum);
-    return permits.confirm(chunk, degraded.sync(chunk, named, queries.sync(chunk, version, named, follows)));
+    return permits.confirm(
+        chunk, degraded.sync(chunk, named, queries.sync(chunk, version, named, follows)));
   }
 
   @Override

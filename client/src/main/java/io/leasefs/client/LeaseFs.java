@@ -340,8 +340,8 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Atomically appends the sources to the target and removes them, without copying data. All files
-   * must be closed and have the same durability, and no source may have a larger chunk size than
-   * the target.
+   * must be closed, either all or none must be {@code SYNCED}, and no source may have a larger
+   * chunk size than the target.
    */
   public FileStatus concat(String target, List<String> sources) {
     FilePath parsed = FilePath.parse(target);

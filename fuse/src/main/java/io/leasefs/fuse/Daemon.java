@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Splitter;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.Streams;
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.fuse.kernel.Libc;
 import java.io.File;
 import java.io.IOException;
@@ -88,7 +89,7 @@ final class Daemon {
     Path directory =
         Path.of(environment.getOrDefault("XDG_STATE_HOME", home + "/.local/state"), "leasefs");
     String name = mountPoint.toString().replaceAll("[^\\w.-]", "-");
-    Files.createDirectories(directory);
+    PrivateDirectories.create(directory);
     return directory.resolve(
         "mount" + name.substring(Math.max(0, name.length() - MAX_NAME_CHARS)) + ".log");
   }

@@ -94,7 +94,7 @@ final class BlackoutRun extends DirectedRun {
 
   private void cutAllPower() {
     loop.note("BLACKOUT");
-    world.chunkServers().nodes().forEach(world.power()::cut);
+    world.power().cutAll(() -> random.nextInt(3) == 0 ? random.nextDouble() : 0);
     world.masters().hosts().forEach(world::kill);
     for (Host host : world.clientHosts()) {
       if (random.nextBoolean()) {

@@ -55,7 +55,7 @@ class FileDefaultsCommandsTest {
     assertThat(run("defaults set -R --replication 3 /edit").err()).isEmpty();
     assertThat(run("defaults set -R --replication 4 /edit").err()).contains("only 3 servers");
     run("defaults set --replication 17 /edit").mustFail(2, "1 to 16");
-    run("defaults set --durability fast /edit").mustFail(2, "unknown kind");
+    run("defaults set --durability fast /edit").mustFail(2, "unknown durability");
     run("defaults clear -R /edit").mustBe(0);
     assertThat(run("defaults get /edit /edit/old").out()).doesNotContain("directory");
   }

@@ -39,7 +39,7 @@ public interface SnapshotApi {
     REPLACE,
     /**
      * The target is a file without chunks. It gets the source's content and keeps its id and
-     * attributes. It needs the same durability as the source, and at least its chunk size.
+     * attributes. It must be SYNCED exactly if the source is, and have at least its chunk size.
      */
     INTO_EMPTY,
     /** Like {@link #CREATE}, but keeps owners, groups and times. Only for administrators. */

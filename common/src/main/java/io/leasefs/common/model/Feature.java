@@ -56,8 +56,7 @@ public enum Feature {
   ELAPSED_EXPIRY(5, "expiry by the time that the cluster has run"),
   HOLDS_AFTER_RESTORE(5, "holding the buckets with object lock after a restore"),
   WITHHELD_CHECKSUMS(5, "withholding checksums from users who may only write"),
-  LOCK_FENCING(5, "fencing a mount that has lost its locks"),
-  GROWING_REPLICATION(5, "files that gain replicas as the cluster grows");
+  LOCK_FENCING(5, "fencing a mount that has lost its locks");
 
   private final int level;
   private final String description;

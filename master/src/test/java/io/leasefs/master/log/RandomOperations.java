@@ -603,7 +603,7 @@ public final class RandomOperations {
         random.nextBoolean(),
         random.nextInt(30) == 0 ? 0 : 1 + random.nextInt(3),
         random.nextInt(30) == 0 ? 5 : 1L << (20 + random.nextInt(11)),
-        random.nextBoolean() ? Durability.SYNCED : Durability.REPLICATED,
+        anyDurability(),
         0644,
         choices(),
         random.nextInt(4) == 0 ? List.of() : placements(),
@@ -723,10 +723,7 @@ public final class RandomOperations {
   }
 
   private FileDefaults fileDefaults() {
-    return new FileDefaults(
-        random.nextInt(4),
-        (long) random.nextInt(3) << 20,
-        random.nextBoolean() ? Durability.SYNCED : Durability.REPLICATED);
+    return new FileDefaults(random.nextInt(4), (long) random.nextInt(3) << 20, anyDurability());
   }
 
   private Optional<Choices> choices() {
@@ -1290,5 +1287,9 @@ public final class RandomOperations {
           });
     }
     return new Operation.UpdateLocks(term(), changes, wall);
+  }
+
+  private Durability anyDurability() {
+    return List.of(Durability.values()).get(random.nextInt(Durability.values().length));
   }
 }

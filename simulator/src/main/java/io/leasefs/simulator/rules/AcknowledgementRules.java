@@ -75,7 +75,13 @@ public final class AcknowledgementRules {
     forgets(id, Optional.empty());
   }
 
-  /** Allows that for one chunk, or else for all. */
+  /** All servers have lost power. What must have survived that is the subject of I33. */
+  public void allForget() {
+    firstAnswers.clear();
+    reads.forgetAcknowledged();
+  }
+
+  /** Allows a server to have lost the data of one chunk, or else of all. */
   void forgets(ServerId id, Optional<ChunkHandle> chunk) {
     damage.lostData(id, chunk);
     if (acknowledged

@@ -142,6 +142,10 @@ public final class ReadRules {
     of.byVersion.merge(replicaVersion, extent, Extent::and);
   }
 
+  void forgetAcknowledged() {
+    acknowledged.clear();
+  }
+
   private Acknowledged of(ChunkHandle chunk) {
     return acknowledged.computeIfAbsent(chunk, c -> new Acknowledged());
   }

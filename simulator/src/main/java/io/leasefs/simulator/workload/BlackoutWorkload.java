@@ -39,6 +39,7 @@ public final class BlackoutWorkload extends SteppedWorkload {
   /** This client's files whose content is known, and which it may therefore edit. */
   private final List<Saved> saved = new ArrayList<>();
 
+  @SuppressWarnings("ArrayRecordComponent") // Never compared or changed.
   private record Saved(FilePath path, FileStatus status, byte[] content) {}
 
   private BlackoutWorkload(ClientStack client, FinishedWrites finished, Random random) {
@@ -68,7 +69,8 @@ public final class BlackoutWorkload extends SteppedWorkload {
   protected CompletableFuture<?> prepare() {
     return client
         .mkdirs(directory)
-        .thenCompose(_ -> smallFiles.put(newFile(LOG), bytes(0), false, Optional.empty()));
+        .thenCompose(
+            _ -> smallFiles.put(newFile(LOG), ByteBuffer.allocate(0), false, Optional.empty()));
   }
 
   @Override
@@ -89,11 +91,11 @@ public final class BlackoutWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> putSmall() {
     FilePath path = directory.child(newName());
-    ByteBuffer content = bytes(1 + random.nextInt(20_000));
-    finished.mayAppear(path, content.array());
+    byte[] content = bytes(1 + random.nextInt(20_000));
+    finished.mayAppear(path, content);
     return smallFiles
-        .put(newFile(path), content, false, Optional.empty())
-        .thenAccept(status -> completed(new Saved(path, status, content.array())));
+        .put(newFile(path), ByteBuffer.wrap(content), false, Optional.empty())
+        .thenAccept(status -> completed(new Saved(path, status, content)));
   }
 
   private CompletableFuture<?> appendRecords() {
@@ -106,11 +108,11 @@ public final class BlackoutWorkload extends SteppedWorkload {
   }
 
   private CompletableFuture<?> appendRecord(AsyncAppender log) {
-    ByteBuffer record = anyBytes();
-    return log.append(record)
+    byte[] record = anyBytes();
+    return log.append(ByteBuffer.wrap(record))
         .thenAccept(written -> {
           AppendResult place = written.result().orElseThrow();
-          finished.recordAt(LOG, place.fileOffset(), record.array());
+          finished.recordAt(LOG, place.fileOffset(), record);
         });
   }
 
@@ -146,7 +148,7 @@ public final class BlackoutWorkload extends SteppedWorkload {
   /** A snapshot is a name for data that its writer has only flushed. */
   private CompletableFuture<?> snapshotOpenFile() {
     FilePath parent = ROOT.child(newName());
-    ByteBuffer content = anyBytes();
+    ByteBuffer content = ByteBuffer.wrap(anyBytes());
     return client
         .mkdirs(parent)
         .thenCompose(_ -> smallFiles.create(newFile(parent.child("open"))))
@@ -174,9 +176,10 @@ public final class BlackoutWorkload extends SteppedWorkload {
         repeat(() -> {
           int end = content[0].length;
           int offset = pattern == Pattern.ANYWHERE ? random.nextInt(end + 1) : end;
-          ByteBuffer part = anyBytes();
+          byte[] bytes = anyBytes();
+          ByteBuffer part = ByteBuffer.wrap(bytes);
           content[0] = Arrays.copyOf(content[0], Math.max(end, offset + part.remaining()));
-          System.arraycopy(part.array(), 0, content[0], offset, part.remaining());
+          System.arraycopy(bytes, 0, content[0], offset, part.remaining());
           long at = pattern == Pattern.APPENDS ? Descriptor.APPEND : offset;
           return random.nextBoolean() ? file.write(at, part) : file.writeThrough(at, part);
         });
@@ -211,13 +214,13 @@ public final class BlackoutWorkload extends SteppedWorkload {
   }
 
   /** Some writes are large enough to leave the small-file protocol, and to fill chunks. */
-  private ByteBuffer anyBytes() {
+  private byte[] anyBytes() {
     return bytes(1 + random.nextInt(random.nextInt(3) == 0 ? 600_000 : 5_000));
   }
 
-  private ByteBuffer bytes(int count) {
+  private byte[] bytes(int count) {
     byte[] bytes = new byte[count];
     Arrays.fill(bytes, (byte) (1 + random.nextInt(255)));
-    return ByteBuffer.wrap(bytes);
+    return bytes;
   }
 }

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 public final class FinishedWrites {
   public static final String NAME = "I33";
 
-  private record Part(long offset, byte[] bytes) {}
+  private record Part(long offset, ByteBuffer bytes) {}
 
   /**
    * @param required whether the name must exist
@@ -58,7 +58,10 @@ public final class FinishedWrites {
 
   void recordAt(FilePath path, long offset, byte[] record) {
     count++;
-    files.computeIfAbsent(path, _ -> anyContent()).parts().add(new Part(offset, record));
+    files
+        .computeIfAbsent(path, _ -> anyContent())
+        .parts()
+        .add(new Part(offset, ByteBuffer.wrap(record)));
   }
 
   private static Expected anyContent() {
@@ -66,7 +69,7 @@ public final class FinishedWrites {
   }
 
   private static List<Part> whole(byte[] content) {
-    return List.of(new Part(0, content));
+    return List.of(new Part(0, ByteBuffer.wrap(content)));
   }
 
   /** Reads every file. Fails if one cannot be read. */
@@ -96,11 +99,10 @@ public final class FinishedWrites {
 
   private void compare(FilePath path, Expected expected, ByteBuffer content) {
     for (Part part : expected.parts()) {
-      int length = part.bytes().length;
+      int length = part.bytes().remaining();
       long end = part.offset() + length;
       boolean fits = expected.whole() ? end == content.limit() : end <= content.limit();
-      if (!fits
-          || !content.slice((int) part.offset(), length).equals(ByteBuffer.wrap(part.bytes()))) {
+      if (!fits || !content.slice((int) part.offset(), length).equals(part.bytes())) {
         loop.violated(
             NAME,
             "%s has %s bytes, but not the %s that were finished at offset %s"

@@ -10,6 +10,7 @@ import io.leasefs.simulator.runtime.Swarm;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
 /** Cuts the power of chunkservers, and knows when the durability guarantee allows that. */
@@ -41,6 +42,22 @@ public final class PowerFailures {
 
   /** Cuts a chunkserver's power. Its disk keeps the fsynced data and a random part of the rest. */
   public void cut(ChunkNode node) {
+    cut(node, node.disk::cutPower);
+  }
+
+  /**
+   * Cuts the power of all chunkservers, which may take acknowledged writes from every replica.
+   *
+   * @param keepChance the probability that an unsynced change survives on a disk
+   */
+  public void cutAll(DoubleSupplier keepChance) {
+    chunkServers
+        .nodes()
+        .forEach(node -> cut(node, () -> node.disk.cutPower(keepChance.getAsDouble())));
+    checks.acknowledgements.allForget();
+  }
+
+  private void cut(ChunkNode node, Runnable loseUnsynced) {
     if (swarm.cutsInTurn()) {
       replicasOf(node)
           .forEach((chunk, member) ->
@@ -48,7 +65,7 @@ public final class PowerFailures {
     }
     node.boot++;
     machines.powerOff(node.host);
-    node.disk.cutPower();
+    loseUnsynced.run();
     if (swarm.durability() != Durability.SYNCED) {
       checks.acknowledgements.forgets(node.id);
       checks.creations.lostPower(

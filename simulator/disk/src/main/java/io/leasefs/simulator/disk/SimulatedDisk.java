@@ -162,7 +162,11 @@ public final class SimulatedDisk implements Disk {
 
   /** Simulates a power failure and restart, as described for the class. */
   public synchronized void cutPower() {
-    double keepChance = new double[] {0, 0.5, 0.9, 1}[random.nextInt(4)];
+    cutPower(new double[] {0, 0.5, 0.9, 1}[random.nextInt(4)]);
+  }
+
+  /** A power failure in which each unsynced change survives with this probability. */
+  public synchronized void cutPower(double keepChance) {
     int grain = random.nextBoolean() ? SimulatedContent.SECTOR : 4096;
     TreeMap<String, SimulatedContent> names = new TreeMap<>(durableNames);
     for (Naming naming : namings) {
