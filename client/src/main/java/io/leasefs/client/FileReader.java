@@ -65,6 +65,10 @@ public final class FileReader implements AutoCloseable {
     return Waits.join(reader.length());
   }
 
+  Optional<FileChecksum> firstChunkChecksum() {
+    return reader.firstSeal().map(seal -> new FileChecksum(seal.lengthBytes(), seal.checksum()));
+  }
+
   long lengthUpTo(long limit) {
     return Waits.join(reader.lengthUpTo(limit));
   }

@@ -125,4 +125,9 @@ public final class InternalAccess {
         .flatMap(top -> top.versioning().defaultRetention())
         .isPresent();
   }
+
+  /** The checksum that the file's first chunk has had, if the reader knows it without a request. */
+  public static Optional<FileChecksum> firstChunkChecksum(FileReader reader) {
+    return reader.firstChunkChecksum();
+  }
 }

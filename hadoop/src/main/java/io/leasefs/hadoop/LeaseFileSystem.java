@@ -407,8 +407,10 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     } else if (!flags.contains(CreateFlag.CREATE)) {
       onEntry(path, name -> read().stat(name)); // OVERWRITE alone requires an existing file.
     }
-    return Failures.call(
-        () -> write().createExclusive(path, options, flags.contains(CreateFlag.OVERWRITE)));
+    return Failures.call(() ->
+        flags.contains(CreateFlag.OVERWRITE)
+            ? Overwrites.create(write(), path, options)
+            : write().createExclusive(path, options, false));
   }
 
   /** Always returns true: the file has its new length and can be appended to at once. */

@@ -84,6 +84,23 @@ class AclsTest {
   }
 
   @Test
+  void anOverwriteOpensAFileToNobodyUnlessItNamesAPermission() throws IOException {
+    files.setPermission(file, FsPermission.valueOf("-rw-------"));
+    files.create(file).close();
+    assertThat(mode(file)).hasToString("rw-------");
+
+    List<AclEntry> before = entries("user::rw-,user:eve:---,group::r--,mask::r--,other::r--");
+    files.setAcl(file, before);
+    files.modifyAclEntries(directory, entries("default:user:eve:rwx"));
+    SharedCluster.fileContext().create(file, EnumSet.of(CreateFlag.OVERWRITE)).close();
+    assertThat(whole(file)).isEqualTo(before);
+
+    files.removeDefaultAcl(directory);
+    files.create(file, FsPermission.valueOf("-rwxr-xr-x"), true, 4096, (short) 0, 0, null).close();
+    assertThat(whole(file)).isEqualTo(entries("user::rwx,group::r-x,other::r-x"));
+  }
+
+  @Test
   void invalidEntriesAreNotAMissingFile() {
     for (String spec : List.of("default:user:alice:rwx", "user:two words:rwx")) {
       assertThatThrownBy(() -> files.modifyAclEntries(file, entries(spec)))

@@ -3,10 +3,10 @@ package io.leasefs.cli.content;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
+import io.leasefs.cli.command.Umask;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.transfer.Contents;
-import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -89,9 +89,9 @@ final class AppendCommand extends BaseCommand {
     } catch (LeaseFsException e) {
       if (create && e.code() == ErrorCode.NOT_FOUND) {
         if (token.value() == 0) {
-          return client().create(target, CreateOptions.DEFAULT);
+          return client().create(target, Umask.newFile());
         }
-        var _ = client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
+        var _ = client().touch(target, Umask.newFile(), System.currentTimeMillis());
         return client().append(target, token.value());
       }
       throw e;

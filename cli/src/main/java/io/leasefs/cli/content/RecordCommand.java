@@ -3,9 +3,9 @@ package io.leasefs.cli.content;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
+import io.leasefs.cli.command.Umask;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Json;
-import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.client.edge.Futures;
@@ -136,7 +136,7 @@ final class RecordCommand extends BaseCommand {
     } catch (LeaseFsException e) {
       if (create && e.code() == ErrorCode.NOT_FOUND) {
         // Creates no chunk; the first record does.
-        var _ = client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
+        var _ = client().touch(target, Umask.newFile(), System.currentTimeMillis());
         return client().recordAppender(target, token.value());
       }
       throw e;

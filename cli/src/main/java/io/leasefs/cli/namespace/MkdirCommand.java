@@ -1,9 +1,9 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.Umask;
 import io.leasefs.client.copy.PreparedEntries;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.model.FileMode;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ final class MkdirCommand extends BaseCommand {
       names = "--mode",
       paramLabel = "MODE",
       description =
-          "Mode of a new directory, as for chmod. Default: 755, or what a default ACL gives.")
+          "Mode of a new directory, as for chmod. Default: 755 less the umask, or what a default ACL gives.")
   private @Nullable String mode;
 
   @Option(
@@ -46,10 +46,7 @@ final class MkdirCommand extends BaseCommand {
 
   @Override
   protected int run() throws Exception {
-    int bits =
-        mode == null
-            ? FileMode.withUmask(0777, FileMode.DEFAULT_UMASK)
-            : ModeText.apply(mode, 0755, true);
+    int bits = mode == null ? Umask.newDirectory() : ModeText.apply(mode, 0755, true);
     List<PathChange> settings =
         owner == null ? List.of() : List.of(OwnerText.parse(owner).change());
     return each(

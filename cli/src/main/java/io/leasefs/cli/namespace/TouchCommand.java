@@ -1,7 +1,7 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.client.CreateOptions;
+import io.leasefs.cli.command.Umask;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -32,10 +32,7 @@ final class TouchCommand extends BaseCommand {
         paths,
         path -> {
           client()
-              .touch(
-                  path.text(),
-                  CreateOptions.DEFAULT.withParents(parents),
-                  System.currentTimeMillis());
+              .touch(path.text(), Umask.newFile().withParents(parents), System.currentTimeMillis());
           if (out().isJson()) {
             out().changed(client().stat(path.text()));
           }

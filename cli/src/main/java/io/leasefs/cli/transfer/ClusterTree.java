@@ -1,8 +1,12 @@
 package io.leasefs.cli.transfer;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.cli.command.ErrorReport;
+import io.leasefs.cli.command.Umask;
+import io.leasefs.cli.transfer.EntryAttributes.Owner;
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
@@ -20,12 +24,16 @@ import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.SpecialFile;
+import io.leasefs.common.model.Xattrs;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -33,8 +41,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's side of a copy. */
@@ -43,6 +51,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private static final Duration CLEANUP_LIMIT = Duration.ofSeconds(2);
 
   private static final int OWNER_ALL = 0700;
+  private static final int OWNER_WRITE = 0200;
 
   enum WriteMode {
     /** Atomic; fails if the file exists. */
@@ -63,12 +72,12 @@ final class ClusterTree implements FileTree<FilePath> {
   private final UnaryOperator<CreateOptions> settings;
   private final LongFunction<Optional<Long>> time;
   private final AttributeFailures attributeFailures;
+  private final Supplier<Caller> caller = Suppliers.memoize(this::whoAmI);
   private @Nullable BulkWriter bulk;
   private long token;
   private @Nullable Consumer<String> losses;
   private Reflink reflink = Reflink.NEVER;
-  private @Nullable CopiedOwners owners;
-  private CopiedAcls acls;
+  private @Nullable LostFiles lostFiles;
   private boolean keepsFileDefaults;
 
   /** {@code time} turns a source's modification time into that of its copy; empty means now. */
@@ -84,7 +93,6 @@ final class ClusterTree implements FileTree<FilePath> {
     this.time = time;
     this.writeMode = writeMode;
     this.settings = settings;
-    this.acls = new CopiedAcls(directories, /* exact= */ false);
   }
 
   /** Makes atomic writes carry a fencing token, which batched ones cannot. */
@@ -101,30 +109,81 @@ final class ClusterTree implements FileTree<FilePath> {
     reflink = when;
   }
 
-  /** Makes copies appear with the owner and group of their sources. */
-  void keepOwners(CopiedOwners copied) {
-    owners = copied;
+  /** Makes the copy of a directory keep its file defaults. */
+  void keepFileDefaults() {
+    keepsFileDefaults = true;
+  }
+
+  /** Makes {@link #isLost} answer for the files of this tree. */
+  void findLossesIn(FilePath top) {
+    lostFiles = new LostFiles(client, top);
+  }
+
+  @Override
+  public boolean isLost(TreeEntry<FilePath> file) {
+    return lostFiles != null && lostFiles.isLost(file.path());
+  }
+
+  @Override
+  public Caller caller() {
+    return caller.get();
+  }
+
+  /** Without secure mode, the caller has the empty name. */
+  private Caller whoAmI() {
+    return LeaseFs.join(client.admin().identities().whoAmI())
+        .map(me -> new Caller(me.name(), "", me.groups(), me.isSuperuser()))
+        .orElse(new Caller("", "", List.of(), true));
+  }
+
+  @Override
+  public Owner ownerOfNew(FilePath path) {
+    return new Owner(caller().user(), path.isRoot() ? "" : directories.of(path.parent()).group());
   }
 
   /**
-   * Makes the copy of an entry without an ACL have none, even under a default ACL, and the copy of
-   * a directory keep its file defaults.
+   * What a new copy at this path needs besides its mode. A directory gets its default entries only
+   * with its other attributes, so that the copies in it do not inherit them.
    */
-  void copyExactly() {
-    keepsFileDefaults = true;
-    acls = new CopiedAcls(directories, /* exact= */ true);
-  }
-
-  /** What a new copy at this path needs besides its mode. */
   private List<PathChange> settingsOf(FilePath path, TreeEntry<?> source, int mode) {
-    return Stream.concat(acls.forNew(path, source, mode).stream(), ownerOf(path, source).stream())
-        .toList();
+    List<PathChange> changes = new ArrayList<>();
+    EntryAttributes wanted = source.attributes();
+    if (!source.isLink()
+        && !wanted.inherits()
+        && (!wanted.acl().isEmpty() || directories.of(path.parent()).hasDefaultAcl())) {
+      Acl access = wanted.acl().withDefaults(List.of());
+      changes.add(PathChange.SetAcl.exactly(mode, access.withMode(mode)));
+    }
+    if (wanted.owner() != null && !wanted.owner().equals(ownerOfNew(path))) {
+      changes.add(setOwner(wanted.owner()));
+    }
+    return changes;
   }
 
-  private List<PathChange> ownerOf(FilePath path, TreeEntry<?> source) {
-    return owners == null || source.owner() == null
-        ? List.of()
-        : owners.forNew(path, source.owner());
+  private static PathChange setOwner(Owner owner) {
+    return new PathChange.SetOwner(Optional.of(owner.user()), Optional.of(owner.group()));
+  }
+
+  private static int creationMode(TreeEntry<?> source) {
+    return source.attributes().inherits()
+        ? FileMode.withUmask(source.mode(), Umask.ofProcess())
+        : source.acl().narrow(source.mode());
+  }
+
+  /**
+   * The extended attributes of a new file. Those of S3 are valid only for content that has not been
+   * overwritten, which the copy could not tell.
+   */
+  private static PublishOptions withXattrs(TreeEntry<?> source) {
+    Xattrs all = source.attributes().xattrsOrNone();
+    FileStatus original = source.status();
+    if (source.attributes().xattrs() != null
+        && original != null
+        && original.details().contentVersion() == 0) {
+      all = all.withAll(original.details().xattrs().filter(name -> name.startsWith("s3.")));
+    }
+    return PublishOptions.NONE.withXattrs(
+        source.special() == null ? all : all.withAll(source.special().toXattrs()));
   }
 
   private PreparedEntries prepared(FilePath path, TreeEntry<?> source) {
@@ -132,27 +191,35 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   static TreeEntry<FilePath> entry(FileStatus status) {
-    return withoutOwner(status)
-        .withOwner(TreeEntry.Owner.of(status))
-        .withPermissions(status.mode(), status.acl());
-  }
-
-  private static TreeEntry<FilePath> withoutOwner(FileStatus status) {
-    if (status.isSymlink()) {
-      return TreeEntry.link(
-          status.path(),
-          status.path().name(),
-          status.modifiedMillis(),
-          status.details().linkTarget().orElseThrow());
-    }
-    return TreeEntry.of(
+    Xattrs all = status.details().xattrs();
+    boolean empty = !status.folder() && !status.isSymlink() && status.lengthBytes() == 0;
+    SpecialFile special = empty ? SpecialFile.of(all).orElse(null) : null;
+    TreeEntry.Kind kind = status.folder() ? TreeEntry.Kind.DIRECTORY : TreeEntry.Kind.FILE;
+    Xattrs copied =
+        all.filter(name ->
+            EntryAttributes.isCopied(name) && (all.isApproved(name) || !Xattrs.isPrivileged(name)));
+    return new TreeEntry<>(
         status.path(),
         status.path().name(),
-        status.folder(),
-        status.lengthBytes(),
+        status.isSymlink() ? TreeEntry.Kind.LINK : special == null ? kind : TreeEntry.Kind.SPECIAL,
+        status.isSymlink() ? 0 : status.lengthBytes(),
         status.modifiedMillis(),
-        new CreateOptions(
-            false, status.replication(), status.chunkBytes(), status.durability(), status.mode()));
+        new EntryAttributes(
+            status.mode(), status.acl(), new Owner(status.owner(), status.group()), copied, false),
+        status.details().linkTarget().orElse(""),
+        special,
+        null,
+        status.hasOtherNames() ? status.id() : null,
+        status);
+  }
+
+  /** If the path is out of reach, the write reports that. */
+  @Override
+  public Optional<TreeEntry<FilePath>> replaced(FilePath path) {
+    return writeMode != WriteMode.REPLACE
+        ? Optional.empty()
+        : Tolerated.get(() -> find(path), ErrorCode.NOT_A_DIRECTORY, ErrorCode.PERMISSION)
+            .flatMap(found -> found.filter(entry -> !entry.isDirectory()));
   }
 
   @Override
@@ -172,23 +239,17 @@ final class ClusterTree implements FileTree<FilePath> {
 
   private TreeEntry<FilePath> listed(FileStatus status) {
     try {
-      return entry(client.withFlushedLength(status))
-          .withFileKey(status.hasOtherNames() ? status.id() : null);
+      return entry(client.withFlushedLength(status));
     } catch (LeaseFsException e) {
       return TreeEntry.unsupported(status.path(), status.path().name(), e);
     }
   }
 
   @Override
-  public Acl aclOf(TreeEntry<FilePath> entry) {
-    return entry.acl();
-  }
-
-  @Override
   public InputStream open(TreeEntry<FilePath> file) {
     return losses != null
         ? new SalvageInput(client, file.path(), losses)
-        : SparseInput.of(client.open(file.path().text()));
+        : SparseInput.of(client, client.open(file.path().text()));
   }
 
   @Override
@@ -196,6 +257,7 @@ final class ClusterTree implements FileTree<FilePath> {
       FilePath path, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException {
     List<PathChange> initial = settingsOf(path, source, source.mode());
+    CreateOptions options = optionsOf(path, source).withMode(creationMode(source));
     Optional<Long> modifiedMillis = time.apply(source.modifiedMillis());
     InputStream content = in;
     if (writeMode != WriteMode.IN_PLACE
@@ -211,16 +273,20 @@ final class ClusterTree implements FileTree<FilePath> {
             .put(
                 path.text(),
                 ByteBuffer.wrap(head),
-                settings.apply(optionsOf(path, source)),
+                settings.apply(options),
                 writeMode == WriteMode.REPLACE,
-                modifiedMillis)
+                modifiedMillis,
+                withXattrs(source))
             .thenApply(_ -> length);
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
     }
-    CreateOptions options = optionsOf(path, source).withMode(source.acl().narrow(source.mode()));
     return CompletableFuture.completedFuture(
-        put(path, options, initial, modifiedMillis, content, progress));
+        put(
+            path,
+            new NewFile(options, initial, modifiedMillis, withXattrs(source)),
+            content,
+            progress));
   }
 
   /** A copy of a file in the cluster keeps the settings that its new directory does not set. */
@@ -276,13 +342,15 @@ final class ClusterTree implements FileTree<FilePath> {
   @Override
   public Optional<Long> share(FilePath path, TreeEntry<?> source) {
     // A clone keeps the settings of its source.
-    if (!(source.path() instanceof FilePath from)
+    FileStatus from = source.status();
+    if (from == null
         || (reflink == Reflink.AUTO && !optionsOf(path, source).equals(source.options()))) {
       return Optional.empty();
     }
     Optional<FileStatus> clone =
-        reflink.tryClone(
-            () -> prepared(path, source).clone(from, path, writeMode == WriteMode.REPLACE));
+        reflink.tryClone(() ->
+            prepared(path, source)
+                .clone(from, path, writeMode == WriteMode.REPLACE, creationMode(source)));
     if (clone.isPresent()) {
       setTime(path, time.apply(source.modifiedMillis()));
     }
@@ -321,48 +389,48 @@ final class ClusterTree implements FileTree<FilePath> {
     return bulk;
   }
 
-  /**
-   * Streams a file of any length and returns the length.
-   *
-   * @param initial made to the file of an atomic write before it appears
-   */
-  long put(
-      FilePath path,
-      CreateOptions options,
-      List<PathChange> initial,
-      Optional<Long> modifiedMillis,
-      InputStream in,
-      LongConsumer progress)
+  /** Streams a file that is no copy, with the attributes of an entry if one is given. */
+  long putStream(
+      FilePath path, @Nullable TreeEntry<?> permissions, InputStream in, LongConsumer progress)
       throws IOException {
-    if (writeMode == WriteMode.IN_PLACE) {
-      long length;
-      try (FileWriter writer = client.create(path.text(), settings.apply(options))) {
-        length = Contents.copy(in, writer, writer::writeHole, progress);
-      }
-      setTime(path, modifiedMillis);
-      return length;
-    }
-    return putAtomically(path, settings.apply(options), initial, modifiedMillis, in, progress);
+    CreateOptions options =
+        permissions == null
+            ? Umask.newFile()
+            : CreateOptions.DEFAULT.withMode(creationMode(permissions));
+    List<PathChange> initial =
+        permissions == null ? List.of() : settingsOf(path, permissions, permissions.mode());
+    return put(
+        path, new NewFile(options, initial, Optional.empty(), PublishOptions.NONE), in, progress);
   }
 
-  private long putAtomically(
-      FilePath path,
+  /** Only an atomic write makes the {@code initial} changes, before the file appears. */
+  private record NewFile(
       CreateOptions options,
       List<PathChange> initial,
       Optional<Long> modifiedMillis,
-      InputStream in,
-      LongConsumer progress)
+      PublishOptions publish) {}
+
+  private long put(FilePath path, NewFile file, InputStream in, LongConsumer progress)
       throws IOException {
+    CreateOptions options = settings.apply(file.options());
+    if (writeMode == WriteMode.IN_PLACE) {
+      long length;
+      try (FileWriter writer = client.create(path.text(), options)) {
+        length = Contents.copy(in, writer, writer::writeHole, progress);
+      }
+      setTime(path, file.modifiedMillis());
+      return length;
+    }
     AtomicPut put = client.put(path.text(), options, writeMode == WriteMode.REPLACE, token);
     try {
       long length;
       try {
-        new PreparedEntries(client, initial).prepare(put);
+        new PreparedEntries(client, file.initial()).prepare(put);
         length = Contents.copy(in, put.writer(), put.writer()::writeHole, progress);
       } catch (LeaseFsException e) {
         throw put.notPut(e);
       }
-      FileStatus _ = put.commit(modifiedMillis);
+      FileStatus _ = put.commit(file.modifiedMillis(), file.publish());
       return length;
     } finally {
       // Another thread can still wait for the master when this one has been interrupted.
@@ -372,11 +440,8 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
-  public boolean hasPermissions(TreeEntry<FilePath> entry, TreeEntry<?> source) {
-    TreeEntry<FilePath> wanted = acls.wanted(entry, source);
-    return entry.hasModeOf(wanted)
-        && entry.acl().equals(wanted.acl())
-        && missingDefaults(entry, source).isEmpty();
+  public boolean hasAttributes(TreeEntry<FilePath> entry, TreeEntry<?> source) {
+    return FileTree.super.hasAttributes(entry, source) && missingDefaults(entry, source).isEmpty();
   }
 
   /**
@@ -395,7 +460,8 @@ final class ClusterTree implements FileTree<FilePath> {
     boolean parents = settings.apply(CreateOptions.DEFAULT).parents();
     int mode = source.mode() | OWNER_ALL;
     return entry(
-        new PreparedEntries(client, settingsOf(path, source, mode)).directory(path, parents, mode));
+        new PreparedEntries(client, settingsOf(path, source, mode))
+            .directory(path, parents, creationMode(source) | OWNER_ALL));
   }
 
   @Override
@@ -409,22 +475,35 @@ final class ClusterTree implements FileTree<FilePath> {
   @Override
   public void setAttributes(TreeEntry<FilePath> present, TreeEntry<?> source) {
     FilePath path = present.path();
-    TreeEntry<FilePath> wanted = acls.wanted(present, source);
-    // A directory that keeps its group also keeps the bit that passes the group on.
-    int setgid = source.isDirectory() && owners == null ? present.mode() & FileMode.SETGID : 0;
-    PathChange mode = modeAndTime(wanted.mode() | setgid, time.apply(source.modifiedMillis()));
-    setIfPermitted(
-        path,
-        present.acl().withMode(wanted.mode()).equals(wanted.acl())
-            ? List.of(mode)
-            : List.of(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()), mode));
+    EntryAttributes old = present.attributes();
+    EntryAttributes wanted = source.attributes().appliedTo(present);
+    List<PathChange> changes = xattrChanges(old.xattrsOrNone(), wanted.xattrsOrNone());
+    if (!changes.isEmpty()) {
+      changes.addFirst(modeAndTime(old.mode() | OWNER_WRITE, Optional.empty()));
+    }
+    if (!wanted.knownOwner().equals(old.knownOwner())) {
+      changes.add(setOwner(wanted.knownOwner()));
+    }
+    if (!old.acl().withMode(wanted.mode()).equals(wanted.acl())) {
+      changes.add(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()));
+    }
+    changes.add(modeAndTime(wanted.mode(), time.apply(source.modifiedMillis())));
+    setIfPermitted(path, changes);
     missingDefaults(present, source).ifPresent(change -> setIfPermitted(path, List.of(change)));
-    if (owners != null && source.owner() != null) {
-      FileStatus copy = client.stat(path.text());
-      for (PathChange change : CopiedOwners.changes(TreeEntry.Owner.of(copy), source.owner())) {
-        var _ = client.apply(List.of(change.at(FilePath.ofId(copy.id()))));
+  }
+
+  private static List<PathChange> xattrChanges(Xattrs old, Xattrs wanted) {
+    List<PathChange> changes = new ArrayList<>();
+    for (String name : Sets.difference(old.names(), wanted.names())) {
+      changes.add(new PathChange.RemoveXattr(name));
+    }
+    for (String name : wanted.names()) {
+      Xattrs one = wanted.filter(name::equals);
+      if (!one.equals(old.filter(name::equals))) {
+        changes.add(new PathChange.SetXattr(one, /* mayCreate= */ true, /* mayReplace= */ true));
       }
     }
+    return changes;
   }
 
   private static PathChange modeAndTime(int mode, Optional<Long> modifiedMillis) {

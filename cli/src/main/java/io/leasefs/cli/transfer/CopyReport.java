@@ -20,6 +20,8 @@ final class CopyReport {
   private long bytes;
   private long unchanged;
   private long deleted;
+  private long directories;
+  private long adjusted;
   private long failed;
   private long inFlight;
   private int outagesInARow;
@@ -36,7 +38,18 @@ final class CopyReport {
     progress.add(length);
   }
 
-  void action(String what, String path) {
+  void madeDirectory(String path) {
+    directories++;
+    action("mkdir", path);
+  }
+
+  /** An entry gets other attributes. */
+  void adjusted(String path) {
+    adjusted++;
+    action("chmod", path);
+  }
+
+  private void action(String what, String path) {
     actions.accept(what, path);
   }
 
@@ -98,6 +111,15 @@ final class CopyReport {
 
   long deletedEntries() {
     return deleted;
+  }
+
+  /** The entries that were copied, created or deleted. */
+  long changedEntries() {
+    return files + directories + deleted;
+  }
+
+  long adjustedEntries() {
+    return adjusted;
   }
 
   void throwIfIncomplete() {

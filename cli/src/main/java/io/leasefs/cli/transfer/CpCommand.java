@@ -5,9 +5,9 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
+import io.leasefs.cli.transfer.AttributePolicy.Kept;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.security.Identity;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
         """
 
         With -r, symbolic links are copied as links, and hard links within a tree are kept.
+        Without -p, the umask limits modes, and a replaced file does not become more open.
 
         With --reflink, a copy shares its source's chunks until either is overwritten. A new
         directory is then one instant of its source, unless -p, --include or --exclude is given.
@@ -53,7 +54,7 @@ final class CpCommand extends TransferCommand {
   @Option(
       names = {"-p", "--preserve"},
       description =
-          "Keep modification times, file defaults and, for an administrator, owners and groups, and inherit no default ACL. Modes and ACLs are always kept.")
+          "Keep exact modes, owners, times, extended attributes and file defaults, or else exit with 1. Inherit no default ACL.")
   private boolean preserve;
 
   @Option(
@@ -80,7 +81,14 @@ final class CpCommand extends TransferCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  Kept kept() {
+    return preserve || archive
+        ? Kept.EVERYTHING
+        : reflink == Reflink.NEVER ? Kept.NOTHING_ELSE : Kept.XATTRS;
+  }
+
+  @Override
+  int transfer() throws Exception {
     List<String> sources = glob.expand(this, targets.sources(paths));
     Destination destination = targets.destination(this, paths, sources.size());
     return eachArgument(
@@ -122,8 +130,7 @@ final class CpCommand extends TransferCommand {
             this::attributesNotSet);
     cluster.setReflink(reflink);
     if (preserve || archive) {
-      cluster.copyExactly();
-      administratorName().ifPresent(name -> cluster.keepOwners(new CopiedOwners(client(), name)));
+      cluster.keepFileDefaults();
     }
     boolean copiedFile =
         !source.isDirectory() && (!keepExisting || !client().exists(target.text()));
@@ -135,14 +142,6 @@ final class CpCommand extends TransferCommand {
     if (out().isJson() && copiedFile) {
       out().changed(client().stat(target.text()));
     }
-  }
-
-  /** Empty for an ordinary user. Without secure mode, the caller has the empty name. */
-  private Optional<String> administratorName() {
-    Optional<Identity> caller = await(client().admin().identities().whoAmI());
-    return caller.isEmpty()
-        ? Optional.of("")
-        : caller.filter(Identity::isSuperuser).map(Identity::name);
   }
 
   private void copyDirectory(ClusterTree cluster, TreeEntry<FilePath> source, FilePath target)

@@ -22,7 +22,10 @@ record FileCopy<S, T>(FileTree<S> from, FileTree<T> to, Throttle throttle, LongC
     }
     AtomicLong counted = new AtomicLong();
     LongConsumer counter = progress.andThen(counted::addAndGet);
-    try (InputStream in = throttle.limit(from.open(source))) {
+    try (InputStream in =
+        source.special() == null
+            ? throttle.limit(from.open(source))
+            : InputStream.nullInputStream()) {
       return to.write(target, source, in, counter);
     } catch (IOException | RuntimeException e) {
       progress.accept(-counted.get());

@@ -1,10 +1,11 @@
 package io.leasefs.cli.transfer;
 
-import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.NameOrder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -15,10 +16,18 @@ import java.util.function.LongConsumer;
  * @param <P> the type of a path
  */
 interface FileTree<P> {
-  /** Receives the attributes that could not be set, which does not fail a copy. */
+  /** Receives the attributes that could not be set. */
   interface AttributeFailures {
     void report(Object path, String reason);
   }
+
+  /**
+   * Who uses the tree.
+   *
+   * @param group that of the caller's own entries; empty in the cluster
+   * @param privileged whether that is root or an administrator
+   */
+  record Caller(String user, String group, List<String> groups, boolean privileged) {}
 
   /** Looks up a path that the user named, following local symbolic links. */
   Optional<TreeEntry<P>> find(P path) throws IOException;
@@ -28,14 +37,29 @@ interface FileTree<P> {
   /** The entries of a directory, ordered by {@link NameOrder#compare}. */
   Iterator<TreeEntry<P>> list(P directory) throws IOException;
 
-  /** The ACL of an entry, or one that means the same to {@link Acl#narrow}. */
-  Acl aclOf(TreeEntry<P> entry);
+  /** What a {@link #write} to this path would replace. */
+  Optional<TreeEntry<P>> replaced(P path) throws IOException;
+
+  Caller caller();
+
+  /** The owner and group that a new entry at this path gets by itself. */
+  EntryAttributes.Owner ownerOfNew(P path) throws IOException;
+
+  /** Whether entries can belong to, or name, this user or group. */
+  default boolean knows(AclEntry.Kind kind, String name) {
+    return true;
+  }
+
+  /** Whether a file that is listed cannot be read any more. Only one thread may call this. */
+  default boolean isLost(TreeEntry<P> file) {
+    return false;
+  }
 
   InputStream open(TreeEntry<P> file) throws IOException;
 
   /**
-   * Writes a file atomically, with the mode and time of {@code source}. The input has been consumed
-   * when this returns; the future completes with the length once the file is in place.
+   * Writes a file atomically, with the attributes and time of {@code source}. The input has been
+   * consumed when this returns; the future completes with the length once the file is in place.
    */
   CompletableFuture<Long> write(P path, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException;
@@ -64,9 +88,9 @@ interface FileTree<P> {
     return entry.modifiedMillis() == millis;
   }
 
-  /** Whether an entry has the permissions that a copy of {@code source} should have. */
-  default boolean hasPermissions(TreeEntry<P> entry, TreeEntry<?> source) {
-    return entry.hasModeOf(source);
+  /** Whether an entry has the attributes of {@code source}, apart from its time. */
+  default boolean hasAttributes(TreeEntry<P> entry, TreeEntry<?> source) {
+    return source.attributes().appliedTo(entry).equals(entry.attributes());
   }
 
   TreeEntry<P> createDirectory(P path, TreeEntry<?> source) throws IOException;
@@ -74,7 +98,7 @@ interface FileTree<P> {
   /** Lets the entries of a read-only directory be changed, until its attributes are set again. */
   default void allowWrites(TreeEntry<P> directory) throws IOException {}
 
-  /** Gives a copy the permissions and modification time of {@code source}, if that is allowed. */
+  /** Gives a copy the attributes and modification time of {@code source}, if that is allowed. */
   void setAttributes(TreeEntry<P> copy, TreeEntry<?> source) throws IOException;
 
   /** Deletes a file, or a directory with its contents. */

@@ -5,6 +5,8 @@ import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
+import io.leasefs.cli.transfer.AttributePolicy.Kept;
+import io.leasefs.client.copy.ConsistentInput;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -34,6 +36,8 @@ import picocli.CommandLine.Parameters;
         """
 
         Each local file appears complete or not at all, with its mode and modification time.
+        Without -a, the umask limits that mode, and a replaced file does not become more open.
+        A file that is overwritten while it is read is an error.
         With -f, a DST that is a symbolic link, pipe or device is written through. Inside a
         directory these are reported and left alone, except that -f replaces a link by a link.
         With -r, symbolic links of the cluster become local ones.
@@ -55,6 +59,12 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
       names = {"-r", "-R", "--recursive"},
       description = "Include directories and their contents.")
   private boolean recursive;
+
+  @Option(
+      names = {"-a", "--archive"},
+      description =
+          "Like -r, and keep exact modes, owners, ACLs, extended attributes and special files, or else exit with 1.")
+  private boolean archive;
 
   @Option(names = "--verify", description = "Read each local file back and verify its checksum.")
   private boolean verify;
@@ -83,7 +93,12 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  Kept kept() {
+    return archive ? Kept.EVERYTHING : Kept.NOTHING_ELSE;
+  }
+
+  @Override
+  int transfer() throws Exception {
     if (salvage && verify) {
       throw LeaseFsException.invalid("--salvage cannot be combined with --verify");
     }
@@ -126,12 +141,9 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
       cluster.salvage(this::lost);
     }
     LocalTree local =
-        new LocalTree(
-            LinkPolicy.of(links, false),
-            force,
-            verify ? this::verify : (_, _) -> {},
-            this::attributesNotSet);
-    if (source.isLink() && !recursive) {
+        localTree(
+            LinkPolicy.of(links, false), force, verify ? this::verify : LocalTree.Verifier.NONE);
+    if (source.isLink() && !recursive && !archive) {
       throw isLink(source);
     }
     if (!source.isDirectory()) {
@@ -141,7 +153,7 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
               "path", source.path().text(), "target", target.toString(), "lengthBytes", length);
       return;
     }
-    if (!recursive) {
+    if (!recursive && !archive) {
       throw needsRecursion(source.path());
     }
     CopyReport report = copyTree(cluster, source, local, target);
@@ -163,7 +175,7 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, target + ": its local directory does not exist", "create it first");
     }
-    if (source.isLink()) {
+    if (source.isLink() || source.special() != null) {
       return copyFile(cluster, source, local, target);
     }
     if (Files.exists(target) && Files.readAttributes(target, BasicFileAttributes.class).isOther()) {
@@ -189,7 +201,7 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
     try (InputStream in =
         salvage
             ? new SalvageInput(client(), source, this::lost)
-            : client().open(source.text()).stream()) {
+            : new ConsistentInput(client(), client().open(source.text()))) {
       long length = Contents.copy(copying.throttle().limit(in), out, _ -> {});
       out.flush();
       return length;
@@ -199,6 +211,7 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
   @Override
   String resumeHint(String source, String target) {
     return "resume with: leasefs sync --get"
+        + (archive ? " -a" : "")
         + (links ? " --links" : "")
         + copying.typed()
         + " "

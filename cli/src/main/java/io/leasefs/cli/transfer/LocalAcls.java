@@ -1,34 +1,28 @@
 package io.leasefs.cli.transfer;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.AclEntry.Kind;
 import io.leasefs.common.model.FileMode;
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
-/**
- * Reads the ACLs of local files on Linux. Elsewhere it finds none.
- *
- * <p>Local accounts mean nothing to the cluster, so all named users become one entry with the
- * permissions that each of them has, and so do the named groups.
- */
+/** The ACLs of local files, which Linux keeps in two extended attributes. */
 final class LocalAcls {
-  private static final int MAX_ATTRIBUTE_BYTES = 64 << 10;
+  private static final String ACCESS = "system.posix_acl_access";
+  private static final String DEFAULT = "system.posix_acl_default";
+  private static final int VERSION = 2;
   private static final int HEADER_BYTES = 4;
   private static final int ENTRY_BYTES = 8;
+  private static final int NO_ID = -1;
 
   /** The tag of an entry has one bit, whose position is an index of this list. */
   private static final List<Kind> KINDS =
@@ -36,53 +30,79 @@ final class LocalAcls {
 
   private LocalAcls() {}
 
-  static Acl of(Path path, boolean directory) {
-    if (!System.getProperty("os.name").equals("Linux")) {
-      return Acl.NONE;
-    }
-    return new Acl(
-        read(path, "system.posix_acl_access"),
-        directory ? read(path, "system.posix_acl_default") : List.of());
+  /** Fails with INVALID_ARGUMENT if it is longer than the cluster allows. */
+  static Acl of(Map<String, byte[]> xattrs) {
+    return of(xattrs, UnaryOperator.identity());
   }
 
-  private static List<AclEntry> read(Path path, String attribute) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment file = arena.allocateFrom(path.toString());
-      MemorySegment name = arena.allocateFrom(attribute);
-      if (getxattr(file, name, MemorySegment.NULL) <= 0) {
-        return List.of();
-      }
-      MemorySegment value = arena.allocate(MAX_ATTRIBUTE_BYTES);
-      long length = Math.max(0, getxattr(file, name, value));
-      return parse(value.asSlice(0, length).asByteBuffer().order(ByteOrder.LITTLE_ENDIAN));
-    }
+  /** An ACL that means the same to {@link Acl#narrow}, and names one user and one group at most. */
+  static Acl summaryOf(Map<String, byte[]> xattrs) {
+    return of(xattrs, LocalAcls::merged);
   }
 
-  private static List<AclEntry> parse(ByteBuffer value) {
-    Map<Kind, Integer> granted = new EnumMap<>(Kind.class);
+  private static Acl of(Map<String, byte[]> xattrs, UnaryOperator<List<AclEntry>> shorten) {
+    return new Acl(shorten.apply(parse(xattrs, ACCESS)), shorten.apply(parse(xattrs, DEFAULT)));
+  }
+
+  private static List<AclEntry> parse(Map<String, byte[]> xattrs, String attribute) {
+    ByteBuffer value =
+        ByteBuffer.wrap(xattrs.getOrDefault(attribute, new byte[0])).order(ByteOrder.LITTLE_ENDIAN);
+    List<AclEntry> entries = new ArrayList<>();
     for (int at = HEADER_BYTES; at + ENTRY_BYTES <= value.limit(); at += ENTRY_BYTES) {
       Kind kind = KINDS.get(Integer.numberOfTrailingZeros(value.getShort(at)));
-      granted.merge(kind, value.getShort(at + Short.BYTES) & FileMode.ALL, (a, b) -> a & b);
+      int id = value.getInt(at + 2 * Short.BYTES);
+      String name = kind.isNamed() ? AccountTable.of(kind).nameOf(id) : "";
+      entries.add(new AclEntry(kind, name, value.getShort(at + Short.BYTES) & FileMode.ALL));
     }
+    return entries;
+  }
+
+  /** The name is that of no account, so the result cannot be given to a file. */
+  private static List<AclEntry> merged(List<AclEntry> entries) {
+    Map<Kind, Integer> granted = new EnumMap<>(Kind.class);
+    entries.forEach(entry -> granted.merge(entry.kind(), entry.permissions(), (a, b) -> a & b));
+    String several = Integer.toUnsignedString(NO_ID);
     return granted.entrySet().stream()
-        .map(it -> new AclEntry(it.getKey(), it.getKey().isNamed() ? "local" : "", it.getValue()))
+        .map(it -> new AclEntry(it.getKey(), it.getKey().isNamed() ? several : "", it.getValue()))
         .toList();
   }
 
-  private static long getxattr(MemorySegment path, MemorySegment name, MemorySegment value) {
-    try {
-      return (long) Libc.GETXATTR.invokeExact(path, name, value, value.byteSize());
-    } catch (Throwable e) {
-      throw new IllegalStateException("getxattr cannot be called", e);
-    }
+  /** Replaces the lists that differ. */
+  static void change(Path path, Acl present, Acl wanted) throws FileSystemException {
+    change(path, ACCESS, present.access(), wanted.access());
+    change(path, DEFAULT, present.defaults(), wanted.defaults());
   }
 
-  private static final class Libc {
-    @SuppressWarnings("restricted") // the JVM is started with enable-native-access
-    static final MethodHandle GETXATTR =
-        Linker.nativeLinker()
-            .downcallHandle(
-                Linker.nativeLinker().defaultLookup().findOrThrow("getxattr"),
-                FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG));
+  private static void change(
+      Path path, String attribute, List<AclEntry> present, List<AclEntry> wanted)
+      throws FileSystemException {
+    if (wanted.equals(present)) {
+      return;
+    }
+    if (wanted.isEmpty()) {
+      LocalXattrs.remove(path, attribute);
+      return;
+    }
+    ByteBuffer value =
+        ByteBuffer.allocate(HEADER_BYTES + wanted.size() * ENTRY_BYTES)
+            .order(ByteOrder.LITTLE_ENDIAN)
+            .putInt(VERSION);
+    wanted.stream()
+        .sorted(
+            Comparator.comparing(AclEntry::kind)
+                .thenComparing(LocalAcls::idOf, Integer::compareUnsigned))
+        .forEach(entry ->
+            value
+                .putShort((short) (1 << KINDS.indexOf(entry.kind())))
+                .putShort((short) entry.permissions())
+                .putInt(idOf(entry)));
+    LocalXattrs.set(path, attribute, value.array());
+  }
+
+  /** Linux refuses a named entry without an id. */
+  private static int idOf(AclEntry entry) {
+    return entry.kind().isNamed()
+        ? AccountTable.of(entry.kind()).idOf(entry.name()).orElse(NO_ID)
+        : NO_ID;
   }
 }

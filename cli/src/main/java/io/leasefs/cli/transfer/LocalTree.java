@@ -4,16 +4,22 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import com.google.common.base.Suppliers;
 import com.google.common.base.Utf8;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Maps;
 import io.leasefs.cli.command.LocalFailure;
-import io.leasefs.client.CreateOptions;
+import io.leasefs.cli.command.NativeCalls;
+import io.leasefs.cli.transfer.EntryAttributes.Owner;
 import io.leasefs.client.nio.Modes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclEntry;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.NameOrder;
+import io.leasefs.common.model.SpecialFile;
+import io.leasefs.common.model.Xattrs;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,32 +32,36 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The local side of a copy. It never writes through a symbolic link that it finds in a tree. */
 final class LocalTree implements FileTree<Path> {
   /** Checks a downloaded file before it gets its name. */
   interface Verifier {
+    Verifier NONE = (_, _) -> {};
+
     void verify(TreeEntry<?> source, Path written) throws IOException;
   }
 
@@ -61,6 +71,11 @@ final class LocalTree implements FileTree<Path> {
   }
 
   private static final int OWNER_ALL = 0700;
+  private static final int OWNER_READ_WRITE = 0600;
+  private static final int TYPE_BITS = 0170000;
+  private static final String STAT =
+      "unix:mode,uid,gid,nlink,rdev,size,lastModifiedTime,fileKey,isDirectory,isSymbolicLink";
+  private static final Supplier<Caller> CALLER = Suppliers.memoize(AccountTable::caller);
 
   /** File systems round times to these steps: exFAT to 10 ms, HFS+ and ext3 to 1 s, FAT to 2 s. */
   private static final List<Long> TIME_STEPS_MILLIS = List.of(1L, 10L, 1_000L, 2_000L);
@@ -70,12 +85,16 @@ final class LocalTree implements FileTree<Path> {
   private final Verifier verifier;
   private final AttributeFailures attributeFailures;
 
-  LocalTree(LinkPolicy links, boolean replace, AttributeFailures attributeFailures) {
-    this(links, replace, (_, _) -> {}, attributeFailures);
-  }
+  /** Whether an entry fails if the cluster cannot hold its ACL or its extended attributes. */
+  private final boolean archives;
 
   LocalTree(
-      LinkPolicy links, boolean replace, Verifier verifier, AttributeFailures attributeFailures) {
+      LinkPolicy links,
+      boolean replace,
+      Verifier verifier,
+      AttributePolicy.Kept kept,
+      AttributeFailures attributeFailures) {
+    this.archives = kept == AttributePolicy.Kept.EVERYTHING;
     this.attributeFailures = attributeFailures;
     this.links = links;
     this.replace = replace;
@@ -83,11 +102,42 @@ final class LocalTree implements FileTree<Path> {
   }
 
   /** Like {@link #find}, for a path that must exist. */
-  static TreeEntry<Path> stat(Path path) throws IOException {
-    return entry(
-        path,
-        String.valueOf(path.getFileName()),
-        Files.readAttributes(path, PosixFileAttributes.class));
+  TreeEntry<Path> stat(Path path) throws IOException {
+    return entry(path, String.valueOf(path.getFileName()));
+  }
+
+  @Override
+  public Optional<TreeEntry<Path>> replaced(Path path) throws IOException {
+    return replace && Files.isRegularFile(path, NOFOLLOW_LINKS)
+        ? Optional.of(stat(path))
+        : Optional.empty();
+  }
+
+  @Override
+  public Caller caller() {
+    return CALLER.get();
+  }
+
+  @Override
+  public Owner ownerOfNew(Path path) throws IOException {
+    Path directory = path.toAbsolutePath().getParent();
+    while (directory != null && !Files.exists(directory)) {
+      directory = directory.getParent();
+    }
+    String group = caller().group();
+    if (directory != null && (number(directory, "mode") & FileMode.SETGID) != 0) {
+      group = AccountTable.GROUPS.nameOf(number(directory, "gid"));
+    }
+    return new Owner(caller().user(), group);
+  }
+
+  private static int number(Path path, String attribute) throws IOException {
+    return (Integer) Files.getAttribute(path, "unix:" + attribute);
+  }
+
+  @Override
+  public boolean knows(AclEntry.Kind kind, String name) {
+    return AccountTable.of(kind).idOf(name).isPresent();
   }
 
   @Override
@@ -126,21 +176,14 @@ final class LocalTree implements FileTree<Path> {
   private TreeEntry<Path> inspect(Path path, String name) {
     try {
       checkUtf8(Objects.requireNonNullElse(path.getFileName(), path), path, "name");
-      PosixFileAttributes attributes =
-          Files.readAttributes(path, PosixFileAttributes.class, NOFOLLOW_LINKS);
-      if (attributes.isSymbolicLink()) {
-        return switch (links) {
-          case KEEP ->
-              TreeEntry.link(path, name, attributes.lastModifiedTime().toMillis(), readLink(path))
-                  .withFileKey(fileKey(path, attributes));
-          case FOLLOW -> follow(path);
-          case TRANSLATE -> entry(path, name, attributes);
-        };
+      TreeEntry<Path> entry = entry(path, name, NOFOLLOW_LINKS);
+      if (links == LinkPolicy.FOLLOW && entry.isLink()) {
+        return follow(path);
       }
-      if (attributes.isRegularFile() && standsForLink(name)) {
+      if (standsForLink(name) && Files.isRegularFile(path, NOFOLLOW_LINKS)) {
         throw refusal(path, "this name is reserved for stored links", "copy it without --links");
       }
-      return entry(path, name, attributes).withFileKey(fileKey(path, attributes));
+      return entry;
     } catch (IOException e) {
       return TreeEntry.unsupported(path, name, LocalFailure.of(e));
     } catch (LeaseFsException e) {
@@ -148,15 +191,7 @@ final class LocalTree implements FileTree<Path> {
     }
   }
 
-  private static @Nullable Object fileKey(Path path, BasicFileAttributes attributes)
-      throws IOException {
-    return !attributes.isDirectory()
-            && (Integer) Files.getAttribute(path, "unix:nlink", NOFOLLOW_LINKS) > 1
-        ? attributes.fileKey()
-        : null;
-  }
-
-  private static TreeEntry<Path> follow(Path link) throws IOException {
+  private TreeEntry<Path> follow(Path link) throws IOException {
     checkResolves(link);
     TreeEntry<Path> entry = stat(link);
     for (Path above = link.getParent();
@@ -169,28 +204,56 @@ final class LocalTree implements FileTree<Path> {
     return entry;
   }
 
-  private static TreeEntry<Path> entry(Path path, String name, PosixFileAttributes attributes) {
-    if (attributes.isOther()) {
-      return TreeEntry.unsupported(path, name, special(path));
-    }
-    return TreeEntry.of(
+  /** What a link leads to counts as a file of its own, and never as a hard link. */
+  private TreeEntry<Path> entry(Path path, String name, LinkOption... options) throws IOException {
+    Map<String, Object> stat = Files.readAttributes(path, STAT, options);
+    Function<String, Object> field = key -> Objects.requireNonNull(stat.get(key));
+    int mode = (Integer) field.apply("mode");
+    boolean directory = (Boolean) field.apply("isDirectory");
+    boolean symbolic = (Boolean) field.apply("isSymbolicLink");
+    boolean link = symbolic && links != LinkPolicy.TRANSLATE;
+    SpecialFile special = SpecialFile.of(mode & TYPE_BITS, (Long) field.apply("rdev")).orElse(null);
+    TreeEntry.Kind kind = directory ? TreeEntry.Kind.DIRECTORY : TreeEntry.Kind.FILE;
+    Owner owner =
+        new Owner(
+            AccountTable.USERS.nameOf((Integer) field.apply("uid")),
+            AccountTable.GROUPS.nameOf((Integer) field.apply("gid")));
+    boolean hasOtherNames =
+        options.length > 0 && !directory && link == symbolic && (Integer) field.apply("nlink") > 1;
+    return new TreeEntry<>(
         path,
         name,
-        attributes.isDirectory(),
-        attributes.size(),
-        attributes.lastModifiedTime().toMillis(),
-        CreateOptions.DEFAULT.withMode(Modes.with(0, attributes.permissions())));
+        link ? TreeEntry.Kind.LINK : special == null ? kind : TreeEntry.Kind.SPECIAL,
+        link || special != null ? 0 : (Long) field.apply("size"),
+        ((FileTime) field.apply("lastModifiedTime")).toMillis(),
+        attributes(path, mode & ~TYPE_BITS, owner, LocalXattrs.read(path, options)),
+        link && links == LinkPolicy.KEEP ? readLink(path) : "",
+        special,
+        null,
+        hasOtherNames ? stat.get("fileKey") : null,
+        null);
+  }
+
+  /** What is too large for the cluster is summarized, which is enough to report its loss. */
+  private EntryAttributes attributes(Path path, int mode, Owner owner, Map<String, byte[]> all) {
+    Map<String, byte[]> copied = Maps.filterKeys(all, EntryAttributes::isCopied);
+    try {
+      Xattrs xattrs = Xattrs.copyOf(copied).approving(_ -> true);
+      return new EntryAttributes(mode, LocalAcls.of(all), owner, xattrs, false);
+    } catch (LeaseFsException tooLarge) {
+      if (archives) {
+        throw tooLarge.saying(path + ": " + tooLarge.getMessage());
+      }
+      Xattrs some =
+          copied.isEmpty()
+              ? Xattrs.NONE
+              : Xattrs.NONE.with(copied.keySet().iterator().next(), new byte[0]);
+      return new EntryAttributes(mode, LocalAcls.summaryOf(all), owner, some, false);
+    }
   }
 
   boolean standsForLink(String name) {
     return links == LinkPolicy.TRANSLATE && name.endsWith(LinkPolicy.SUFFIX);
-  }
-
-  @Override
-  public Acl aclOf(TreeEntry<Path> entry) {
-    return entry.isLink() || entry.problem() != null || standsForLink(entry.name())
-        ? Acl.NONE
-        : LocalAcls.of(entry.path(), entry.isDirectory());
   }
 
   @Override
@@ -210,6 +273,16 @@ final class LocalTree implements FileTree<Path> {
   @Override
   public CompletableFuture<Long> write(
       Path path, TreeEntry<?> source, InputStream in, LongConsumer progress) throws IOException {
+    SpecialFile special = source.special();
+    if (special != null) {
+      Content node =
+          partial -> {
+            NativeCalls.onPath(
+                "mknod", partial, special.type() | OWNER_READ_WRITE, special.device());
+            return 0;
+          };
+      return CompletableFuture.completedFuture(create(path, source, node));
+    }
     return CompletableFuture.completedFuture(
         standsForLink(source.name())
             ? create(withoutSuffix(path), source, partial -> writeLink(partial, source, in))
@@ -233,7 +306,7 @@ final class LocalTree implements FileTree<Path> {
     if (standsForLink(source.name())) {
       return false;
     }
-    checkWritable(path);
+    checkWritable(path, source);
     Path partial = partialFor(path);
     try {
       Files.createLink(partial, existing);
@@ -255,11 +328,11 @@ final class LocalTree implements FileTree<Path> {
 
   /** Creates an entry under a temporary name, and then gives it its own. */
   private long create(Path target, TreeEntry<?> source, Content content) throws IOException {
-    checkWritable(target);
+    checkWritable(target, source);
     Path partial = partialFor(target);
     try {
       long length = content.writeTo(partial);
-      setAttributes(partial, source, target);
+      attributesOf(entry(partial, "", NOFOLLOW_LINKS), target).copyFrom(source);
       publish(partial, target);
       return length;
     } catch (IOException e) {
@@ -280,7 +353,7 @@ final class LocalTree implements FileTree<Path> {
         : path;
   }
 
-  private void checkWritable(Path target) throws IOException {
+  private void checkWritable(Path target, TreeEntry<?> source) throws IOException {
     if (!Files.exists(target, NOFOLLOW_LINKS)) {
       return;
     }
@@ -289,7 +362,7 @@ final class LocalTree implements FileTree<Path> {
     if (existing.isDirectory()) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, target + ": is a local directory");
     }
-    if (existing.isOther()) {
+    if (existing.isOther() && source.special() == null) {
       throw special(target);
     }
     if (!replace) {
@@ -309,7 +382,7 @@ final class LocalTree implements FileTree<Path> {
         FileChannel.open(
             partial,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            PosixFilePermissions.asFileAttribute(Modes.permissions(0600)))) {
+            initialMode(source, OWNER_READ_WRITE))) {
       length =
           Contents.copy(
               in,
@@ -360,52 +433,37 @@ final class LocalTree implements FileTree<Path> {
     if (parent != null && !Files.exists(parent)) {
       Files.createDirectories(parent);
     }
-    Files.createDirectory(
-        path, PosixFilePermissions.asFileAttribute(Modes.permissions(source.mode() | OWNER_ALL)));
+    Files.createDirectory(path, initialMode(source, OWNER_ALL));
     return stat(path);
   }
 
   @Override
   public void allowWrites(TreeEntry<Path> directory) throws IOException {
     if ((directory.mode() & OWNER_ALL) != OWNER_ALL) {
-      setMode(directory.path(), directory.mode() | OWNER_ALL, directory.path());
+      attributesOf(directory, directory.path()).setMode(directory.mode() | OWNER_ALL);
     }
   }
 
   @Override
+  public boolean hasAttributes(TreeEntry<Path> entry, TreeEntry<?> source) {
+    return standsForLink(entry.name())
+        ? source.attributes().appliedTo(entry).knownOwner().equals(entry.attributes().knownOwner())
+        : FileTree.super.hasAttributes(entry, source);
+  }
+
+  @Override
   public void setAttributes(TreeEntry<Path> copy, TreeEntry<?> source) throws IOException {
-    setAttributes(copy.path(), source, copy.path());
+    attributesOf(copy, copy.path()).copyFrom(source);
   }
 
-  /** Some file systems have no modes, and only the owner may set a mode or a time. */
-  private void setAttributes(Path path, TreeEntry<?> source, Path finalName) throws IOException {
-    // The time comes first, because setting it may need read access.
-    try {
-      Objects.requireNonNull(
-              Files.getFileAttributeView(path, BasicFileAttributeView.class, NOFOLLOW_LINKS))
-          .setTimes(FileTime.fromMillis(source.modifiedMillis()), null, null);
-    } catch (FileSystemException e) {
-      attributeFailed(finalName, e);
-    }
-    if (!Files.isSymbolicLink(path)) {
-      setMode(path, source.mode(), finalName);
-    }
+  private LocalAttributes attributesOf(TreeEntry<Path> entry, Path finalName) {
+    return new LocalAttributes(entry, reason -> attributeFailures.report(finalName, reason));
   }
 
-  private void setMode(Path path, int mode, Path finalName) throws IOException {
-    try {
-      Files.setPosixFilePermissions(path, Modes.permissions(mode));
-    } catch (FileSystemException e) {
-      attributeFailed(finalName, e);
-    }
-  }
-
-  private void attributeFailed(Path path, FileSystemException failure) throws IOException {
-    if (failure instanceof NoSuchFileException) {
-      throw failure;
-    }
-    attributeFailures.report(
-        path, Objects.requireNonNullElse(failure.getReason(), "permission denied"));
+  /** The kernel applies the umask or a default ACL. An exact copy begins as a private entry. */
+  private static FileAttribute<?> initialMode(TreeEntry<?> source, int ofOwner) {
+    int mode = ofOwner | (source.attributes().inherits() ? source.mode() : 0);
+    return PosixFilePermissions.asFileAttribute(Modes.permissions(mode));
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.client.CreateOptions;
+import io.leasefs.cli.transfer.AttributePolicy.Kept;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -35,7 +35,8 @@ import picocli.CommandLine.Parameters;
         sources are placed in it. With -r -f, a directory is merged into an existing one.
 
         Symbolic links, pipes and devices named on the command line are read. Inside a
-        directory, links are stored as links, and the others are reported and skipped (exit 1).
+        directory, links are stored as links, and the others need -a (or else exit 1).
+        Without -a, the umask limits modes, and a replaced file does not become more open.
         Resume an interrupted upload with 'leasefs sync'.
 
         Examples:
@@ -59,6 +60,12 @@ final class PutCommand extends TransferCommand {
       names = {"-r", "-R", "--recursive"},
       description = "Include directories and their contents.")
   private boolean recursive;
+
+  @Option(
+      names = {"-a", "--archive"},
+      description =
+          "Like -r, and keep exact modes, owners, ACLs, extended attributes and special files, or else exit with 1.")
+  private boolean archive;
 
   @Option(names = "--follow-links", description = "With -r: follow symbolic links.")
   private boolean followLinks;
@@ -90,15 +97,22 @@ final class PutCommand extends TransferCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  Kept kept() {
+    return archive ? Kept.EVERYTHING : Kept.NOTHING_ELSE;
+  }
+
+  @Override
+  int transfer() throws Exception {
     String typed = paths.getLast();
     List<String> sources = paths.subList(0, paths.size() - 1);
     checkSize(sources);
     if (direct && token.value() != 0) {
       throw invalid("--direct cannot be combined with --token", "omit --direct");
     }
-    LocalTree local =
-        new LocalTree(LinkPolicy.of(links, followLinks), false, this::attributesNotSet);
+    if (direct && archive) {
+      throw invalid("--direct cannot be combined with --archive", "omit --direct");
+    }
+    LocalTree local = localTree(LinkPolicy.of(links, followLinks), false, LocalTree.Verifier.NONE);
     ClusterTree cluster =
         new ClusterTree(
             client(),
@@ -152,22 +166,24 @@ final class PutCommand extends TransferCommand {
       putStream(source, cluster, FilePath.parse(target));
       return;
     }
-    TreeEntry<Path> entry = LocalTree.stat(localPath(source));
+    TreeEntry<Path> entry = local.stat(localPath(source));
     String name = Objects.toString(entry.path().toAbsolutePath().normalize().getFileName(), "");
     FilePath target = FilePath.parse(destination.of(name, entry.isDirectory()));
+    if (entry.special() != null && !archive) {
+      putStream(source, cluster, target); // A named pipe or device is read to its end.
+      return;
+    }
     switch (entry.kind()) {
-      case FILE ->
+      case FILE, SPECIAL ->
           printResult(
               target,
               copyFile(
-                  new LocalTree(LinkPolicy.FOLLOW, false, this::attributesNotSet),
+                  localTree(LinkPolicy.FOLLOW, false, LocalTree.Verifier.NONE),
                   entry,
                   cluster,
                   target));
       case DIRECTORY -> putTree(local, entry, cluster, target);
-      case LINK -> throw new IllegalStateException("stat follows links: " + source);
-      case UNSUPPORTED ->
-          putStream(source, cluster, target); // A named pipe or device is read to its end.
+      case LINK, UNSUPPORTED -> throw new IllegalStateException("stat follows links: " + source);
     }
   }
 
@@ -181,11 +197,9 @@ final class PutCommand extends TransferCommand {
               : new ExactlySized(in, source.equals("-") ? "standard input" : source, total);
       printResult(
           target,
-          cluster.put(
+          cluster.putStream(
               target,
-              CreateOptions.DEFAULT,
-              List.of(),
-              Optional.empty(),
+              policy(cluster, cluster).forStream(target),
               copying.throttle().limit(checked),
               progress::add));
       progress.finish("");
@@ -195,7 +209,7 @@ final class PutCommand extends TransferCommand {
   private void putTree(
       LocalTree local, TreeEntry<Path> source, ClusterTree cluster, FilePath target)
       throws IOException, InterruptedException {
-    if (!recursive) {
+    if (!recursive && !archive) {
       throw needsRecursion(source.path());
     }
     if (!force
@@ -218,7 +232,8 @@ final class PutCommand extends TransferCommand {
   @Override
   String resumeHint(String source, String target) {
     String flags =
-        (links ? " --links" : "")
+        (archive ? " -a" : "")
+            + (links ? " --links" : "")
             + (followLinks ? " --follow-links" : "")
             + storage.typed()
             + copying.typed();

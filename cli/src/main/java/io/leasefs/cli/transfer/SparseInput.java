@@ -1,6 +1,8 @@
 package io.leasefs.cli.transfer;
 
 import io.leasefs.client.FileReader;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.copy.ConsistentInput;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.model.DataRange;
 import java.io.FilterInputStream;
@@ -37,9 +39,9 @@ final class SparseInput extends FilterInputStream {
     this.holes = holes;
   }
 
-  static SparseInput of(FileReader reader) {
+  static SparseInput of(LeaseFs client, FileReader reader) {
     return new SparseInput(
-        reader.stream(),
+        new ConsistentInput(client, reader),
         new HoleMap() {
           @Override
           public boolean hasHoles() {

@@ -6,6 +6,7 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.transfer.AttributePolicy.Kept;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -27,7 +28,10 @@ import picocli.CommandLine.Parameters;
 
         The contents of SRC go into DST, with or without a trailing '/'. A file is skipped if
         its size and modification time match, so running sync again resumes an interrupted
-        copy. Symbolic links are copied as links. -v lists the changes.
+        copy. Symbolic links are copied as links. -v lists the changes. A file that is open for
+        writing in the cluster, or that the cluster cannot read, is never skipped.
+        Without -a, the umask limits modes, and nothing in DST becomes more open.
+        --checksum --dry-run verifies a copy, and exits with 1 if it differs.
 
         Files that are replaced or deleted in the cluster go to the trash, or become old
         versions. Local files are deleted permanently, so --get --delete asks for confirmation,
@@ -47,6 +51,12 @@ final class SyncCommand extends TransferCommand {
 
   @Option(names = "--remote", description = "Both SRC and DST are in the cluster.")
   private boolean remote;
+
+  @Option(
+      names = {"-a", "--archive"},
+      description =
+          "Keep exact modes, owners, ACLs, extended attributes and special files, or else exit with 1.")
+  private boolean archive;
 
   @Option(names = "--delete", description = "Remove entries of DST that SRC does not have.")
   private boolean delete;
@@ -84,7 +94,12 @@ final class SyncCommand extends TransferCommand {
   private String target = "";
 
   @Override
-  protected int run() throws IOException, InterruptedException {
+  Kept kept() {
+    return archive ? Kept.EVERYTHING : remote ? Kept.ABSENCE_OF_ACL : Kept.NOTHING_ELSE;
+  }
+
+  @Override
+  int transfer() throws IOException, InterruptedException {
     String uploadFlags = ((followLinks ? " --follow-links" : "") + storage.typed()).strip();
     if (download && !uploadFlags.isEmpty()) {
       throw invalid(uploadFlags + ": cannot be used with --get");
@@ -92,23 +107,16 @@ final class SyncCommand extends TransferCommand {
     if (remote && (download || links || followLinks)) {
       throw invalid("--remote: cannot be used with --get, --links or --follow-links");
     }
-    LocalTree local =
-        new LocalTree(LinkPolicy.of(links, followLinks), true, this::attributesNotSet);
-    ClusterTree cluster =
-        new ClusterTree(
-            client(),
-            ClusterTree.WriteMode.REPLACE,
-            storage.settings(true),
-            Optional::of,
-            this::attributesNotSet);
+    LocalTree local = localTree(LinkPolicy.of(links, followLinks), true, LocalTree.Verifier.NONE);
     CopyReport report;
     if (remote) {
-      cluster.copyExactly();
-      report = sync(cluster, clusterSource(), cluster, separateTarget());
+      ClusterTree copies = clusterTree(target);
+      copies.keepFileDefaults();
+      report = sync(clusterTree(source), clusterSource(), copies, separateTarget());
     } else if (download) {
-      report = sync(cluster, clusterSource(), local, localPath(target));
+      report = sync(clusterTree(source), clusterSource(), local, localPath(target));
     } else {
-      report = sync(local, localSource(), cluster, FilePath.parse(target));
+      report = sync(local, localSource(local), clusterTree(target), FilePath.parse(target));
     }
     if (out().isJson()) {
       out()
@@ -133,7 +141,20 @@ final class SyncCommand extends TransferCommand {
             report.unchangedFiles(),
             report.deletedEntries()));
     report.throwIfIncomplete();
-    return ExitCode.DONE;
+    long differences = report.changedEntries() + (archive ? report.adjustedEntries() : 0);
+    return checksum && dryRun && differences > 0 ? ExitCode.FAILED : ExitCode.DONE;
+  }
+
+  private ClusterTree clusterTree(String top) {
+    ClusterTree tree =
+        new ClusterTree(
+            client(),
+            ClusterTree.WriteMode.REPLACE,
+            storage.settings(true),
+            Optional::of,
+            this::attributesNotSet);
+    tree.findLossesIn(FilePath.parse(top));
+    return tree;
   }
 
   @Override
@@ -158,9 +179,9 @@ final class SyncCommand extends TransferCommand {
     return to;
   }
 
-  private TreeEntry<Path> localSource() throws IOException {
+  private TreeEntry<Path> localSource(LocalTree local) throws IOException {
     try {
-      return LocalTree.stat(localPath(source));
+      return local.stat(localPath(source));
     } catch (NoSuchFileException e) {
       throw LocalFailure.of(e)
           .hinting("check the name; if SRC is in the cluster, add --get or --remote");

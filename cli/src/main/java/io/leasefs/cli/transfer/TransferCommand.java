@@ -2,22 +2,24 @@ package io.leasefs.cli.transfer;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.base.Suppliers;
 import com.google.common.base.Throwables;
 import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.transfer.AttributePolicy.Kept;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
-import io.leasefs.common.model.Acl;
-import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Mixin;
 
@@ -25,9 +27,20 @@ import picocli.CommandLine.Mixin;
 abstract class TransferCommand extends BaseCommand {
   @Mixin CopyOptions copying = new CopyOptions();
 
-  private boolean warnedOfAttributes;
-  private boolean warnedOfAcls;
+  private final Supplier<Omissions> omissions =
+      Suppliers.memoize(() -> new Omissions(this::warn, verbose()));
   private UnaryOperator<LeaseFsException> outcome = UnaryOperator.identity();
+
+  /** Does the work and returns the exit code. */
+  abstract int transfer() throws Exception;
+
+  abstract Kept kept();
+
+  @Override
+  protected final int run() throws Exception {
+    int exit = transfer();
+    return exit == ExitCode.DONE && omissions.get().hasFailures() ? ExitCode.FAILED : exit;
+  }
 
   @Override
   protected final boolean handlesSignals() {
@@ -57,45 +70,29 @@ abstract class TransferCommand extends BaseCommand {
     }
   }
 
-  /** Warns of the first entry whose mode or time could not be set, or with -v of each. */
-  final synchronized void attributesNotSet(Object path, String reason) {
-    if (!warnedOfAttributes || verbose()) {
-      warn(
-          path
-              + ": warning: its mode or time was not set: "
-              + reason
-              + (verbose() ? "" : "; -v lists all such entries"));
+  final void attributesNotSet(Object path, String reason) {
+    String what = "its attributes or time were not all set: " + reason;
+    if (kept() == Kept.EVERYTHING) {
+      omissions.get().fail(Omissions.Kind.NOT_SET, path, what);
+    } else {
+      omissions.get().warn(Omissions.Kind.NOT_SET, path, what);
     }
-    warnedOfAttributes = true;
   }
 
-  /**
-   * An upload or download cannot keep an ACL, so it takes a mode that grants nobody more. Warns of
-   * the first such entry, or with -v of each.
-   */
-  private <S> TreeEntry<S> asCopied(FileTree<S> from, TreeEntry<S> source, FileTree<?> to) {
-    Acl acl =
-        from instanceof ClusterTree && to instanceof ClusterTree ? Acl.NONE : from.aclOf(source);
-    if (acl.isEmpty()) {
-      return source;
-    }
-    int mode = acl.narrow(source.mode());
-    if (!warnedOfAcls || verbose()) {
-      warn(
-          "%s: warning: its ACL is not copied, and the copy's mode is limited to %s%s"
-              .formatted(
-                  source.path(),
-                  FileMode.format(mode),
-                  verbose() ? "" : "; -v lists all such entries"));
-    }
-    warnedOfAcls = true;
-    return source.withPermissions(mode, Acl.NONE);
+  final <S, T> AttributePolicy<S, T> policy(FileTree<S> from, FileTree<T> to) {
+    return new AttributePolicy<>(from, to, kept(), omissions.get());
+  }
+
+  final LocalTree localTree(LinkPolicy links, boolean replace, LocalTree.Verifier verifier) {
+    return new LocalTree(links, replace, verifier, kept(), this::attributesNotSet);
   }
 
   /** Copies one file and returns its length. */
   final <S, T> long copyFile(FileTree<S> from, TreeEntry<S> source, FileTree<T> to, T target)
       throws IOException {
-    TreeEntry<S> copied = asCopied(from, source, to);
+    AttributePolicy<S, T> policy = policy(from, to);
+    policy.checkKind(source);
+    TreeEntry<S> copied = policy.forNew(source, target, to.replaced(target).orElse(null));
     try (Progress progress = progress(commandName() + " " + target, source.lengthBytes())) {
       FileCopy<S, T> copy = new FileCopy<>(from, to, copying.throttle(), progress::add);
       long length = LeaseFs.join(copy.start(copied, target));
@@ -144,8 +141,7 @@ abstract class TransferCommand extends BaseCommand {
               Printable.shellWord(String.valueOf(source.path())),
               Printable.shellWord(String.valueOf(target)));
       outcome = failure -> report.stoppedBy(failure, hint);
-      new TreeCopy<>(from, entry -> asCopied(from, entry, to), to, rules(), copying, report)
-          .run(source, target);
+      new TreeCopy<>(policy(from, to), rules(), copying, report).run(source, target);
       outcome = UnaryOperator.identity();
       if (!rules().dryRun()) {
         progress.finish(Quantities.count(report.files(), "file", "files"));

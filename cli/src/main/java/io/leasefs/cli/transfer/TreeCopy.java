@@ -13,7 +13,6 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The calling thread walks the sorted listings of source and target together, depth first and
  * without recursion, while a {@link TaskWindow} creates the directories and copies the files. It
  * holds only the listings of the current path, the files in flight and those with hard links. A
- * directory gets its mode and time after its last entry.
+ * directory gets its attributes and time after its last entry.
  */
 final class TreeCopy<S, T> {
   /** Which files that exist in the target are left as they are. */
@@ -46,7 +45,7 @@ final class TreeCopy<S, T> {
   private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
 
   private final FileTree<S> from;
-  private final UnaryOperator<TreeEntry<S>> asCopied;
+  private final AttributePolicy<S, T> policy;
   private final FileTree<T> to;
   private final Rules rules;
   private final CopyReport report;
@@ -59,20 +58,13 @@ final class TreeCopy<S, T> {
   /** Second attempts, each of which runs alone. The walk pauses for them, so they stay few. */
   private final Deque<Runnable> retries = new ArrayDeque<>();
 
-  /** {@code asCopied} gives each source the permissions that its copy can have. */
-  TreeCopy(
-      FileTree<S> from,
-      UnaryOperator<TreeEntry<S>> asCopied,
-      FileTree<T> to,
-      Rules rules,
-      CopyOptions options,
-      CopyReport report) {
+  TreeCopy(AttributePolicy<S, T> policy, Rules rules, CopyOptions options, CopyReport report) {
+    this.policy = policy;
+    this.from = policy.from();
+    this.to = policy.to();
     this.topFilter = options.filter();
     this.files = new FileCopy<>(from, to, options.throttle(), report::transferred);
     this.tasks = new TaskWindow(options.transfers());
-    this.from = from;
-    this.asCopied = asCopied;
-    this.to = to;
     this.rules = rules;
     this.report = report;
   }
@@ -82,7 +74,7 @@ final class TreeCopy<S, T> {
     try (tasks) {
       TreeEntry<T> existing = to.find(target).orElse(null);
       checkSameKind(source, existing);
-      enter(null, asCopied.apply(source), existing == null ? target : existing.path(), existing);
+      enter(null, source, existing == null ? target : existing.path(), existing);
       while (!walk.isEmpty()) {
         tasks.awaitRoom();
         if (retries.isEmpty()) {
@@ -125,7 +117,7 @@ final class TreeCopy<S, T> {
       // A dry run still sees the entries that it would have deleted.
       boolean deleted =
           rules.dryRun() && rules.delete() && existing != null && isExtra(existing, source);
-      visit(directory, asCopied.apply(source), deleted ? null : existing);
+      visit(directory, source, deleted ? null : existing);
     } catch (IOException | LeaseFsException e) {
       report.failed(String.valueOf(source.path()), e);
     }
@@ -133,7 +125,7 @@ final class TreeCopy<S, T> {
 
   private void visit(Directory parent, TreeEntry<S> source, @Nullable TreeEntry<T> existing)
       throws IOException {
-    source.checkSupported();
+    policy.checkKind(source);
     checkSameKind(source, existing);
     T target = to.child(parent.target, source.name());
     FirstNames.First<T> first = firstNames.before(source, target);
@@ -147,37 +139,59 @@ final class TreeCopy<S, T> {
     } else if (existing == null
         || (first != null && rules.skip() != Skip.ALL)
         || !isCurrent(existing, source)) {
-      copy(parent, source, target);
+      copy(parent, source, target, existing);
     } else {
       if (rules.skip() != Skip.ALL) {
         firstNames.add(source, new FirstNames.First<>(target, DONE, existing.fileKey()));
       }
       report.unchanged();
-      if (rules.skip() != Skip.ALL && !source.isLink() && !hasAttributes(existing, source)) {
-        report.action("chmod", String.valueOf(target));
-        if (!rules.dryRun()) {
-          parent.unfinished++;
-          setAttributes(parent, existing, source);
-        }
+      if (rules.skip() != Skip.ALL && !source.isLink()) {
+        update(parent, existing, policy.forExisting(source, existing));
+      }
+    }
+  }
+
+  private void update(Directory parent, TreeEntry<T> existing, TreeEntry<S> wanted) {
+    if (!hasAttributes(existing, wanted)) {
+      report.adjusted(String.valueOf(existing.path()));
+      if (!rules.dryRun()) {
+        parent.unfinished++;
+        setAttributes(parent, existing, wanted);
       }
     }
   }
 
   private boolean isCurrent(TreeEntry<T> existing, TreeEntry<S> source) throws IOException {
-    if (source.isLink() && rules.skip() != Skip.NONE) {
-      return rules.skip() == Skip.ALL || existing.hasLinkTargetOf(source);
+    if (rules.skip() == Skip.NONE || rules.skip() == Skip.ALL) {
+      return rules.skip() == Skip.ALL;
     }
-    boolean sameLength = existing.lengthBytes() == source.lengthBytes();
-    return switch (rules.skip()) {
-      case NONE -> false;
-      case ALL -> true;
-      case SAME_TIME -> sameLength && to.hasTime(existing, source.modifiedMillis());
-      case SAME_CHECKSUM -> sameLength && to.checksum(existing) == from.checksum(source);
-    };
+    if (source.isLink()) {
+      return existing.hasLinkTargetOf(source)
+          && policy
+              .forExisting(source, existing)
+              .attributes()
+              .appliedTo(existing)
+              .knownOwner()
+              .equals(existing.attributes().knownOwner());
+    }
+    if (source.special() != null) {
+      return source.special().equals(existing.special());
+    }
+    boolean byTime = rules.skip() == Skip.SAME_TIME;
+    if (existing.lengthBytes() != source.lengthBytes()
+        || (byTime && !to.hasTime(existing, source.modifiedMillis()))
+        || source.isOpenForWriting()
+        || existing.isOpenForWriting()
+        || from.isLost(source)
+        || to.isLost(existing)) {
+      return false;
+    }
+    return (byTime && !source.isUnsettled() && !existing.isUnsettled())
+        || to.checksum(existing) == from.checksum(source);
   }
 
   private boolean hasAttributes(TreeEntry<T> existing, TreeEntry<S> source) {
-    return to.hasPermissions(existing, source) && to.hasTime(existing, source.modifiedMillis());
+    return to.hasAttributes(existing, source) && to.hasTime(existing, source.modifiedMillis());
   }
 
   private void checkSameKind(TreeEntry<S> source, @Nullable TreeEntry<T> existing) {
@@ -202,8 +216,12 @@ final class TreeCopy<S, T> {
       if (!rules.dryRun()) {
         create(directory);
       }
-      report.action("mkdir", String.valueOf(target));
+      report.madeDirectory(String.valueOf(target));
     } else {
+      directory.wanted = policy.forExisting(source, existing);
+      if (!to.hasAttributes(existing, directory.wanted)) {
+        report.adjusted(String.valueOf(target));
+      }
       if (rules.delete()) {
         deleteExtras(directory);
       }
@@ -218,7 +236,7 @@ final class TreeCopy<S, T> {
   /** The walk waits only for the top directory, whose failure is that of the whole copy. */
   private void create(Directory directory) throws IOException {
     if (directory.parent == null) {
-      directory.copy = to.createDirectory(directory.target, directory.source);
+      directory.createCopy();
       return;
     }
     directory.unfinished++;
@@ -226,7 +244,7 @@ final class TreeCopy<S, T> {
         tasks.submit(
             directory.parent.created,
             () -> {
-              directory.copy = to.createDirectory(directory.target, directory.source);
+              directory.createCopy();
               return DONE;
             },
             _ -> release(directory),
@@ -287,7 +305,9 @@ final class TreeCopy<S, T> {
     return entries.hasNext() && entries.peek().name().equals(name) ? entries.peek() : null;
   }
 
-  private void copy(Directory parent, TreeEntry<S> source, T target) throws IOException {
+  private void copy(
+      Directory parent, TreeEntry<S> source, T target, @Nullable TreeEntry<T> replaced)
+      throws IOException {
     parent.beforeChange();
     report.started();
     if (rules.dryRun()) {
@@ -296,10 +316,15 @@ final class TreeCopy<S, T> {
       return;
     }
     parent.unfinished++;
-    submit(parent, source, target, false);
+    submit(parent, source, target, replaced, false);
   }
 
-  private void submit(Directory parent, TreeEntry<S> source, T target, boolean alone) {
+  private void submit(
+      Directory parent,
+      TreeEntry<S> source,
+      T target,
+      @Nullable TreeEntry<T> replaced,
+      boolean alone) {
     FirstNames.First<T> first = firstNames.before(source, target);
     CompletableFuture<Long> placed =
         tasks.submit(
@@ -309,14 +334,14 @@ final class TreeCopy<S, T> {
             () ->
                 first != null && to.hardLink(target, first.path(), source)
                     ? CompletableFuture.completedFuture(source.lengthBytes())
-                    : files.start(source, target),
+                    : files.start(policy.forNew(source, target, replaced), target),
             length -> {
               report.copied(String.valueOf(target), length);
               release(parent);
             },
             failure -> {
               if (!alone && to.mayWriteAlone(failure)) {
-                Runnable retry = () -> submit(parent, source, target, true);
+                Runnable retry = () -> submit(parent, source, target, replaced, true);
                 if (first == null && source.fileKey() != null) {
                   retries.addFirst(retry); // Its other names need it.
                 } else {
@@ -352,7 +377,7 @@ final class TreeCopy<S, T> {
         directory != null && --directory.unfinished == 0;
         directory = directory.parent) {
       if (directory.needsAttributes()) {
-        setAttributes(directory.parent, requireNonNull(directory.copy), directory.source);
+        setAttributes(directory.parent, requireNonNull(directory.copy), directory.wanted);
         return;
       }
     }
@@ -374,6 +399,9 @@ final class TreeCopy<S, T> {
     /** The target as it was found or created. */
     volatile @Nullable TreeEntry<T> copy;
 
+    /** The source with the attributes that the copy is to get. */
+    volatile TreeEntry<S> wanted;
+
     boolean changed;
     CompletableFuture<Boolean> created = DONE;
 
@@ -382,11 +410,17 @@ final class TreeCopy<S, T> {
         throws IOException {
       this.parent = parent;
       this.source = source;
+      this.wanted = source;
       this.target = target;
       this.existing = existing;
       this.copy = existing;
       this.filter = parent == null ? topFilter : parent.filter.below(source);
       this.sources = Iterators.filter(from.list(source.path()), filter::covers);
+    }
+
+    void createCopy() throws IOException {
+      wanted = policy.forNew(source, target, null);
+      copy = to.createDirectory(target, wanted);
     }
 
     void beforeChange() throws IOException {
@@ -399,7 +433,7 @@ final class TreeCopy<S, T> {
     boolean needsAttributes() {
       return !rules.dryRun()
           && !created.isCompletedExceptionally()
-          && (changed || existing == null || !hasAttributes(existing, source));
+          && (changed || existing == null || !hasAttributes(existing, wanted));
     }
   }
 }

@@ -4,19 +4,21 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileDefaults;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.SpecialFile;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file, directory or symbolic link of a {@link FileTree}.
+ * An entry of a {@link FileTree}.
  *
  * @param name the name that the entry has, or would have, in the cluster
- * @param options the mode and, for an entry of the cluster, its storage settings
- * @param acl known only for entries of the cluster
  * @param linkTarget the target of a {@code LINK}; otherwise empty
+ * @param special the type of a {@code SPECIAL} entry
  * @param problem why an {@code UNSUPPORTED} entry cannot be copied
  * @param fileKey equal for the names of one file; null if it has only one
+ * @param status that of an entry of the cluster
  */
 record TreeEntry<P>(
     P path,
@@ -24,24 +26,18 @@ record TreeEntry<P>(
     Kind kind,
     long lengthBytes,
     long modifiedMillis,
-    CreateOptions options,
-    Acl acl,
+    EntryAttributes attributes,
     String linkTarget,
+    @Nullable SpecialFile special,
     @Nullable LeaseFsException problem,
     @Nullable Object fileKey,
-    @Nullable Owner owner) {
-  /** Known only for entries of the cluster. */
-  record Owner(String user, String group) {
-    static Owner of(FileStatus status) {
-      return new Owner(status.owner(), status.group());
-    }
-  }
-
+    @Nullable FileStatus status) {
   enum Kind {
     FILE("a file"),
     DIRECTORY("a directory"),
     LINK("a symbolic link"),
-    UNSUPPORTED("a special file");
+    SPECIAL("a pipe, socket or device"),
+    UNSUPPORTED("an entry that cannot be read");
 
     final String noun;
 
@@ -50,86 +46,24 @@ record TreeEntry<P>(
     }
   }
 
-  static <P> TreeEntry<P> of(
-      P path, String name, boolean directory, long length, long modified, CreateOptions options) {
-    Kind kind = directory ? Kind.DIRECTORY : Kind.FILE;
-    return new TreeEntry<>(
-        path, name, kind, length, modified, options, Acl.NONE, "", null, null, null);
-  }
-
-  static <P> TreeEntry<P> link(P path, String name, long modifiedMillis, String target) {
-    return new TreeEntry<>(
-        path,
-        name,
-        Kind.LINK,
-        0,
-        modifiedMillis,
-        CreateOptions.DEFAULT,
-        Acl.NONE,
-        target,
-        null,
-        null,
-        null);
-  }
-
   static <P> TreeEntry<P> unsupported(P path, String name, LeaseFsException problem) {
     return new TreeEntry<>(
-        path,
-        name,
-        Kind.UNSUPPORTED,
-        0,
-        0,
-        CreateOptions.DEFAULT,
-        Acl.NONE,
-        "",
-        problem,
-        null,
-        null);
+        path, name, Kind.UNSUPPORTED, 0, 0, EntryAttributes.NONE, "", null, problem, null, null);
   }
 
-  TreeEntry<P> withFileKey(@Nullable Object key) {
+  TreeEntry<P> with(EntryAttributes other) {
     return new TreeEntry<>(
         path,
         name,
         kind,
         lengthBytes,
         modifiedMillis,
-        options,
-        acl,
-        linkTarget,
-        problem,
-        key,
-        owner);
-  }
-
-  TreeEntry<P> withOwner(Owner known) {
-    return new TreeEntry<>(
-        path,
-        name,
-        kind,
-        lengthBytes,
-        modifiedMillis,
-        options,
-        acl,
-        linkTarget,
-        problem,
-        fileKey,
-        known);
-  }
-
-  TreeEntry<P> withPermissions(int mode, Acl other) {
-    return new TreeEntry<>(
-        path,
-        name,
-        kind,
-        lengthBytes,
-        modifiedMillis,
-        options.withMode(mode),
         other,
         linkTarget,
+        special,
         problem,
         fileKey,
-        owner);
+        status);
   }
 
   boolean isDirectory() {
@@ -140,22 +74,41 @@ record TreeEntry<P>(
     return kind == Kind.LINK;
   }
 
+  /** Whether its content can change without a change of its size or time. */
+  boolean isOpenForWriting() {
+    return status != null && status.openWriters() > 0;
+  }
+
+  /** Whether the master has yet to learn of its last writes, which may still change its time. */
+  boolean isUnsettled() {
+    return status != null && status.details().contentVersion() == FileDetails.UNSETTLED;
+  }
+
   /** Java drops repeated and trailing slashes when it creates a local link. */
   boolean hasLinkTargetOf(TreeEntry<?> other) {
     return Path.of(linkTarget).equals(Path.of(other.linkTarget));
   }
 
+  /** The storage settings of an entry of the cluster, or else the default ones. */
+  CreateOptions options() {
+    return status == null
+        ? CreateOptions.DEFAULT
+        : new CreateOptions(
+            false, status.replication(), status.chunkBytes(), status.durability(), status.mode());
+  }
+
   /** The settings of a file, or the file defaults of a directory. */
   FileDefaults storage() {
+    CreateOptions options = options();
     return new FileDefaults(options.replication(), options.chunkBytes(), options.durability());
   }
 
   int mode() {
-    return options.mode();
+    return attributes.mode();
   }
 
-  boolean hasModeOf(TreeEntry<?> other) {
-    return (mode() & 0777) == (other.mode() & 0777);
+  Acl acl() {
+    return attributes.acl();
   }
 
   void checkSupported() {

@@ -16,8 +16,14 @@ class UnchangedInputTest {
   void fileRewrittenWithTheSameLengthFailsAtItsEnd(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("f"), "AAAA");
     Files.setLastModifiedTime(file, FileTime.fromMillis(1000));
-    try (InputStream in =
-        new LocalTree(LinkPolicy.KEEP, false, (_, _) -> {}).open(LocalTree.stat(file))) {
+    LocalTree tree =
+        new LocalTree(
+            LinkPolicy.KEEP,
+            false,
+            LocalTree.Verifier.NONE,
+            AttributePolicy.Kept.NOTHING_ELSE,
+            (_, _) -> {});
+    try (InputStream in = tree.open(tree.stat(file))) {
       assertThat(in.read()).isEqualTo('A');
       Files.writeString(file, "BBBB");
       assertThatThrownBy(in::readAllBytes).hasMessageContaining(file + ": the local file changed");

@@ -60,29 +60,33 @@ public final class PreparedEntries {
     change(put.writer().status());
   }
 
-  /** Clones a file. If it may replace another, that one goes to the trash. */
-  public FileStatus clone(FilePath source, FilePath target, boolean replace) {
-    if (settings.isEmpty()) {
-      CloneMode mode = replace ? CloneMode.REPLACE : CloneMode.CREATE;
-      return client.clone(source.text(), target.text(), mode);
+  /**
+   * Clones a file. If it may replace another, that one goes to the trash.
+   *
+   * @param mode as for a new file; an ACL among the settings overrides it
+   */
+  public FileStatus clone(FileStatus source, FilePath target, boolean replace, int mode) {
+    if (settings.isEmpty() && mode == source.mode() && source.acl().isEmpty()) {
+      CloneMode how = replace ? CloneMode.REPLACE : CloneMode.CREATE;
+      return client.clone(source.path().text(), target.text(), how);
     }
-    FileStatus from = client.stat(source.text());
+    FileStatus from = client.stat(source.path().text());
     var options =
         new CreateOptions(
-                false, from.replication(), from.chunkBytes(), from.durability(), OWNER_READ_WRITE)
+                false,
+                from.replication(),
+                from.chunkBytes(),
+                from.durability(),
+                mode | OWNER_READ_WRITE)
             .withDurability(from.durability());
     try (AtomicPut put = client.put(target.text(), options, replace)) {
       prepare(put);
       FileStatus empty = put.finish();
       FilePath hidden = FilePath.ofId(empty.id());
       client.clone(FilePath.ofId(from.id()).text(), hidden.text(), CloneMode.INTO_EMPTY);
+      int bits = empty.mode() & (mode | ~OWNER_READ_WRITE);
       List<PathChange> last = new ArrayList<>();
-      if (!empty.acl().equals(from.acl())) {
-        last.add(new PathChange.SetAcl(from.acl()));
-      }
-      last.add(
-          new PathChange.SetAttributes(
-              Optional.empty(), Optional.of(from.mode()), Optional.empty()));
+      last.add(new PathChange.SetAttributes(Optional.empty(), Optional.of(bits), Optional.empty()));
       PublishOptions xattrs = PublishOptions.NONE.withXattrs(from.details().xattrs());
       last.add(new PathChange.Publish(target, replace, xattrs));
       return apply(hidden, last.stream()).orElseThrow();
@@ -93,7 +97,8 @@ public final class PreparedEntries {
     return apply(path, Stream.concat(Stream.of(creation), settings.stream())).orElseThrow();
   }
 
-  private FileStatus change(FileStatus entry) {
+  /** Gives the settings to an entry that exists. */
+  public FileStatus change(FileStatus entry) {
     return settings.isEmpty()
         ? entry
         : apply(FilePath.ofId(entry.id()), settings.stream()).orElseThrow();

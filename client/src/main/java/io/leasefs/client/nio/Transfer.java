@@ -9,8 +9,10 @@ import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.copy.ConsistentInput;
 import io.leasefs.client.copy.Moves;
 import io.leasefs.client.copy.PreparedEntries;
+import io.leasefs.client.copy.Replacement;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.PathChange.Rename;
@@ -18,9 +20,11 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDefaults;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -36,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One copy or move, within a file system or between two. */
 final class Transfer {
@@ -43,6 +48,9 @@ final class Transfer {
   private final ClusterPath target;
   private final FileStatus from;
   private final Lookup.Entry to;
+
+  /** Set if the copy would otherwise be open to more users than the file that it replaces. */
+  private @Nullable Replacement limit;
 
   private Transfer(ClusterPath source, ClusterPath target, boolean followLinks) throws IOException {
     this.source = source;
@@ -167,16 +175,20 @@ final class Transfer {
   }
 
   /**
-   * A copy always has the permissions of its source, so that a private file stays private. If the
-   * source has no ACL, the copy may inherit one.
+   * A copy has the permissions of its source, so that a private file stays private, unless a file
+   * that it replaces {@linkplain #limit limits} them. If the source has no ACL, the copy may
+   * inherit one.
    */
   private void copyEntry(boolean replace, boolean withAttributes) throws IOException {
     if (from.isDirectory() || from.isSymlink()) {
       deleteTarget();
+    } else if (!withAttributes) {
+      limit = to.status().filter(Transfer::isFile).map(this::limitOf).orElse(null);
     }
     FilePath path = FilePath.parse(to.path());
     if (from.isDirectory()) {
-      create(withAttributes, entries -> entries.directory(path, false, initialMode()));
+      create(
+          withAttributes, entries -> entries.directory(path, false, initialMode(withAttributes)));
     } else if (from.isSymlink()) {
       String link = from.details().linkTarget().orElseThrow();
       create(withAttributes, entries -> entries.symlink(path, link));
@@ -191,10 +203,7 @@ final class Transfer {
   /** Like {@code cp -p}, keeps only as much of the ownership as the caller may assign. */
   private void create(boolean withOwner, Consumer<PreparedEntries> creation) {
     LeaseFs client = target.client();
-    List<PathChange> acl =
-        !from.acl().isEmpty() && keepsAcls()
-            ? List.of(PathChange.SetAcl.exactly(from.mode(), from.acl()))
-            : List.of();
+    List<PathChange> acl = permissions();
     for (PathChange owner : withOwner ? ownerships() : List.<PathChange>of()) {
       var entries =
           new PreparedEntries(client, Stream.concat(acl.stream(), Stream.of(owner)).toList());
@@ -205,6 +214,26 @@ final class Transfer {
     creation.accept(new PreparedEntries(client, acl));
   }
 
+  /** Empty if the initial mode says everything. */
+  private List<PathChange> permissions() {
+    if (limit != null) {
+      return limit.settings();
+    }
+    return !from.acl().isEmpty() && keepsAcls()
+        ? List.of(PathChange.SetAcl.exactly(from.mode(), from.acl()))
+        : List.of();
+  }
+
+  private @Nullable Replacement limitOf(FileStatus replaced) {
+    FileStatus directory = target.client().stat(FilePath.parse(to.path()).parent().text());
+    Acl acl = keepsAcls() ? from.acl() : Acl.NONE;
+    return Replacement.of(acl.applyTo(initialMode(false)), acl, replaced, directory).orElse(null);
+  }
+
+  private static boolean isFile(FileStatus entry) {
+    return !entry.isDirectory() && !entry.isSymlink();
+  }
+
   /** A greeting may be older than the upgrade that has allowed the source's ACL. */
   private boolean keepsAcls() {
     return source.getFileSystem() == target.getFileSystem()
@@ -212,8 +241,9 @@ final class Transfer {
   }
 
   /** The copy keeps this mode in a cluster that has no ACLs. */
-  private int initialMode() {
-    return from.acl().narrow(from.mode());
+  private int initialMode(boolean withAttributes) {
+    int setId = withAttributes || from.isDirectory() ? 0 : FileMode.SETUID | FileMode.SETGID;
+    return limit != null ? limit.creationMode() : from.acl().narrow(from.mode()) & ~setId;
   }
 
   /** The best comes first. An empty name means the administrators, and is not assigned. */
@@ -231,7 +261,7 @@ final class Transfer {
   /** Returns false if the source's chunks cannot be shared by another file. */
   private boolean tryClone(FilePath path, boolean replace, boolean withOwner) {
     try {
-      create(withOwner, entries -> entries.clone(from.path(), path, replace));
+      create(withOwner, entries -> entries.clone(from, path, replace, initialMode(withOwner)));
       return true;
     } catch (LeaseFsException refused) {
       if (refused.reason() == ErrorReason.CLONE_LIMIT) {
@@ -276,14 +306,14 @@ final class Transfer {
 
   /** The target appears complete or not at all. */
   private void copyFile(boolean replace, boolean withOwner) throws IOException {
-    CreateOptions options = target.getFileSystem().newFiles().withMode(initialMode());
+    CreateOptions options = target.getFileSystem().newFiles().withMode(initialMode(withOwner));
     try (FileReader reader = source.client().open(from.path().text())) {
       if (to.status().filter(FileStatus::isDirectory).isPresent()) {
         deleteTarget();
       }
       try (AtomicPut put = target.client().put(to.path(), options, replace)) {
         create(withOwner, entries -> entries.prepare(put));
-        reader.stream().transferTo(put.writer());
+        new ConsistentInput(source.client(), reader).transferTo(put.writer());
         put.commit(
             Optional.empty(),
             PublishOptions.NONE.withSkipTrash(replace && !target.getFileSystem().usesTrash()));

@@ -164,6 +164,11 @@ public final class AsyncReader {
         .orElse(null);
   }
 
+  /** Returns the seal of the first chunk, if that is known without a request. It may be old. */
+  public Optional<ChunkSeal> firstSeal() {
+    return Optional.ofNullable(knownSealedChunk(0)).flatMap(ChunkLayout::seal);
+  }
+
   /** Returns a cursor for blocking direct reads of this file. */
   public DirectCursor directCursor(long maxReadAheadBytes) {
     return new DirectCursor(file, source, this::oldestUsable, maxReadAheadBytes);

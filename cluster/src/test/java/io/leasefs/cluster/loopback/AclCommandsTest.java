@@ -153,7 +153,7 @@ class AclCommandsTest {
             "cp -r /from /to",
             "cp -a /from /open/to",
             "cp -a --reflink /from /open/to",
-            "sync --remote /from /open/to")) {
+            "sync -a --remote /from /open/to")) {
       String line = copy + ++number;
       ok(line);
       assertThat(acl("-R " + line.substring(line.lastIndexOf(' ') + 1)))
@@ -165,7 +165,7 @@ class AclCommandsTest {
     assertThat(acl("/open/plain")).contains("user:eve:rwx");
     ok("setfacl -b /from/shared");
     ok("setfacl -x u:bob -m u:carol:- /from/sub");
-    ok("sync --remote /from /open/to4");
+    ok("sync -a --remote /from /open/to4");
     assertThat(acl("-R /open/to4")).isEqualTo(acl("-R /from"));
   }
 

@@ -120,6 +120,13 @@ class SecureClusterTest {
     assertThat(as(other, "ls -R -1 /home").mustBe(5).outLines())
         .containsExactly("/home/a", "/home/b", "/home/b/large");
     assertThat(as(other, "cat /home/b/large").mustBe(0).outBytes()).hasSize(1 << 20);
+    as(admin, "mkdir --owner guest /guest").mustBe(0);
+    assertThat(as(other, "cp /home/b/large /guest/plain").mustBe(0).err()).contains("owner");
+    assertThat(as(other, "cp -p /home/b/large /guest/exact").mustBe(1).err()).contains("owner");
+    as(other, "cp -p /guest/plain /guest/own").mustBe(0);
+    for (int run = 0; run < 2; run++) {
+      as(other, "sync -a --remote /home/b /guest/b").mustBe(1);
+    }
     for (String line :
         List.of(
             "cat /home/a/large",

@@ -21,8 +21,11 @@ import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.AclSpec;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.testkit.LeaseFsExtension;
 import io.leasefs.testkit.MiniCluster;
@@ -199,6 +202,36 @@ class FileSystemProviderTest {
     assertThat(Files.mismatch(uploaded, original)).isEqualTo((1 << 20) - 50);
     assertThat(Files.getLastModifiedTime(downloaded).toMillis()).isEqualTo(86_400_000);
     assertThat(Files.notExists(copy)).isTrue();
+  }
+
+  @Test
+  void copyIsOpenToNobodyWhomTheReplacedFileKeptOut(LeaseFs client) throws IOException {
+    Path cloned = Files.writeString(directory.resolve("cloned"), "new");
+    Path streamed = Files.writeString(directory.resolve("streamed"), "new");
+    client.setXattr(streamed.toString(), "user.tag", new byte[1]);
+    Path target = Files.createFile(directory.resolve("target"));
+    String name = target.toString();
+
+    for (String ofDirectory : List.of("o::rx", "d:u:eve:r")) {
+      client.editAcl(
+          client.stat(directory.toString()),
+          entry -> AclSpec.parse(ofDirectory).addTo(entry.acl(), entry.mode()));
+      for (String acl : List.of("u::rw,g::-,o::-", "u::rw,g::r,o::-", "u::rw,u:eve:-,g::r,o::r")) {
+        for (Path source : List.of(cloned, streamed)) {
+          FileStatus before = client.setAcl(name, Acl.parse(acl));
+          Files.copy(source, target, REPLACE_EXISTING);
+          assertThat(client.stat(name))
+              .extracting(FileStatus::mode, FileStatus::acl)
+              .containsExactly(before.mode(), before.acl());
+        }
+      }
+    }
+
+    client.setMode(cloned.toString(), 04755);
+    Files.copy(cloned, target, REPLACE_EXISTING, COPY_ATTRIBUTES);
+    assertThat(client.stat(name).mode()).isEqualTo(04755);
+    Files.copy(cloned, directory.resolve("plain"));
+    assertThat(client.stat(directory + "/plain").mode()).isEqualTo(0755);
   }
 
   @Test
