@@ -106,6 +106,17 @@ class FaithfulCopiesTest {
   }
 
   @Test
+  void aClonedProgramDoesNotGetTheRightsOfItsNewOwner() {
+    ok("touch -p /programs/foreign /programs/own");
+    ok("chown alice:staff /programs/foreign");
+    ok("chmod 6755 /programs/foreign /programs/own");
+
+    ok("cp -r --reflink /programs /programs2");
+
+    assertThat(ok("stat -c %a /programs2/foreign /programs2/own").out()).isEqualTo("755\n6755\n");
+  }
+
+  @Test
   void archiveKeepsEverythingInAllDirections() throws Exception {
     assumeTrue(bash("id -u").equals("0\n"), "needs root");
     assumeTrue(Files.isExecutable(Path.of("/usr/bin/setfacl")), "needs setfacl");

@@ -53,6 +53,7 @@ public enum Feature {
   ARRIVAL_TIMES(5, "recording when an entry was moved"),
   HIDDEN_ANCESTORS(5, "recording which removed directories could not be listed"),
   CONDITIONAL_ACLS(5, "changing an ACL only if it is unchanged"),
+  CLONES_DROP_SET_ID(5, "dropping the setuid and setgid bits of a clone with another owner"),
   ELAPSED_EXPIRY(5, "expiry by the time that the cluster has run"),
   HOLDS_AFTER_RESTORE(5, "holding the buckets with object lock after a restore"),
   WITHHELD_CHECKSUMS(5, "withholding checksums from users who may only write"),

@@ -7,6 +7,7 @@ import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -279,11 +280,12 @@ public final class SnapshotApplier {
    */
   private InodeAttributes asNew(Inode source, String user, InodeAttributes parent) {
     int setgid = source instanceof Inode.Directory ? namespace.inheritedBits(parent) : 0;
-    InodeAttributes owned =
-        source
-            .attributes
-            .withOwner(user, parent.group())
-            .withMode(source.attributes.mode() | setgid);
+    int mode = source.attributes.mode() | setgid;
+    if (source instanceof Inode.File && namespace.has(Feature.CLONES_DROP_SET_ID)) {
+      mode &= user.equals(source.attributes.owner()) ? ~0 : ~FileMode.SETUID;
+      mode &= parent.group().equals(source.attributes.group()) ? ~0 : ~FileMode.SETGID;
+    }
+    InodeAttributes owned = source.attributes.withOwner(user, parent.group()).withMode(mode);
     if (source instanceof Inode.Directory) {
       owned = owned.withFileDefaults(parent.fileDefaults().orElse(owned.fileDefaults()));
     }
