@@ -109,7 +109,8 @@ public enum Operation {
       ImmutableSet.of(
           "x-id", "AWSAccessKeyId", "Expires", "Signature", "content-type", "content-md5");
 
-  /** MinIO's clients add this to listings. As with Amazon, they work without the metadata. */
+  // MinIO's clients add these to reads. As with Amazon, they work without the extra information.
+  private static final String MINIO_UPDATE_TIME = "withUpdatedAt";
   private static final String MINIO_METADATA = "metadata";
 
   private final String method;
@@ -158,7 +159,8 @@ public enum Operation {
             || COMMON.contains(name)
             || optional.contains(name.startsWith("response-") ? "response-" : name)
             || name.toLowerCase(Locale.ROOT).startsWith(isRead() ? "x-" : S3Request.AMZ)
-            || (name.equals(MINIO_METADATA) && optional.contains("max-keys"));
+            || (name.equals(MINIO_METADATA) && optional.contains("max-keys"))
+            || (name.equals(MINIO_UPDATE_TIME) && this == GET_BUCKET_LIFECYCLE_CONFIGURATION);
     if (!known) {
       throw S3Error.NOT_IMPLEMENTED.exception(
           method + " with the parameter '" + name + "' is not implemented.");

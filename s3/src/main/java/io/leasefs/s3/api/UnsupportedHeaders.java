@@ -73,6 +73,8 @@ final class UnsupportedHeaders {
       case COMPLETE_MULTIPART_UPLOAD -> List.of(WRITE_CONDITIONS, "x-amz-mp-object-size");
       case DELETE_OBJECT -> List.of(BYPASS, "if-match", "x-amz-if-match-(size|last-modified-time)");
       case DELETE_OBJECTS, PUT_OBJECT_RETENTION -> List.of(BYPASS);
+      // MinIO's client offers to take the tags with the object. As with Amazon, it works without.
+      case GET_OBJECT, HEAD_OBJECT -> List.of("x-amz-tagging-directive");
       case GET_OBJECT_ATTRIBUTES ->
           List.of("x-amz-(object-attributes|max-parts|part-number-marker)");
       case CREATE_BUCKET -> List.of("x-amz-bucket-object-lock-enabled");
