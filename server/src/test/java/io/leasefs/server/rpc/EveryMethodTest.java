@@ -1,5 +1,6 @@
 package io.leasefs.server.rpc;
 
+import io.leasefs.common.model.ChunkPosition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi;
@@ -134,7 +135,7 @@ class EveryMethodTest {
           .as("seed %s", seed)
           .isEqualTo(expected.get().arguments());
       assertThat(given.subList(arguments.length, given.size()))
-          .isSubsetOf(0, List.of(), Optional.empty(), Locality.UNKNOWN, ClientDescription.UNKNOWN);
+          .isSubsetOf(0, List.of(), Optional.empty(), Locality.UNKNOWN, ClientDescription.UNKNOWN, ChunkPosition.NONE);
     }
   }
 }
