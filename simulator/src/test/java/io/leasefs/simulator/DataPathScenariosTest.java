@@ -47,7 +47,7 @@ class DataPathScenariosTest {
       long acknowledged = script.records.mustReach(FILE);
       assertThat(acknowledged).isPositive();
       for (ChunkNode node : script.world.chunkServers().nodes()) {
-        if (durability == Durability.SYNCED) {
+        if (durability != Durability.REPLICATED) {
           script.world.power().cut(node);
         } else {
           script.world.kill(node.host());

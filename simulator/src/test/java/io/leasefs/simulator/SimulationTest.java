@@ -85,7 +85,7 @@ class SimulationTest {
   }
 
   static LongStream seeds() {
-    return LongStream.of(1, 4, 6, 7, 8, 9, 10, 11, 12, 15, 16, 19, 21, 23, 25, 27, 28, 29, 38);
+    return LongStream.of(1, 4, 6, 7, 8, 9, 10, 11, 12, 15, 16, 19, 21, 23, 25, 27, 29, 31, 32);
   }
 
   static LongStream overloadSeeds() {

@@ -204,7 +204,6 @@ public final class ReplicaCore {
 
   private void frame(long ticket, Frame frame, long until) {
     checkState(primary == null || secondary == null, "both primary and secondary: %s", replica);
-    SealPoint seal = replica.log.committedSeal();
     if (hasLost(frame.follows())) {
       LeaseFsException loss = lostWrites(replica.handle());
       replica.emit(
@@ -212,7 +211,10 @@ public final class ReplicaCore {
               ticket,
               new FrameAnswer.Refused(
                   loss.code(), String.valueOf(loss.getMessage()), loss.reason())));
-    } else if (primary != null && primary.leads() && frame.version() == primary.version()) {
+      return;
+    }
+    SealPoint seal = replica.log.committedSeal();
+    if (primary != null && primary.leads() && frame.version() == primary.version()) {
       primary.frame(ticket, frame);
     } else if (seal != null
         && seal.checksum().isPresent()

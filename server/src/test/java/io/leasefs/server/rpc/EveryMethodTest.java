@@ -1,6 +1,5 @@
 package io.leasefs.server.rpc;
 
-import io.leasefs.common.model.ChunkPosition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi;
@@ -13,6 +12,7 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.fixture.RandomValues;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.RemoteChunkServer;
@@ -135,7 +135,13 @@ class EveryMethodTest {
           .as("seed %s", seed)
           .isEqualTo(expected.get().arguments());
       assertThat(given.subList(arguments.length, given.size()))
-          .isSubsetOf(0, List.of(), Optional.empty(), Locality.UNKNOWN, ClientDescription.UNKNOWN, ChunkPosition.NONE);
+          .isSubsetOf(
+              0,
+              List.of(),
+              Optional.empty(),
+              Locality.UNKNOWN,
+              ClientDescription.UNKNOWN,
+              ChunkPosition.NONE);
     }
   }
 }

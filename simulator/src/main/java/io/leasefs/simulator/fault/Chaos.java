@@ -197,8 +197,10 @@ public final class Chaos {
   }
 
   private void drain(ChunkNode node) {
-// Draining a dead server gives up the writes that only it has. Liveness runs cover that.
-if (world.swarm().losesAcknowledged() && node.host().process() == null) { return; }
+    // Draining a dead server gives up the writes that only it has. Liveness runs cover that.
+    if (world.swarm().losesAcknowledged() && node.host().process() == null) {
+      return;
+    }
     loop.note("DRAIN " + node.host());
     world.masters().drain(node, false);
     schedule.undo(() -> undrain(node));

@@ -10,6 +10,7 @@ import io.leasefs.client.lock.RangeSession;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -112,11 +113,16 @@ final class DelegatingClient {
 
   CompletableFuture<Descriptor> createFile(FileStatus directory, String name) {
     return namespace
-        .createFile(directory, name, NewEntry.openFile(FILE_MODE, stack.swarm.durability()))
+        .createFile(directory, name, NewEntry.openFile(FILE_MODE, durability()))
         .thenApply(file -> {
           borrowName(file.status());
           return file.descriptor();
         });
+  }
+
+  /** A mount chooses nothing, but the power cuts of some runs need synced files. */
+  private Durability durability() {
+    return stack.swarm.durability() == Durability.SYNCED ? Durability.SYNCED : Durability.ON_CLOSE;
   }
 
   CompletableFuture<Descriptor> openForWrite(FileStatus file) {
