@@ -179,9 +179,12 @@ class SnapshotCommandsTest {
     assertThat(run("snapshot schedule /tiers --every 1s --keep 1s --shorten").mustBe(2).err())
         .containsPattern("deletes up to [1-9][0-9]* of its");
 
+    var former = client.snapshots().list("/tiers").stream().map(one -> one.path()).toList();
     ok("snapshot schedule /tiers --every 1s --keep 1s --shorten --yes");
     new Waiting("the expiry", 30_000_000_000L)
-        .until(() -> client.snapshots().list("/tiers").size() <= 2);
+        .until(() ->
+            client.snapshots().list("/tiers").stream()
+                .noneMatch(one -> former.contains(one.path())));
     ok("snapshot unschedule /tiers");
   }
 

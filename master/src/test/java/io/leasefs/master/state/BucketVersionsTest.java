@@ -497,6 +497,17 @@ class BucketVersionsTest {
   }
 
   @Test
+  void movingADirectoryDoesNotChangeItsSnapshots() {
+    admin.raiseLevel(5);
+    ok(
+        put("/plain/k", 1),
+        admin.snapshot("/plain", "s"),
+        changeAt(5_000, "/plain", rename("/moved")));
+    assertThat(admin.stat("/moved/k").details().arrivedMillis()).isEqualTo(5_000);
+    assertThat(admin.stat("/moved/.snapshot/s/k").details().arrivedMillis()).isZero();
+  }
+
+  @Test
   void levelFourRecordsNoArrival() {
     ok(put("/b/k", 1), changeAt(5_000, "/b/k", rename("/b/l")));
     assertThat(admin.stat("/b/l").details().arrivedMillis()).isZero();

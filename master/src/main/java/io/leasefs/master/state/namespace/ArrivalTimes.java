@@ -40,10 +40,16 @@ public final class ArrivalTimes {
     record(entry, of(entry));
   }
 
-  /** The latest arrival of an entry or of a directory above it; 0 if none is recorded. */
+  /**
+   * The latest arrival of an entry or of a directory above it; 0 if none is recorded, and in a
+   * snapshot, which never changes.
+   */
   long of(Inode entry) {
     long latest = 0;
     for (Inode at = entry; at != null && !millis.isEmpty(); at = at.parent) {
+      if (at.holdsSnapshots()) {
+        return 0;
+      }
       latest = Math.max(latest, millis.getOrDefault(at.named().id, 0L));
     }
     return latest;
