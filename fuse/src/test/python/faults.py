@@ -229,6 +229,7 @@ class Faults(unittest.TestCase):
         (self.a / "log").touch()
         log = os.open(self.a / "log", os.O_WRONLY | os.O_APPEND)
         os.write(log, b"line")
+        os.fsync(log)  # Otherwise the close would need the chunkservers.
         # The close then leaves a chunk whose length only the replicas know.
         with frozen(*chunkservers()):
             os.close(log)

@@ -130,7 +130,7 @@ final class AppendPipeline {
 
   /** Has the replicas of all the file's chunks fsync them. Call {@link #settle} first. */
   CompletableFuture<Void> sync() {
-    return fileSync.sync(newest);
+    return fileSync.sync(newest).thenRun(() -> unfinished = false);
   }
 
   /** Like {@link #settle}, and has the extents fsynced if a close needs that. Never fails. */
