@@ -84,7 +84,7 @@ class LivenessRunTest {
             "the best replica after a power cut is on an unreachable server",
             "RECOVERY UNCERTAIN_MEMBER UNREACHABLE_MEMBER DRAINING_UNREACHABLE_SERVER"),
         kept(
-            11478,
+            2201728,
             "a leader fails just after its clock has jumped backwards",
             "STEP_LOST_MASTER LEADER_CLOCK_BEHIND",
             "ELECTION FOLLOWER_CLOCK_BEHIND"),
@@ -102,7 +102,7 @@ class LivenessRunTest {
             "all peers that probe a working server are unreachable",
             "RECOVERY TWO_UNREACHABLE_SERVERS NO_WORKING_DISK ONE_USABLE_MEMBER"),
         kept(
-            226168,
+            2004001,
             "a master starts with a clock that is behind, leads briefly and fails",
             "START_WITH_WRONG_CLOCK",
             "ELECTION LEADER_CLOCK_BEHIND",
@@ -113,7 +113,7 @@ class LivenessRunTest {
             "disks return one by one while the other replicas are unreachable",
             "DISK_RETURN ONE_OF_TWO_DISKS_FAILED TWO_UNREACHABLE_SERVERS"),
         kept(
-            87011797,
+            2029104,
             "a dead disk fails only the writes of the server's own record",
             "ELECTION BROKEN_DISK_IN_SERVICE",
             "ELECTION ONE_OF_TWO_DISKS_FAILED"),
@@ -140,12 +140,12 @@ class LivenessRunTest {
             "two disks and a server are lost in turn",
             "COPY TWO_BROKEN_DISKS DEAD_MEMBER ONE_USABLE_MEMBER TARGET_BESIDE_FAILED_DISK"),
         kept(
-            87021297,
+            4244196,
             "a dead and an unreachable server must be given up between two elections",
             "STEP_FREQUENT_ELECTIONS",
             "RECOVERY UNCERTAIN_MEMBER UNREACHABLE_MEMBER DEAD_MEMBER"),
         kept(
-            87021868,
+            20063886,
             "an uncertain replica can be copied only to the server whose disk failed",
             "COPY UNCERTAIN_MEMBER ONE_USABLE_MEMBER TARGET_BESIDE_FAILED_DISK"),
         kept(
@@ -153,7 +153,7 @@ class LivenessRunTest {
             "a chunk recovers from one healthy replica, beside a failed and an unreachable one",
             "RECOVERY ONE_USABLE_MEMBER UNREACHABLE_MEMBER MEMBER_BESIDE_FAILED_DISK"),
         kept(
-            1798917350,
+            2331675,
             "an excess replica in a stripe occupies the only server for a rebuild",
             "I29.verified",
             "REMOVAL IN_STRIPE DRAINING_SERVER",
