@@ -132,16 +132,18 @@ final class SyncCommand extends TransferCommand {
               "");
     }
     out().flush();
+    long adjusted = archive ? report.adjustedEntries() : 0;
     note(
         String.format(
-            "%s%d copied (%s), %d unchanged, %d deleted",
+            "%s%d copied (%s), %d unchanged, %d deleted%s",
             dryRun ? "dry run: " : "",
             report.files(),
             Quantities.human(report.bytes()),
             report.unchangedFiles(),
-            report.deletedEntries()));
+            report.deletedEntries(),
+            adjusted > 0 ? ", " + adjusted + " with new attributes" : ""));
     report.throwIfIncomplete();
-    long differences = report.changedEntries() + (archive ? report.adjustedEntries() : 0);
+    long differences = report.changedEntries() + adjusted;
     return checksum && dryRun && differences > 0 ? ExitCode.FAILED : ExitCode.DONE;
   }
 

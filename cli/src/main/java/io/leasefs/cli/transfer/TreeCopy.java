@@ -186,7 +186,9 @@ final class TreeCopy<S, T> {
         || to.isLost(existing)) {
       return false;
     }
-    return (byTime && !source.isUnsettled() && !existing.isUnsettled())
+    // A time that only looks rounded may belong to another content.
+    boolean sameTime = existing.modifiedMillis() == source.modifiedMillis();
+    return (byTime && sameTime && !source.isUnsettled() && !existing.isUnsettled())
         || to.checksum(existing) == from.checksum(source);
   }
 

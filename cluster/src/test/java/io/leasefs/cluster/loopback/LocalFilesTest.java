@@ -132,6 +132,24 @@ class LocalFilesTest {
   }
 
   @Test
+  void downloadReplacesAnotherContentWhoseTimeLooksRounded() throws Exception {
+    bash("mkdir t back; echo new >t/f; echo old >back/f");
+    bash("touch -d @1000003.5 t/f; touch -d @1000002 back/f");
+    ok("put -r t /nearly");
+    ok("sync --get /nearly back");
+    assertThat(local.resolve("back/f")).hasContent("new");
+  }
+
+  @Test
+  void summaryOfAnExactCopyCountsEntriesWithOtherAttributes() throws Exception {
+    bash("mkdir t; echo 1 >t/f; chmod 644 t/f");
+    ok("sync -a t /exact");
+    bash("chmod 600 t/f");
+    assertThat(run("sync -a --checksum --dry-run t /exact").mustBe(1).err())
+        .contains("0 deleted, 1 with new attributes");
+  }
+
+  @Test
   void checksumFindsAChangeThatKeepsSizeAndTime() throws Exception {
     bash("mkdir t; cd t; echo 1 >changed; seq 99999 >touched; touch -d @5 *");
     ok("sync t /summed");
