@@ -178,6 +178,23 @@ class FileHandleTest extends ClientFixture {
   }
 
   @Test
+  void closeWaitsForItsWritesWhileAnotherCloseSendsThem() throws IOException {
+    try (FileHandle handle = client.handles().open(file);
+        FileHandle other = client.handles().open(file)) {
+      Runnable release = hold("addChunk");
+      try {
+        handle.write(FileHandle.APPEND, ByteBuffer.allocate(10));
+        other.write(FileHandle.APPEND, ByteBuffer.allocate(5));
+        assertFails(ErrorCode.OUTCOME_UNKNOWN, interrupted(handle::closeDuplicate));
+        assertFails(ErrorCode.OUTCOME_UNKNOWN, interrupted(other::closeDuplicate));
+      } finally {
+        release.run();
+      }
+    }
+    assertThat(read("/f")).hasSize(15);
+  }
+
+  @Test
   void lookupAfterTheCloseOfAChannelCannotFailIt() throws IOException {
     write("/g", new byte[1]);
     LeaseFsChannel channel = client.newByteChannel("/g");
