@@ -66,7 +66,7 @@ final class SeedRules {
       loop.violated("I6", recover + " names a seed that has answered " + said);
     }
     boolean certain = said.stream().anyMatch(SeedRules::isCertain);
-    if (said.stream().anyMatch(answer -> isCertain(answer) && !mayBeOldCopy(answer, chunk))
+    if (said.stream().anyMatch(answer -> isCertain(answer) && isProvenIntact(seed, answer, chunk))
         || (certain && isLevelWithAnother(seed, chunk))) {
       return;
     }
@@ -80,6 +80,15 @@ final class SeedRules {
         loop.violated("I6", recover + " names " + kind + " seed, and " + member + " is silent");
       }
     }
+  }
+
+  /**
+   * Whether the answer has at least the history of one in which the replica could not be an old
+   * copy. That may be an earlier answer, because a replica restarts after an error of its disk.
+   */
+  private boolean isProvenIntact(ServerId seed, SealAnswer answer, ChunkEntry chunk) {
+    return certainAnswers(chunk, seed)
+        .anyMatch(proof -> !mayBeOldCopy(proof, chunk) && BY_HISTORY.compare(answer, proof) >= 0);
   }
 
   /** Whether a write may have been acknowledged after the last record of a restarted replica. */
