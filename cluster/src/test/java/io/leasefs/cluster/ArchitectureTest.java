@@ -183,11 +183,12 @@ class ArchitectureTest {
               "..client.retry..",
               "..master.state..",
               "..master.lease..",
+              "..master.cache.lease..",
               "..master.placement..",
               "..chunkserver.replica..",
               "..chunkserver.lease..")
           .or()
-          .haveNameMatching(".*\\.master\\..*\\.(ReplicationPlanner|Quarantine)")
+          .haveNameMatching(".*\\.master\\..*\\.(ReplicationPlanner|Quarantine|LeaderLease)")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(

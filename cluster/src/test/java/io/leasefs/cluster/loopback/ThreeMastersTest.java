@@ -25,7 +25,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
-import io.leasefs.master.lease.LeaderLease;
+import io.leasefs.master.leader.LeaderLease;
 import io.leasefs.testkit.FreePorts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;

@@ -3,7 +3,7 @@ package io.leasefs.master.cache;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.cache.lease.CacheHolder;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.TermTasks;

@@ -5,7 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.master.lease.CacheLeaseTable;
+import io.leasefs.master.cache.lease.CacheLeaseTable;
 import io.leasefs.master.state.StateView;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package io.leasefs.master.cache;
 
-import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.cache.lease.CacheHolder;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.TermTasks;

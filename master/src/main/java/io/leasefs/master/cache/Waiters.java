@@ -1,8 +1,8 @@
 package io.leasefs.master.cache;
 
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.master.lease.Blocker;
-import io.leasefs.master.lease.CacheHolder;
+import io.leasefs.master.cache.lease.Blocker;
+import io.leasefs.master.cache.lease.CacheHolder;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.TermTasks;
 import java.util.ArrayDeque;

@@ -7,7 +7,7 @@ import io.leasefs.common.api.Touch;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ChangeRules;
 import io.leasefs.master.state.StateView;

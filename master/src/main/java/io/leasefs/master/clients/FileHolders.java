@@ -8,7 +8,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
-import io.leasefs.master.lease.CacheLeaseListing;
+import io.leasefs.master.cache.lease.CacheLeaseListing;
 import io.leasefs.master.state.ClientReads;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.namespace.FileAccess;

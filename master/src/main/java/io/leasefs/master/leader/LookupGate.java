@@ -1,7 +1,6 @@
 package io.leasefs.master.leader;
 
 import io.leasefs.common.edge.Clock;
-import io.leasefs.master.lease.LeaderLease;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.term.Leadership;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 /**
- * The master's rules for granting and expiring leases and for reconfiguring chunks. No I/O; control
- * loop only.
+ * The master's rules for granting and expiring chunk leases and for reconfiguring chunks. No I/O;
+ * control loop only.
  */
 @NullMarked
 package io.leasefs.master.lease;

@@ -13,7 +13,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.master.cache.CacheGate;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;

@@ -24,7 +24,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
-import io.leasefs.master.lease.CacheLeaseTable;
+import io.leasefs.master.cache.lease.CacheLeaseTable;
 import io.leasefs.master.log.Operation;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,10 @@
 package io.leasefs.master.leader;
 
-import static io.leasefs.master.lease.LeaderLease.TTL_NANOS;
+import static io.leasefs.master.leader.LeaderLease.TTL_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.LeaderLease;
 import io.leasefs.master.log.OperationLog.Role;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;

@@ -1,4 +1,4 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 /**
  * Decides when the readers of a delegation lose more by it than its holder gains. They wait for a

@@ -1,7 +1,7 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 import io.leasefs.common.api.Caching;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Optional;

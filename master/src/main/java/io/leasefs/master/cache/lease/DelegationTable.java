@@ -1,9 +1,9 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Delegating.Demand;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;

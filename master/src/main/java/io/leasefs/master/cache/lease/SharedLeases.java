@@ -1,11 +1,11 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
-import static io.leasefs.master.lease.CacheLeaseTable.below;
+import static io.leasefs.master.cache.lease.CacheLeaseTable.below;
 
 import com.google.common.collect.Iterables;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,9 +1,9 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 import com.google.common.collect.Comparators;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.state.CacheSessionEntry;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,4 +1,4 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.leader;
 
 import io.leasefs.common.lease.LeaseTerms;
 

@@ -1,4 +1,4 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Iterables;

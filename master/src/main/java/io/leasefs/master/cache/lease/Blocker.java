@@ -1,4 +1,4 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 /** Why a request cannot proceed yet: a holder must answer, or more holders must be asked first. */
 public sealed interface Blocker permits CacheHolder, Blocker.Work {

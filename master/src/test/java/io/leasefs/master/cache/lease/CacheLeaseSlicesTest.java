@@ -1,4 +1,4 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.state.CacheSessionEntry;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.lease.CacheLeaseTable.Scope;
+import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;

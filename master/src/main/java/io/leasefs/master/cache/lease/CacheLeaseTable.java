@@ -1,4 +1,4 @@
-package io.leasefs.master.lease;
+package io.leasefs.master.cache.lease;
 
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.FilePath;
