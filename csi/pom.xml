@@ -7,6 +7,7 @@
   <description>The Container Storage Interface driver, which provides volumes to Kubernetes.</description>
 
   <dependencies>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>

@@ -4,9 +4,9 @@
   <modelVersion>4.0.0</modelVersion>
   <parent><groupId>io.leasefs</groupId><artifactId>leasefs</artifactId><version>0.8.0</version></parent>
   <artifactId>leasefs-fuse</artifactId>
-  <description>The mount command, which serves a cluster to the Linux kernel through libfuse 3.</description>
+  <description>The mount, which serves a cluster to the Linux kernel through libfuse 3.</description>
 
   <dependencies>
-    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
   </dependencies>
 </project>

@@ -45,8 +45,8 @@ public final class LeaseFsMain {
     catalogue.add(
         Group.SERVICES, "chunkserver", "io.leasefs.cluster.cli.ServiceCommand$ChunkServerCommand");
     catalogue.add(Group.SERVICES, "mini", "io.leasefs.cluster.cli.MiniCommand");
-    catalogue.add(Group.SERVICES, "mount", "io.leasefs.fuse.MountCommand");
-    catalogue.add(Group.SERVICES, "s3", "io.leasefs.s3.S3Command");
+    catalogue.add(Group.SERVICES, "mount", "io.leasefs.cluster.mount.MountCommand");
+    catalogue.add(Group.SERVICES, "s3", "io.leasefs.cluster.s3.S3Command");
     catalogue.add(Group.SERVICES, "csi", "io.leasefs.csi.CsiCommand");
     catalogue.add(Group.TOOLS, "init", "io.leasefs.cluster.init.InitCommand");
     catalogue.add(Group.TOOLS, "certs", "io.leasefs.cluster.cli.CertsCommand");

@@ -42,7 +42,7 @@ public final class Mount implements AutoCloseable {
   private static final SharedMemory MEMORY = new SharedMemory(Runtime.getRuntime().maxMemory());
 
   /** How a mount waits until a master first answers. */
-  record Start(Duration timeout, Patience patience) {}
+  public record Start(Duration timeout, Patience patience) {}
 
   private final MountPoint point;
   private final FilePath root;
@@ -122,7 +122,8 @@ public final class Mount implements AutoCloseable {
         new Start(config.timeout(), Patience.UNTIL_THE_LIMIT));
   }
 
-  static Mount open(LeaseFsConfig config, MountPoint point, MountOptions options, Start start)
+  public static Mount open(
+      LeaseFsConfig config, MountPoint point, MountOptions options, Start start)
       throws IOException {
     Closer parts = Closer.create();
     try {

@@ -24,7 +24,7 @@ import java.util.Optional;
 public record MountPoint(Path path) {
 
   /** Fails with what is wrong. A mount whose process has ended may be there. */
-  static MountPoint check(String typed, Path path) throws IOException {
+  public static MountPoint check(String typed, Path path) throws IOException {
     try {
       MountPoint point = new MountPoint(realPath(path.toAbsolutePath()));
       if (point.isDead()) {

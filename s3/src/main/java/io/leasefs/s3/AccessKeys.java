@@ -18,8 +18,8 @@ import java.util.function.Predicate;
 
 /** Reads the gateway's keys from the environment or from a file. */
 public final class AccessKeys {
-  static final String ID_VARIABLE = "LEASEFS_S3_ACCESS_KEY";
-  static final String SECRET_VARIABLE = "LEASEFS_S3_SECRET_KEY";
+  public static final String ID_VARIABLE = "LEASEFS_S3_ACCESS_KEY";
+  public static final String SECRET_VARIABLE = "LEASEFS_S3_SECRET_KEY";
 
   private AccessKeys() {}
 
@@ -43,7 +43,7 @@ public final class AccessKeys {
    *
    * @param secure whether the gateway has a certificate, which keys must then not use implicitly
    */
-  static List<AccessKey> fromFile(Path file, boolean secure) {
+  public static List<AccessKey> fromFile(Path file, boolean secure) {
     List<AccessKey> keys =
         fromFile(
             file,

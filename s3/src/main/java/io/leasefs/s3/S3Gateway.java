@@ -81,7 +81,7 @@ public final class S3Gateway implements AutoCloseable {
   }
 
   /** From now on, the access keys are those of this file. */
-  void followKeys(Path file) {
+  public void followKeys(Path file) {
     follow(new Reloader("some access keys", () -> reloadKeys(file)));
   }
 
@@ -119,7 +119,7 @@ public final class S3Gateway implements AutoCloseable {
     reloaders.forEach(Reloader::reload);
   }
 
-  void allowAdminHosts(List<String> names) {
+  public void allowAdminHosts(List<String> names) {
     admin.allowHosts(names);
   }
 

@@ -1,4 +1,4 @@
-package io.leasefs.s3;
+package io.leasefs.cluster.s3;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
@@ -9,6 +9,11 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.Program;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.AccessKeys;
+import io.leasefs.s3.GatewayConfig;
+import io.leasefs.s3.HttpsCertificate;
+import io.leasefs.s3.S3Gateway;
 import io.leasefs.s3.access.Adoption;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
@@ -46,7 +51,7 @@ import picocli.CommandLine.Option;
           leasefs s3
           leasefs s3 --listen 0.0.0.0:9000 --keys s3.keys --https-cert s3.crt --https-key s3.key
         """)
-public final class S3Command extends BaseCommand {
+final class S3Command extends BaseCommand {
   @Option(
       names = "--config",
       paramLabel = "FILE",

@@ -1,8 +1,9 @@
-package io.leasefs.s3;
+package io.leasefs.cluster.s3;
 
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.s3.TrustedProxies;
 import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.start.PlaintextListeners;
 import io.leasefs.server.start.ServerKeys;

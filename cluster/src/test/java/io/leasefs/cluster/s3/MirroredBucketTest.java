@@ -1,25 +1,26 @@
-package io.leasefs.s3;
+package io.leasefs.cluster.s3;
 
-import static io.leasefs.s3.TestGateways.assertFails;
-import static io.leasefs.s3.TestGateways.bytes;
-import static io.leasefs.s3.TestGateways.setPolicy;
-import static io.leasefs.s3.TestGateways.unsignedGet;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.leasefs.cli.Cli;
-import io.leasefs.cli.CommandCatalogue;
 import io.leasefs.cli.command.Streams;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.cluster.LeaseFsMain;
+import io.leasefs.cluster.SigningClient;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.AccessKeys;
+import io.leasefs.s3.GatewayConfig;
+import io.leasefs.s3.S3Gateway;
+import io.leasefs.s3.TrustedProxies;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
@@ -28,6 +29,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,15 +39,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.services.s3.S3Client;
 
 /** What S3 clients see when a mirror between two secure clusters changes its direction. */
 @Tag("slow")
@@ -54,6 +57,15 @@ class MirroredBucketTest {
       "{'Effect': 'Allow', 'Principal': '*', 'Action': 's3:GetObject', 'Resource': 'ARN/public'}";
   private static final String NO_DELETES =
       "{'Effect': 'Deny', 'Principal': '*', 'Action': 's3:DeleteObject', 'Resource': 'ARN/public'}";
+  private static final String EXPIRE_OLD =
+      """
+      <LifecycleConfiguration><Rule>
+        <Status>Enabled</Status>
+        <Filter><Prefix>old</Prefix></Filter>
+        <Expiration><Date>1970-01-01T00:00:00Z</Date></Expiration>
+      </Rule></LifecycleConfiguration>
+      """;
+  private static final Map<String, String> POLICY = Map.of("policy", "");
 
   @TempDir static Path home;
   private static Site main;
@@ -61,7 +73,7 @@ class MirroredBucketTest {
 
   /** Both sites have the key "ops". The key "app" has another secret at each. */
   private record Site(
-      MiniCluster cluster, LeaseFs fs, S3Gateway gateway, S3Client s3, S3Client app) {
+      MiniCluster cluster, LeaseFs fs, S3Gateway gateway, SigningClient s3, SigningClient app) {
     static Site start(String name, String chunkSize) throws IOException {
       MiniCluster cluster =
           MiniCluster.start(
@@ -112,8 +124,8 @@ class MirroredBucketTest {
           cluster,
           cluster.connect(),
           gateway,
-          TestGateways.client(gateway, accessKeys.get(0)).build(),
-          TestGateways.client(gateway, accessKeys.get(1)).build());
+          new SigningClient(gateway.endpoint(), accessKeys.get(0)),
+          new SigningClient(gateway.endpoint(), accessKeys.get(1)));
     }
 
     void write(String path, byte[] content) throws IOException {
@@ -122,25 +134,41 @@ class MirroredBucketTest {
       }
     }
 
-    String etag(String bucket, String key) {
-      return s3.headObject(it -> it.bucket(bucket).key(key)).eTag();
+    String etag(String bucket, String key) throws Exception {
+      return etagIfMatches("HEAD", "/" + bucket + "/" + key, "*");
     }
 
-    Map<String, String> listedEtags(String bucket) {
-      Map<String, String> etags = new TreeMap<>();
-      s3.listObjectsV2(it -> it.bucket(bucket))
-          .contents()
-          .forEach(object -> etags.put(object.key(), object.eTag()));
-      return etags;
+    String etagIfMatches(String method, String path, String etag) throws Exception {
+      return s3.sendIfMatch(method, path, etag, 200).headers().firstValue("ETag").orElseThrow();
     }
 
-    boolean isPublic(String bucket) {
-      return s3.getBucketPolicyStatus(it -> it.bucket(bucket)).policyStatus().isPublic();
+    String policy(String bucket) throws Exception {
+      return s3.get("/" + bucket, POLICY).body();
+    }
+
+    boolean isPublic(String bucket) throws Exception {
+      return s3.get("/" + bucket, Map.of("policyStatus", "")).body().contains("<IsPublic>true<");
+    }
+
+    int unsignedGet(String path) throws IOException {
+      var request =
+          (HttpURLConnection)
+              gateway.endpoint().resolve(path).toURL().openConnection(Proxy.NO_PROXY);
+      try {
+        return request.getResponseCode();
+      } finally {
+        request.disconnect();
+      }
+    }
+
+    void awaitDeletion(String path) throws InterruptedException {
+      for (int attempt = 0; attempt < 2000 && fs.exists(path); attempt++) {
+        Thread.sleep(50);
+      }
+      assertThat(fs.exists(path)).as(path).isFalse();
     }
 
     void close() {
-      s3.close();
-      app.close();
       gateway.close();
       fs.close();
       cluster.close();
@@ -164,7 +192,7 @@ class MirroredBucketTest {
   }
 
   @Test
-  void etagsAreEqualAtBothSites() throws IOException {
+  void etagsAreEqualAtBothSites() throws Exception {
     main.fs.mkdir("/etags");
     main.write("/etags/empty", new byte[0]);
     main.write("/etags/small", bytes(10, 1));
@@ -173,25 +201,21 @@ class MirroredBucketTest {
     main.fs.extend("/etags/sparse", 3_000_000);
     main.write("/etags/noted", bytes(10, 4));
     main.fs.setXattr("/etags/noted", "user.note", new byte[1]);
-    main.s3.putObject(it -> it.bucket("etags").key("uploaded"), RequestBody.fromString("a"));
+    main.s3.send("PUT", "/etags/uploaded", Map.of(), "a");
     run(0, "mirror run main:/etags dr:/etags --once");
 
-    Map<String, String> etags = main.listedEtags("etags");
+    Map<String, String> etags = listedEtags(main.s3, "etags");
 
-    assertThat(dr.listedEtags("etags")).hasSize(6).isEqualTo(etags);
-    etags.forEach((key, etag) -> {
-      assertThat(dr.etag("etags", key)).isEqualTo(etag);
-      assertThat(
-              dr.s3
-                  .getObjectAsBytes(it -> it.bucket("etags").key(key).ifMatch(etag))
-                  .response()
-                  .eTag())
-          .isEqualTo(etag);
-    });
+    assertThat(listedEtags(dr.s3, "etags")).hasSize(6).isEqualTo(etags);
+    for (var object : etags.entrySet()) {
+      String etag = object.getValue();
+      assertThat(dr.etag("etags", object.getKey())).isEqualTo(etag);
+      assertThat(dr.etagIfMatches("GET", "/etags/" + object.getKey(), etag)).isEqualTo(etag);
+    }
   }
 
   @Test
-  void anEtagChangesWithTheContentEvenIfTheTimeAndLengthStay() throws IOException {
+  void anEtagChangesWithTheContentEvenIfTheTimeAndLengthStay() throws Exception {
     main.fs.mkdir("/edits");
     main.write("/edits/file", bytes(10, 1));
     Instant written = main.fs.stat("/edits/file").modifiedTime();
@@ -203,39 +227,50 @@ class MirroredBucketTest {
     main.fs.setTimes("/edits/file", new ExactTimes(Optional.empty(), Optional.of(written)));
 
     assertThat(main.etag("edits", "file")).isNotEqualTo(before);
-    assertFails(
-        "PreconditionFailed",
-        () -> main.s3.getObjectAsBytes(it -> it.bucket("edits").key("file").ifMatch(before)));
+    main.s3.sendIfMatch("GET", "/edits/file", before, 412);
   }
 
   @Test
-  void anEtagFromBeforeTheUpgradeStillMatches() throws IOException {
+  void anEtagFromBeforeTheUpgradeStillMatches() throws Exception {
     main.fs.mkdir("/held");
     main.write("/held/file", bytes(10, 1));
     String held = etagOfRelease06(main.fs.stat("/held/file"));
 
     assertThat(main.etag("held", "file")).isNotEqualTo(held);
-    assertThat(main.s3.headObject(it -> it.bucket("held").key("file").ifMatch(held)).eTag())
-        .isEqualTo(held);
-    main.s3.putObject(it -> it.bucket("held").key("file").ifMatch(held), RequestBody.empty());
-    assertFails(
-        "PreconditionFailed",
-        () -> main.s3.deleteObject(it -> it.bucket("held").key("file").ifMatch(held)));
+    assertThat(main.etagIfMatches("HEAD", "/held/file", held)).isEqualTo(held);
+    main.s3.sendIfMatch("PUT", "/held/file", held, 200);
+    main.s3.sendIfMatch("DELETE", "/held/file", held, 412);
   }
 
   @Test
-  void aListingRevealsNothingAboutContentThatItsReaderMayNotRead() throws IOException {
+  void aListingRevealsNothingAboutContentThatItsReaderMayNotRead() throws Exception {
     main.fs.mkdir("/hidden");
     main.write("/hidden/file", bytes(10, 1));
     main.fs.setMode("/hidden/file", 0600);
     AccessKey key = AccessKeys.fromFile(home.resolve("main/keys"), true).get(2);
+    SigningClient bob = new SigningClient(main.gateway.endpoint(), key);
 
-    try (S3Client bob = TestGateways.client(main.gateway, key).build()) {
-      assertThat(bob.listObjectsV2(it -> it.bucket("hidden")).contents().getFirst().eTag())
-          .isEqualTo(etagOfRelease06(main.fs.stat("/hidden/file")));
-      assertFails(
-          "AccessDenied", () -> bob.getObjectAsBytes(it -> it.bucket("hidden").key("file")));
-    }
+    assertThat(listedEtags(bob, "hidden"))
+        .isEqualTo(Map.of("file", etagOfRelease06(main.fs.stat("/hidden/file"))));
+    bob.send("GET", "/hidden/file", Map.of(), "", 403);
+  }
+
+  private static Map<String, String> listedEtags(SigningClient client, String bucket)
+      throws Exception {
+    String listing =
+        client.get("/" + bucket, Map.of("list-type", "2")).body().replace("&quot;", "\"");
+    Map<String, String> etags = new TreeMap<>();
+    Pattern.compile("<Key>(.*?)</Key>.*?<ETag>(.*?)</ETag>")
+        .matcher(listing)
+        .results()
+        .forEach(object -> etags.put(object.group(1), object.group(2)));
+    return etags;
+  }
+
+  private static byte[] bytes(int length, long seed) {
+    byte[] content = new byte[length];
+    new SplittableRandom(seed).nextBytes(content);
+    return content;
   }
 
   private static String etagOfRelease06(FileStatus file) {
@@ -244,34 +279,32 @@ class MirroredBucketTest {
   }
 
   @Test
-  void aSettingThatIsNotInForceIsNotShown() throws IOException {
+  void aSettingThatIsNotInForceIsNotShown() throws Exception {
     createBucket("shown", main.s3, PUBLIC + "," + NO_DELETES);
     run(0, "mirror run main:/shown dr:/shown --once");
 
-    assertThat(unsignedGet(dr.gateway, "/shown/public")).isEqualTo(403);
+    assertThat(dr.unsignedGet("/shown/public")).isEqualTo(403);
     assertThat(dr.isPublic("shown")).isFalse();
-    assertThat(dr.s3.getBucketPolicy(it -> it.bucket("shown")).policy())
-        .contains("Deny")
-        .doesNotContain("Allow");
+    assertThat(dr.policy("shown")).contains("Deny").doesNotContain("Allow");
     assertThat(main.isPublic("shown")).isTrue();
   }
 
   @Test
   void adoptedSettingsSurviveSwitchesInBothDirections() throws Exception {
     createBucket("site", main.s3, PUBLIC);
-    String policy = main.s3.getBucketPolicy(it -> it.bucket("site")).policy();
+    String policy = main.policy("site");
     run(0, "mirror run main:/site dr:/site --once");
     assertThat(adopt(5, "dr", "site --yes")).contains("read-only");
     String switched = run(0, "mirror switch main:/site dr:/site");
-    assertFails("NoSuchBucketPolicy", () -> dr.s3.getBucketPolicy(it -> it.bucket("site")));
+    assertThat(dr.s3.send("GET", "/site", POLICY, "", 404).body()).contains("NoSuchBucketPolicy");
 
     assertThat(adopt(2, "dr", "site")).contains("s3:GetObject", "not confirmed");
-    assertThat(unsignedGet(dr.gateway, "/site/public")).isEqualTo(403);
+    assertThat(dr.unsignedGet("/site/public")).isEqualTo(403);
     adopt(0, "dr", "site --yes");
 
     assertThat(switched).contains("leasefs s3 --adopt site");
-    assertThat(unsignedGet(dr.gateway, "/site/public")).isEqualTo(200);
-    assertThat(dr.s3.getBucketPolicy(it -> it.bucket("site")).policy()).isEqualTo(policy);
+    assertThat(dr.unsignedGet("/site/public")).isEqualTo(200);
+    assertThat(dr.policy("site")).isEqualTo(policy);
     assertThat(dr.isPublic("site")).isTrue();
     assertThat(adopt(0, "dr", "site")).contains("nothing to adopt");
     // Release 0.6 reads only these fields.
@@ -279,27 +312,27 @@ class MirroredBucketTest {
     assertThat(new String(adopted.details().xattrs().get("s3.bucket.policy").get(), ISO_8859_1))
         .contains("\ndirectory=" + adopted.id().value() + "\nkey=ops\n");
     dr.write("/site/old-1", new byte[1]);
-    LifecycleTest.awaitDeletion(dr.fs, "/site/old-1");
+    dr.awaitDeletion("/site/old-1");
 
     assertThat(run(0, "mirror switch dr:/site main:/site")).doesNotContain("--adopt");
-    assertThat(unsignedGet(main.gateway, "/site/public")).isEqualTo(200);
+    assertThat(main.unsignedGet("/site/public")).isEqualTo(200);
     main.write("/site/old-2", new byte[1]);
-    LifecycleTest.awaitDeletion(main.fs, "/site/old-2");
+    main.awaitDeletion("/site/old-2");
     main.fs.clone("/site", "/site-clone");
-    assertThat(unsignedGet(main.gateway, "/site-clone/public")).isEqualTo(403);
+    assertThat(main.unsignedGet("/site-clone/public")).isEqualTo(403);
   }
 
   @Test
-  void aSignatureThatCannotBeCheckedNeedsAChosenKey() throws IOException {
+  void aSignatureThatCannotBeCheckedNeedsAChosenKey() throws Exception {
     createBucket("other", main.app, PUBLIC);
     run(0, "mirror run main:/other dr:/other --once");
     run(0, "mirror promote dr:/other --yes");
 
     assertThat(adopt(2, "dr", "other --yes")).contains("--adopt-as");
     assertThat(adopt(2, "dr", "other --yes --adopt-as nobody")).contains("nobody");
-    assertThat(unsignedGet(dr.gateway, "/other/public")).isEqualTo(403);
+    assertThat(dr.unsignedGet("/other/public")).isEqualTo(403);
     adopt(0, "dr", "other --yes --adopt-as app");
-    assertThat(unsignedGet(dr.gateway, "/other/public")).isEqualTo(200);
+    assertThat(dr.unsignedGet("/other/public")).isEqualTo(200);
 
     // A valid signature for one bucket is no consent for another.
     dr.fs.clone("/other", "/other-clone");
@@ -307,7 +340,7 @@ class MirroredBucketTest {
   }
 
   @Test
-  void aDryRunListsSettingsKeysAndUsers() throws IOException {
+  void aDryRunListsSettingsKeysAndUsers() throws Exception {
     createBucket("plan", main.s3, PUBLIC);
     main.fs.mkdirs("/plan/a");
     main.fs.setOwner("/plan/a", "carol", null);
@@ -334,12 +367,13 @@ class MirroredBucketTest {
   }
 
   /** It has the object "public", and a rule that expires keys which begin with "old". */
-  private static void createBucket(String name, S3Client author, String statements)
-      throws IOException {
+  private static void createBucket(String name, SigningClient author, String statements)
+      throws Exception {
     main.fs.mkdir("/" + name);
     main.write("/" + name + "/public", new byte[1]);
-    setPolicy(author, name, statements);
-    LifecycleTest.expireAtOnce(author, name, "old");
+    String policy = "{'Statement': [" + statements.replace("ARN", "arn:aws:s3:::" + name) + "]}";
+    author.send("PUT", "/" + name, POLICY, policy.replace('\'', '"'), 204);
+    author.send("PUT", "/" + name, Map.of("lifecycle", ""), EXPIRE_OLD);
   }
 
   private static String adopt(int exitCode, String site, String arguments) {
@@ -349,8 +383,6 @@ class MirroredBucketTest {
 
   /** Returns standard output and standard error together. */
   private static String run(int exitCode, String line) {
-    CommandCatalogue catalogue = CommandCatalogue.ofClient();
-    catalogue.add(CommandCatalogue.Group.SERVICES, "s3", S3Command.class.getName());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Streams streams =
         new Streams(
@@ -362,7 +394,7 @@ class MirroredBucketTest {
             false,
             Map.of("HOME", home.toString()),
             home);
-    int exit = new Cli(catalogue, streams).run(line.split(" ", -1));
+    int exit = LeaseFsMain.cli(streams).run(line.split(" ", -1));
     assertThat(exit).as("%s: %s", line, out.toString(UTF_8)).isEqualTo(exitCode);
     return out.toString(UTF_8);
   }

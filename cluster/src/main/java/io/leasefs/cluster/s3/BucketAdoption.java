@@ -1,4 +1,4 @@
-package io.leasefs.s3;
+package io.leasefs.cluster.s3;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
+import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.access.Adoption;
 import io.leasefs.s3.access.SettingSigner;
 import io.leasefs.s3.protocol.S3Exception;

@@ -1,5 +1,5 @@
 /** A benchmark client for any S3 endpoint. */
 @NullMarked
-package io.leasefs.s3.bench;
+package io.leasefs.tools.s3;
 
 import org.jspecify.annotations.NullMarked;

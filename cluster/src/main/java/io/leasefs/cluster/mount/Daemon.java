@@ -1,4 +1,4 @@
-package io.leasefs.fuse;
+package io.leasefs.cluster.mount;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

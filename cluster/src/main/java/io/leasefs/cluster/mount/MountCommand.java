@@ -1,9 +1,12 @@
-package io.leasefs.fuse;
+package io.leasefs.cluster.mount;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.text.Printable;
+import io.leasefs.fuse.Mount;
+import io.leasefs.fuse.MountOptions;
+import io.leasefs.fuse.MountPoint;
 import io.leasefs.fuse.kernel.FuseSession;
 import io.leasefs.fuse.kernel.KernelVersion;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.leasefs.s3.bench;
+package io.leasefs.tools.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,10 +1,9 @@
-package io.leasefs.s3;
+package io.leasefs.cluster.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.cli.Cli;
-import io.leasefs.cli.CommandCatalogue;
 import io.leasefs.cli.command.Streams;
+import io.leasefs.cluster.LeaseFsMain;
 import io.leasefs.server.config.ConfigReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -72,8 +71,6 @@ class S3CommandTest {
     environment.put(
         "LEASEFS_CONFIG",
         Files.writeString(directory.resolve("contexts"), "output: table\n").toString());
-    CommandCatalogue catalogue = CommandCatalogue.ofClient();
-    catalogue.add(CommandCatalogue.Group.SERVICES, "s3", S3Command.class.getName());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Streams streams =
         new Streams(
@@ -88,7 +85,7 @@ class S3CommandTest {
     String[] arguments =
         Stream.concat(Stream.of("s3", "--config=s3.conf"), Stream.of(flags)).toArray(String[]::new);
 
-    assertThat(new Cli(catalogue, streams).run(arguments)).isEqualTo(2);
+    assertThat(LeaseFsMain.cli(streams).run(arguments)).isEqualTo(2);
     return out.toString(StandardCharsets.UTF_8);
   }
 }

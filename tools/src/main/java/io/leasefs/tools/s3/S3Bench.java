@@ -1,4 +1,4 @@
-package io.leasefs.s3.bench;
+package io.leasefs.tools.s3;
 
 import com.google.common.base.Throwables;
 import com.google.common.collect.Streams;
