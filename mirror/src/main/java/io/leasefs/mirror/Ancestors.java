@@ -139,7 +139,7 @@ final class Ancestors {
   /** Narrows the standby's root at once, because the round may take long or fail. */
   CompletableFuture<Void> narrowRoot() {
     if (unmatched.isEmpty()) {
-      return Async.done();
+      return Futures.done();
     }
     return standby
         .ask(master -> master.stat(standby.directory()))
@@ -148,7 +148,7 @@ final class Ancestors {
           var change =
               new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
           return mode == root.mode()
-              ? Async.done()
+              ? Futures.done()
               : standby
                   .named(standby.files().apply(List.of(change.at(standby.directory()))))
                   .thenAccept(_ -> {});
@@ -183,7 +183,7 @@ final class Ancestors {
 
   /** Creates the standby's parents. One that stands for a private directory starts as private. */
   CompletableFuture<Void> createMissing() {
-    CompletableFuture<Void> created = Async.done();
+    CompletableFuture<Void> created = Futures.done();
     List<FileStatus> left = new ArrayList<>(unmatched);
     for (int i = 0; i < missing.size(); i++) {
       FilePath parent = missing.get(i);
@@ -205,7 +205,7 @@ final class Ancestors {
         .thenCompose(created ->
             access
                 .map(it -> it.replacingAclOf(created).giveTo(standby, parent))
-                .orElseGet(Async::done));
+                .orElseGet(Futures::done));
   }
 
   private static Access withoutSharedWrites(FileStatus original) {
@@ -238,7 +238,7 @@ final class Ancestors {
   /** The site's ancestors from the root, as far as they exist. */
   private static CompletableFuture<List<FileStatus>> existing(Site site) {
     List<FileStatus> found = new ArrayList<>();
-    CompletableFuture<?> asked = Async.done();
+    CompletableFuture<?> asked = Futures.done();
     for (FilePath path : above(site.directory())) {
       asked = asked.thenCompose(_ -> site.ask(master -> master.stat(path))).thenAccept(found::add);
     }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -70,7 +71,7 @@ final class Attempt {
   /** Fails if the attempt has been aborted. */
   CompletableFuture<Void> check() {
     LeaseFsException reason = aborted;
-    return reason == null ? Async.done() : failedFuture(reason);
+    return reason == null ? Futures.done() : failedFuture(reason);
   }
 
   /** Waits for work that {@code cancel} ends early. */
@@ -97,7 +98,7 @@ final class Attempt {
 
   /** Polls until a condition holds. */
   CompletableFuture<Void> until(Supplier<CompletableFuture<Boolean>> condition) {
-    return Async.repeat(
+    return Futures.repeat(
         () -> condition.get().thenCompose(met -> met ? completedFuture(false) : sleep(POLL_NANOS)));
   }
 

@@ -4,6 +4,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.common.model.Feature.SITE_LEASE_WITHDRAWAL;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Role;
@@ -78,13 +79,13 @@ record Direction(Side source, Side standby) {
               source.site
                   + " keeps its site lease until a round is complete; if rounds fail, run"
                   + " 'leasefs upgrade finalize' or 'leasefs mirror end' there");
-          return Async.done();
+          return Futures.done();
         });
   }
 
   private CompletableFuture<Void> thaw(Attempt attempt) {
     if (source.state().role() != Role.FROZEN) {
-      return Async.done();
+      return Futures.done();
     }
     attempt.notice("a switch was interrupted; " + source.site + " stays the source");
     return source.step(new MirrorStep.Thaw());

@@ -1,5 +1,6 @@
 package io.leasefs.mirror;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorStep;
@@ -94,7 +95,7 @@ final class GapLog {
   CompletableFuture<Void> add(List<String> skipped) {
     Set<String> all = new TreeSet<>(standby.state().gaps());
     if (!all.addAll(skipped)) {
-      return Async.done();
+      return Futures.done();
     }
     return standby
         .site
@@ -117,7 +118,7 @@ final class GapLog {
 
   private static CompletableFuture<Void> set(Side side, List<String> gaps) {
     return side.state().gaps().equals(gaps)
-        ? Async.done()
+        ? Futures.done()
         : side.step(new MirrorStep.SetGaps(gaps));
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.mirror;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.SendTime;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Round;
@@ -53,7 +54,7 @@ final class LateTickets {
 
   CompletableFuture<Void> grantIfMissing(Side source) {
     if (running(source).isEmpty()) {
-      return Async.done();
+      return Futures.done();
     }
     return source.site.mirrors().tickets().thenCompose(tickets -> log(source, tickets));
   }

@@ -67,11 +67,11 @@ public final class Mirror {
    * Fails if the directories cannot be mirrored, or if the mirror is ended or a side is restored.
    */
   public CompletableFuture<Void> run(Site source, Site standby) {
-    return Async.repeat(() ->
+    return Futures.repeat(() ->
             serve(source, standby)
                 .thenApply(_ -> false)
                 .exceptionallyCompose(failure -> pause(source, Futures.failureOf(failure))))
-        .exceptionallyCompose(failure -> stopped ? Async.done() : failedFuture(failure))
+        .exceptionallyCompose(failure -> stopped ? Futures.done() : failedFuture(failure))
         .whenComplete((_, _) -> stop());
   }
 
@@ -233,7 +233,7 @@ public final class Mirror {
         .thenCompose(gaps -> reportEnd(attempt, gaps))
         .exceptionallyCompose(failure -> {
           attempt.notice("the first round back failed: " + Futures.failureOf(failure).getMessage());
-          return Async.done();
+          return Futures.done();
         });
   }
 

@@ -55,7 +55,7 @@ final class MirrorLock {
         .thenCompose(_ -> one.identity().thenCombine(other.identity(), ORDER::compare))
         .thenApply(order -> new MirrorLock(attempt, order < 0 ? one : other, use))
         .thenCompose(
-            lock -> Async.andFinally(lock.acquire().thenCompose(_ -> work.get()), lock::release));
+            lock -> Futures.andFinally(lock.acquire().thenCompose(_ -> work.get()), lock::release));
   }
 
   /** Ends the attempt first, so that no report takes the release for a loss of the lock. */
@@ -85,7 +85,7 @@ final class MirrorLock {
     long waitNanos = use == Use.SERVICE ? Long.MAX_VALUE : 2 * attempt.options.lockTtl().toNanos();
     LockClaim claim = locks.claim(name, use.name(), attempt.options.lockSettings(), waitNanos);
     Futures.ignore(claim.lost().thenAccept(this::lost));
-    return (use == Use.SWITCH ? revokeServices(claim) : Async.done())
+    return (use == Use.SWITCH ? revokeServices(claim) : Futures.done())
         .thenCompose(_ -> attempt.await(claim.granted(), () -> Futures.ignore(claim.release())))
         .thenAccept(token -> {
           if (token == 0) {
@@ -106,12 +106,12 @@ final class MirrorLock {
                 holder
                     .filter(lock -> lock.value().equals(Use.SERVICE.name()))
                     .map(lock -> revoke(lock.token()))
-                    .orElseGet(Async::done))
+                    .orElseGet(Futures::done))
             .thenApply(_ -> claim.granted().isDone()));
   }
 
   private CompletableFuture<Void> revoke(long token) {
-    return Async.tolerate(
+    return Futures.ignoreErrors(
         site.ask(master -> master.revokeLock(name, token)), ErrorCode.NOT_FOUND, ErrorCode.FENCED);
   }
 

@@ -55,7 +55,7 @@ final class MirrorSnapshots {
                 site.state()
                     .thenApply(now -> token != 0 && now.lastRound().equals(Optional.of(round))))
             .thenCompose(held -> held ? work.get() : completedFuture(Optional.empty()));
-    return Async.andFinally(result, locks::close);
+    return Futures.andFinally(result, locks::close);
   }
 
   /** The number of snapshots that the mirror has taken, and may delete. */
@@ -107,7 +107,7 @@ final class MirrorSnapshots {
   private CompletableFuture<Void> unlessTaken(String name, Supplier<CompletableFuture<Void>> step) {
     return list()
         .thenCompose(all ->
-            all.stream().anyMatch(one -> one.name().equals(name)) ? Async.done() : step.get());
+            all.stream().anyMatch(one -> one.name().equals(name)) ? Futures.done() : step.get());
   }
 
   private CompletableFuture<List<SnapshotStatus>> list() {
@@ -124,7 +124,7 @@ final class MirrorSnapshots {
   CompletableFuture<Void> deleteExcept(List<String> used) {
     return list()
         .thenCompose(all -> {
-          CompletableFuture<Void> deleted = Async.done();
+          CompletableFuture<Void> deleted = Futures.done();
           for (SnapshotStatus one : all) {
             if (NAME.matcher(one.name()).matches() && !used.contains(one.name())) {
               deleted = deleted.thenCompose(_ -> deleteUnlessRead(one.name()));
@@ -136,12 +136,12 @@ final class MirrorSnapshots {
 
   private CompletableFuture<Void> deleteUnlessRead(String name) {
     return site.ask(master -> master.getLock(readerLock(name), 0, 0))
-        .thenCompose(reader -> reader.isPresent() ? Async.done() : delete(name));
+        .thenCompose(reader -> reader.isPresent() ? Futures.done() : delete(name));
   }
 
   /** A snapshot that someone has locked stays until a later round. */
   private CompletableFuture<Void> delete(String name) {
-    return Async.tolerate(
+    return Futures.ignoreErrors(
         site.change((master, id) -> master.deleteSnapshot(id, directory, name)),
         ErrorCode.NOT_FOUND,
         ErrorCode.PERMISSION);

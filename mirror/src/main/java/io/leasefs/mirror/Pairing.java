@@ -93,7 +93,7 @@ final class Pairing {
     if (ifNew == IfNew.REFUSE) {
       throw one.site.notMirrored();
     }
-    return (ifNew == IfNew.REPLACE ? Async.done() : checkEmpty(other.site))
+    return (ifNew == IfNew.REPLACE ? Futures.done() : checkEmpty(other.site))
         .thenCompose(_ -> Ancestors.compare(one.site, other.site))
         .thenCompose(ancestors -> {
           ancestors.check();
@@ -151,7 +151,7 @@ final class Pairing {
   }
 
   private static CompletableFuture<Void> checkEmpty(Site standby) {
-    return Async.tolerate(
+    return Futures.ignoreErrors(
         standby
             .isEmpty()
             .thenAccept(empty -> {
@@ -221,6 +221,6 @@ final class Pairing {
         .thenCompose(found ->
             found.isPresent() && found.get().state().pair().equals(paired.pair())
                 ? completedFuture(new States(paired, found.get().state()))
-                : Async.andFinally(refused, undo::get));
+                : Futures.andFinally(refused, undo::get));
   }
 }

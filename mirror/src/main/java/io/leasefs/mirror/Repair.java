@@ -3,6 +3,7 @@ package io.leasefs.mirror;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.SnapshotApi;
@@ -104,7 +105,7 @@ public final class Repair {
 
   private CompletableFuture<Void> lookUp(UnreadableFiles unreadable) {
     partial = unreadable.isPartial();
-    return Async.forEach(
+    return Futures.forEach(
         unreadable.all(),
         path ->
             source

@@ -52,7 +52,7 @@ final class Reporter {
    */
   CompletableFuture<Void> announce(Gaps found, Side source, Side standby, Attempt attempt) {
     if (found.isEmpty()) {
-      return Async.done();
+      return Futures.done();
     }
     synchronized (this) {
       nextGaps = found.describe();
@@ -118,7 +118,7 @@ final class Reporter {
           if (Attempt.fences(failure) && side.keepsToken(token)) {
             attempt.abort(failure);
           }
-          return Async.done();
+          return Futures.done();
         });
   }
 

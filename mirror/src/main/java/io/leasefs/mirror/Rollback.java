@@ -1,5 +1,6 @@
 package io.leasefs.mirror;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.List;
@@ -27,7 +28,7 @@ final class Rollback {
         .awaitDrained(attempt)
         .thenCompose(_ ->
             switch (progress.stage()) {
-              case IDLE -> Async.done();
+              case IDLE -> Futures.done();
               case DIVERGED -> keepChangesOfUsers().thenCompose(_ -> begin(progress));
               case SWITCHED, COPYING -> begin(progress);
               case ROLLING_BACK -> finish(progress);
@@ -40,7 +41,7 @@ final class Rollback {
     return site.isEmpty()
         .thenCompose(empty ->
             empty
-                ? Async.done()
+                ? Futures.done()
                 : new UnsealableFiles(attempt, site, /* ofUsers= */ true)
                     .removeFor(() -> site.snapshots().create(attempt, name))
                     .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
@@ -48,7 +49,7 @@ final class Rollback {
 
   private CompletableFuture<Void> begin(StandbyProgress before) {
     if (standby.rounds() == 0) {
-      return Async.done(); // The first copy accepts any content, and reuses what it can.
+      return Futures.done(); // The first copy accepts any content, and reuses what it can.
     }
     String present = site.snapshots().newName(standby.rounds());
     return new UnsealableFiles(

@@ -61,7 +61,7 @@ final class Rounds {
 
   /** Runs a round in every interval. Ends only by failing. */
   CompletableFuture<Void> repeat() {
-    return resume().thenCompose(_ -> Async.repeat(this::nextAndPause));
+    return resume().thenCompose(_ -> Futures.repeat(this::nextAndPause));
   }
 
   private CompletableFuture<Boolean> nextAndPause() {
@@ -118,7 +118,7 @@ final class Rounds {
     StandbyProgress progress = StandbyProgress.of(standby.state());
     if (progress.stage() != StandbyProgress.Stage.COPYING
         || !source.state().progress().pinned().contains(progress.snapshot())) {
-      return Async.done();
+      return Futures.done();
     }
     return stalls
         .stall(progress.snapshot())
@@ -129,7 +129,7 @@ final class Rounds {
           if (restart) {
             attempt.notice(
                 "round " + number() + " makes no progress; starting it again from a new snapshot");
-            return Async.done();
+            return Futures.done();
           }
           return awaitRoom(progress)
               .thenCompose(_ -> standby.awaitDrained(attempt))
@@ -143,13 +143,13 @@ final class Rounds {
     Optional<LeaseFsException> full = stalls.fullQuota(progress.snapshot());
     String path = full.map(TransferFailures::pathOf).orElse(null);
     if (path == null) {
-      return Async.done();
+      return Futures.done();
     }
-    return Async.tolerate(
+    return Futures.ignoreErrors(
         nearestQuota(new FilePath(path))
             .thenCompose(quota ->
                 stalls.isWorthATry(quota, attempt.now())
-                    ? Async.done()
+                    ? Futures.done()
                     : failedFuture(full.orElseThrow())),
         ErrorCode.NOT_FOUND);
   }
@@ -266,7 +266,7 @@ final class Rounds {
           if (!attempt.isAborted()) {
             stalls.failed(progress.snapshot(), failure, transfer.totals(), begun, attempt.now());
           }
-          return Async.andFinally(failedFuture(failure), () -> freeDisks(failure));
+          return Futures.andFinally(failedFuture(failure), () -> freeDisks(failure));
         })
         .thenApply(_ -> transfer);
   }
@@ -285,7 +285,7 @@ final class Rounds {
         ? standby
             .save(StandbyProgress.of(standby.state()).pinning())
             .thenCompose(_ -> standby.deleteUnusedSnapshots())
-        : Async.done();
+        : Futures.done();
   }
 
   private CompletableFuture<Gaps> finish(Round sent, TreeTransfer transfer, Start start) {
@@ -319,7 +319,9 @@ final class Rounds {
     long lease = leaseNanos(start);
     var grant = new MirrorStep.Grant(sent, Progress.NONE, lease, start.tickets, 0);
     lateTickets.forget();
-    return (lease == 0 ? Async.done() : source.step(new MirrorStep.Restrict(lease, start.tickets)))
+    return (lease == 0
+            ? Futures.done()
+            : source.step(new MirrorStep.Restrict(lease, start.tickets)))
         .thenCompose(_ -> standby.step(new MirrorStep.Complete(received, Progress.NONE, lease)))
         .thenCompose(_ -> source.step(grant))
         .thenRun(() -> {

@@ -25,7 +25,7 @@ final class Side {
   private volatile Status status;
 
   // Guarded by this.
-  private CompletableFuture<Void> lastStep = Async.done();
+  private CompletableFuture<Void> lastStep = Futures.done();
 
   private Side(Site site, Status status) {
     this.site = site;
@@ -78,7 +78,7 @@ final class Side {
       lastStep = logged;
     }
     Futures.pass(
-        previous.thenCompose(_ -> choice.get().map(this::send).orElseGet(Async::done)), logged);
+        previous.thenCompose(_ -> choice.get().map(this::send).orElseGet(Futures::done)), logged);
     return logged;
   }
 
@@ -88,7 +88,7 @@ final class Side {
 
   /** Waits until no former writer can change the directory. */
   CompletableFuture<Void> awaitDrained(Attempt attempt) {
-    return status.draining() ? await(attempt, now -> !now.draining()) : Async.done();
+    return status.draining() ? await(attempt, now -> !now.draining()) : Futures.done();
   }
 
   CompletableFuture<Void> await(Attempt attempt, Predicate<Status> condition) {

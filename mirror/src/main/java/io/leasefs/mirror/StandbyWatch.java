@@ -27,7 +27,7 @@ final class StandbyWatch {
   CompletableFuture<Void> checkIfDue() {
     long begun = attempt.now();
     if (begun - dueNanos < 0) {
-      return Async.done();
+      return Futures.done();
     }
     State state = standby.state();
     BooleanSupplier isCurrent =

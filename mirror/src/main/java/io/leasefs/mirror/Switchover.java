@@ -1,5 +1,6 @@
 package io.leasefs.mirror;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorStep;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,7 @@ final class Switchover {
             .thenCompose(_ -> rounds.untilRepaired())
             .thenAccept(this::requireComplete)
             .thenCompose(_ -> demote());
-    return demoted.exceptionallyCompose(_ -> Async.andFinally(demoted, this::thaw));
+    return demoted.exceptionallyCompose(_ -> Futures.andFinally(demoted, this::thaw));
   }
 
   private void requireComplete(Gaps gaps) {

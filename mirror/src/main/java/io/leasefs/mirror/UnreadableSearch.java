@@ -2,6 +2,7 @@ package io.leasefs.mirror;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
@@ -83,7 +84,7 @@ final class UnreadableSearch {
             nodes.stream()
                 .filter(UnreadableSearch::isBrieflyDown)
                 .forEach(node -> brieflyDown.add(node.server())))
-        .thenCompose(_ -> Async.repeat(this::step))
+        .thenCompose(_ -> Futures.repeat(this::step))
         .thenApply(_ -> new UnreadableFiles(lost, waiting));
   }
 
@@ -101,7 +102,7 @@ final class UnreadableSearch {
     while (!findings.isEmpty()) {
       Finding finding = findings.remove();
       if (isSuspect(finding)) {
-        return Async.tolerate(
+        return Futures.ignoreErrors(
                 examine(finding),
                 ErrorCode.NOT_FOUND,
                 ErrorCode.NOT_A_DIRECTORY,
@@ -133,7 +134,7 @@ final class UnreadableSearch {
     return site.askAdmin(admin -> admin.chunk(handle))
         .thenCompose(chunk ->
             finding.severity() == Severity.DAMAGED && hasIntactReplica(chunk)
-                ? Async.done()
+                ? Futures.done()
                 : hasChunk(finding.path(), handle)
                     .thenAccept(present -> {
                       if (present) {

@@ -63,7 +63,7 @@ final class UnsealableFiles {
     return forEach(
         site,
         UnreadableFiles::lost,
-        file -> Async.tolerate(refuseIfLost(site, file), ErrorCode.NOT_FOUND));
+        file -> Futures.ignoreErrors(refuseIfLost(site, file), ErrorCode.NOT_FOUND));
   }
 
   private static CompletableFuture<Void> refuseIfLost(Site site, FilePath file) {
@@ -71,7 +71,7 @@ final class UnsealableFiles {
         .thenApply(UnsealableFiles::unavailableChunks)
         .thenCompose(
             lost -> site.hasChunk(file, chunk -> isOpen(chunk) && lost.contains(chunk.handle())))
-        .thenCompose(found -> found ? refuse(site, file) : Async.done());
+        .thenCompose(found -> found ? refuse(site, file) : Futures.done());
   }
 
   private static Set<ChunkHandle> unavailableChunks(List<Finding> findings) {
@@ -108,11 +108,11 @@ final class UnsealableFiles {
         .thenApply(found ->
             which.apply(found).stream().map(path -> Site.below(site.directory(), path)).toList())
         .thenCompose(files ->
-            Async.forEach(
+            Futures.forEach(
                 files,
                 file ->
                     site.hasChunk(file, UnsealableFiles::isOpen)
-                        .thenCompose(open -> open ? task.apply(file) : Async.done())));
+                        .thenCompose(open -> open ? task.apply(file) : Futures.done())));
   }
 
   private CompletableFuture<Void> remove(FilePath file) {

@@ -80,7 +80,7 @@ final class AppendPipeline {
     while (!inFlight.isEmpty() && inFlight.element().isDone()) {
       Futures.ignore(inFlight.remove());
     }
-    return inFlight.size() < context.framesInFlight() ? Steps.done() : inFlight.element();
+    return inFlight.size() < context.framesInFlight() ? Futures.done() : inFlight.element();
   }
 
   private void transmit(Extent extent, boolean endsChunk) {
@@ -177,7 +177,7 @@ final class AppendPipeline {
           if (content != null) {
             content.finish(true);
           }
-          return Steps.done();
+          return Futures.done();
         })
         .exceptionallyCompose(failure -> {
           if (content != null) {
@@ -209,16 +209,16 @@ final class AppendPipeline {
         .closeWritten(sealed, writtenMillis)
         .<Void>thenApply(status -> null)
         .exceptionallyCompose(failure -> {
-          if (sealed.isPresent() && Steps.failedWith(failure, ErrorCode.STALE_VERSION)) {
+          if (sealed.isPresent() && Futures.failedWith(failure, ErrorCode.STALE_VERSION)) {
             return closeOpening(Optional.empty(), writtenMillis, attempt);
           }
           if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY
               && attempt < MAX_CLOSE_ATTEMPTS) {
             Futures.ignore(
-                Steps.start(() -> context.pause(CLOSE_PAUSE_NANOS))
+                Futures.start(() -> context.pause(CLOSE_PAUSE_NANOS))
                     .thenCompose(over -> closeOpening(sealed, writtenMillis, attempt + 1)));
           }
-          return Steps.done();
+          return Futures.done();
         });
   }
 }

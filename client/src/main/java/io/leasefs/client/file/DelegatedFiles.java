@@ -1,5 +1,6 @@
 package io.leasefs.client.file;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.common.model.FileId;
 import java.nio.ByteBuffer;
@@ -35,7 +36,7 @@ public interface DelegatedFiles {
 
   /** Completes when more may be written in memory. */
   default CompletableFuture<Void> awaitRoom() {
-    return Steps.done();
+    return Futures.done();
   }
 
   /** Changes the length in memory, or returns false. */
@@ -55,7 +56,7 @@ public interface DelegatedFiles {
 
   /** Sends the writes in memory, as a close must. A loss is reported to the file's table. */
   default CompletableFuture<Void> commit(FileId file) {
-    return Steps.done();
+    return Futures.done();
   }
 
   /** Sends all changes. Completes with whether the file's content is then known to be on disk. */
@@ -70,7 +71,7 @@ public interface DelegatedFiles {
 
   /** Completes when writers may send, which they must not do ahead of earlier changes. */
   default CompletableFuture<Void> beforeWriters(FileId file) {
-    return Steps.done();
+    return Futures.done();
   }
 
   /** Every replica has these bytes. */

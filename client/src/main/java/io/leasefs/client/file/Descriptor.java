@@ -2,6 +2,7 @@ package io.leasefs.client.file;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.LeaseFsException;
@@ -73,12 +74,12 @@ public final class Descriptor {
       kept = keepsOpen;
       created = writes > 0;
     }
-    return (kept ? Steps.done() : keepOpen(false)).thenCompose(open -> file.avoidGaps(created));
+    return (kept ? Futures.done() : keepOpen(false)).thenCompose(open -> file.avoidGaps(created));
   }
 
   /** Buffers up to 1 MiB. An append is never split. Completes when the next write may follow. */
   public CompletableFuture<Void> write(long offset, ByteBuffer source) {
-    return Steps.start(() -> file.write(this, offset, checked(offset, source)));
+    return Futures.start(() -> file.write(this, offset, checked(offset, source)));
   }
 
   /**
@@ -86,7 +87,7 @@ public final class Descriptor {
    * the write unless it has been sent.
    */
   public CompletableFuture<Void> writeThrough(long offset, ByteBuffer source) {
-    return Steps.start(() -> file.writeThrough(this, offset, checked(offset, source)));
+    return Futures.start(() -> file.writeThrough(this, offset, checked(offset, source)));
   }
 
   private static ByteBuffer checked(long offset, ByteBuffer source) {
@@ -101,12 +102,12 @@ public final class Descriptor {
   }
 
   public CompletableFuture<Void> resize(long length, Resize direction) {
-    return Steps.start(() -> file.resize(this, length, direction));
+    return Futures.start(() -> file.resize(this, length, direction));
   }
 
   /** Turns some or all of the chunks within a range into holes. */
   public CompletableFuture<Void> freeChunks(HoleChange.Punch range) {
-    return Steps.start(() -> file.freeChunks(this, range));
+    return Futures.start(() -> file.freeChunks(this, range));
   }
 
   /** Completes when readers see all earlier writes to the file. */
@@ -117,7 +118,7 @@ public final class Descriptor {
   /** Completes when every replica has synced the file. */
   public CompletableFuture<Void> sync() {
     CompletableFuture<Void> synced = file.sync();
-    return Steps.whenOver(synced).thenRun(this::reportAnyLoss).thenCompose(none -> synced);
+    return Futures.whenOver(synced).thenRun(this::reportAnyLoss).thenCompose(none -> synced);
   }
 
   /**
@@ -139,7 +140,7 @@ public final class Descriptor {
   public CompletableFuture<Void> release() {
     synchronized (file) {
       if (released) {
-        return Steps.done();
+        return Futures.done();
       }
       released = true;
       if (keepsOpen) {
@@ -147,7 +148,7 @@ public final class Descriptor {
         writes++;
       }
     }
-    return Steps.andFinally(
+    return Futures.andFinally(
         close(),
         () -> {
           file.forget(this);

@@ -133,9 +133,9 @@ final class ExtentSender {
   /** Completes when the next extent may follow. A failure is reported only by the extent. */
   CompletableFuture<Void> send(Extent extent) {
     if (extent.acknowledged.isDone()) {
-      return Steps.done();
+      return Futures.done();
     }
-    return Steps.start(() -> extent.isAppend() ? append(extent) : write(extent))
+    return Futures.start(() -> extent.isAppend() ? append(extent) : write(extent))
         .exceptionally(failure -> {
           extent.drop(failure);
           return null;
@@ -173,7 +173,7 @@ final class ExtentSender {
   private CompletableFuture<Void> sendThrough(AppendPipeline pipeline, Extent extent) {
     return users
         .writeGate()
-        .thenCompose(passed -> claim(extent) ? pipeline.send(extent) : Steps.done());
+        .thenCompose(passed -> claim(extent) ? pipeline.send(extent) : Futures.done());
   }
 
   private <T> CompletableFuture<T> afterWriteGate(T value) {
@@ -193,13 +193,13 @@ final class ExtentSender {
   /** Starts a stream if the offset is the end of the file and nobody else is writing. */
   private CompletableFuture<Void> tryStream(long offset) {
     int own = (editor == null ? 0 : 1) + (appender == null ? 0 : 1);
-    return Steps.whenOver(
+    return Futures.whenOver(
         opener
             .status()
             .thenCombine(
                 length(), (status, length) -> status.openWriters() <= own && length == offset)
             .thenCompose(
-                alone -> alone ? close(null).thenCompose(closed -> openStream()) : Steps.done()));
+                alone -> alone ? close(null).thenCompose(closed -> openStream()) : Futures.done()));
   }
 
   /** Another client may have written since the check, so the length is measured again. */
@@ -231,7 +231,7 @@ final class ExtentSender {
         .thenCompose(this::afterWriteGate)
         .thenCompose(length -> {
           if (!direction.changes(length, wanted)) {
-            return Steps.done();
+            return Futures.done();
           }
           users.checkMayWrite();
           writtenMillis = Optional.of(nowMillis);
@@ -244,14 +244,14 @@ final class ExtentSender {
     othersUnsynced = true;
     return editor(true)
         .thenCompose(open ->
-            (users.keepsOpen() ? Steps.done() : closeAppender())
+            (users.keepsOpen() ? Futures.done() : closeAppender())
                 .thenCompose(closed -> open.shorten(wanted)))
         .exceptionallyCompose(failure -> {
-          if (!Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
+          if (!Futures.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
             return CompletableFuture.failedFuture(failure);
           }
           // Another client has just made the file shorter still.
-          return direction == Resize.EXACTLY ? grow(wanted) : Steps.done();
+          return direction == Resize.EXACTLY ? grow(wanted) : Futures.done();
         });
   }
 
@@ -277,11 +277,11 @@ final class ExtentSender {
           if (range.end() - range.start() >= Frame.MAX_PAYLOAD) {
             return open.makeHole(range);
           }
-          return open.isSparse() ? Steps.done() : open.makeHole(HoleChange.MARK);
+          return open.isSparse() ? Futures.done() : open.makeHole(HoleChange.MARK);
         })
         .exceptionallyCompose(failure ->
             Futures.failureOf(failure).reason() == ErrorReason.UNSUPPORTED
-                ? Steps.done()
+                ? Futures.done()
                 : CompletableFuture.failedFuture(failure));
   }
 
@@ -301,7 +301,7 @@ final class ExtentSender {
 
   private CompletableFuture<Void> settleAppends() {
     AppendPipeline pipeline = pipeline();
-    return pipeline == null ? Steps.done() : pipeline.settle();
+    return pipeline == null ? Futures.done() : pipeline.settle();
   }
 
   private @Nullable AppendPipeline pipeline() {
@@ -316,7 +316,7 @@ final class ExtentSender {
     }
     AsyncEditor open = editor;
     return settle()
-        .thenCompose(settled -> open == null ? Steps.done() : open.sync())
+        .thenCompose(settled -> open == null ? Futures.done() : open.sync())
         .thenCompose(synced -> syncOthers());
   }
 
@@ -326,7 +326,7 @@ final class ExtentSender {
       return pipeline.sync();
     }
     if (editor != null && pipeline == null && !othersUnsynced) {
-      return Steps.done();
+      return Futures.done();
     }
     return new FileSync(context.edges(), context.router(), context.timeoutNanos(), file)
         .sync(Optional.empty())
@@ -340,14 +340,14 @@ final class ExtentSender {
     return finishOverwrites()
         .thenCompose(finished -> {
           AppendPipeline pipeline = pipeline();
-          return pipeline == null ? Steps.done() : pipeline.finish();
+          return pipeline == null ? Futures.done() : pipeline.finish();
         });
   }
 
   private CompletableFuture<Void> finishOverwrites() {
     return overwrites
         .settle()
-        .thenCompose(settled -> editor == null ? Steps.done() : editor.finish())
+        .thenCompose(settled -> editor == null ? Futures.done() : editor.finish())
         .exceptionally(failure -> {
           users.lost(failure);
           return null;
@@ -361,8 +361,8 @@ final class ExtentSender {
         .thenCompose(ended -> settle())
         .thenCompose(settled ->
             streamed && !isOpen() && users.keepsOpen()
-                ? Steps.whenOver(appender(true))
-                : Steps.done());
+                ? Futures.whenOver(appender(true))
+                : Futures.done());
   }
 
   /** Sends the extent, if any, and closes all writers. Never fails. */
@@ -378,7 +378,7 @@ final class ExtentSender {
           othersUnsynced = true;
           runBytes = 0;
           // If this fails, the editor's session expires and closes the file.
-          return closing == null ? Steps.done() : Steps.whenOver(closing.close(time));
+          return closing == null ? Futures.done() : Futures.whenOver(closing.close(time));
         });
   }
 
@@ -388,10 +388,10 @@ final class ExtentSender {
    */
   private CompletableFuture<Void> resumeStream(@Nullable Extent content) {
     if (!closedEmpty || isOpen() || content == null || content.offset != 0) {
-      return Steps.done();
+      return Futures.done();
     }
     closedEmpty = false;
-    return Steps.start(this::openStream)
+    return Futures.start(this::openStream)
         .exceptionally(failure -> {
           // After a refusal an editor may succeed. After a timeout it would wait as long again.
           if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY) {
@@ -408,9 +408,9 @@ final class ExtentSender {
       return send(last).thenCompose(sent -> endStream(null));
     }
     if (closing == null) {
-      return Steps.done();
+      return Futures.done();
     }
-    CompletableFuture<Void> gate = last == null ? Steps.done() : users.writeGate();
+    CompletableFuture<Void> gate = last == null ? Futures.done() : users.writeGate();
     if (!gate.isDone()) {
       return gate.thenCompose(passed -> endStream(last));
     }
@@ -425,7 +425,7 @@ final class ExtentSender {
   /** Each report must be later than the last, and the next writer's extents may have this time. */
   private CompletableFuture<Void> endStreamForAnotherWriter() {
     if (!isStreaming()) {
-      return Steps.done();
+      return Futures.done();
     }
     Optional<Long> time = takeWrittenMillis();
     writtenMillis = time.map(millis -> millis - 1);
@@ -452,7 +452,7 @@ final class ExtentSender {
   private CompletableFuture<Void> closeAppender() {
     AppendPipeline closing = appender;
     if (closing == null) {
-      return Steps.done();
+      return Futures.done();
     }
     appender = null;
     othersUnsynced = true;

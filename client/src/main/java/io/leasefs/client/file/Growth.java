@@ -36,7 +36,7 @@ public final class Growth {
       long length,
       long wanted) {
     return Futures.ifUnsupported(
-        length >= wanted ? Steps.done() : editor.extend(length, wanted),
+        length >= wanted ? Futures.done() : editor.extend(length, wanted),
         () ->
             context
                 .openings()
@@ -54,7 +54,7 @@ public final class Growth {
     CompletableFuture<Void> reached = new CompletableFuture<>();
     appendNext(reader, appender, wanted, reached);
     // The editor's sync covers only what it has written.
-    return Steps.andFinally(
+    return Futures.andFinally(
         reached.thenCompose(done -> context.fileSync(appender).sync(Optional.empty())),
         () -> appender.close(Optional.empty(), false));
   }

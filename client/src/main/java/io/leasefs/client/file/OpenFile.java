@@ -76,7 +76,7 @@ public final class OpenFile {
   private final AtomicBoolean losing = new AtomicBoolean();
 
   private volatile BooleanSupplier mayWrite = () -> true;
-  private volatile Supplier<CompletableFuture<Void>> writeGate = Steps::done;
+  private volatile Supplier<CompletableFuture<Void>> writeGate = Futures::done;
   private volatile int keepers;
 
   // Guarded by this.
@@ -93,7 +93,7 @@ public final class OpenFile {
   private final Set<Descriptor> unclosedWriters = new LinkedHashSet<>();
 
   /** Incomplete while a delegation keeps the writers open after a close. */
-  private CompletableFuture<Void> keptWriters = Steps.done();
+  private CompletableFuture<Void> keptWriters = Futures.done();
 
   /** Ends the wait for idle writers at shutdown. Later calls do not wait for those again. */
   private @Nullable CompletableFuture<Void> shutdownDeadline;
@@ -210,7 +210,7 @@ public final class OpenFile {
   public CompletableFuture<Void> flush() {
     synchronized (this) {
       if (unacknowledged.isEmpty()) {
-        return Steps.done();
+        return Futures.done();
       }
     }
     return after(writers::settle);
@@ -328,7 +328,7 @@ public final class OpenFile {
       return closed;
     }
     if (shutdownDeadline == null) {
-      shutdownDeadline = Steps.whenOver(Steps.start(() -> context.pause(IDLE_SHUTDOWN_NANOS)));
+      shutdownDeadline = Futures.whenOver(Futures.start(() -> context.pause(IDLE_SHUTDOWN_NANOS)));
     }
     return CompletableFuture.anyOf(closed, shutdownDeadline);
   }
@@ -365,7 +365,7 @@ public final class OpenFile {
   }
 
   private CompletableFuture<Void> addToBuffer(Descriptor writer, long offset, ByteBuffer source) {
-    CompletableFuture<Void> room = Steps.done();
+    CompletableFuture<Void> room = Futures.done();
     int start = source.position();
     while (source.hasRemaining()) {
       long at = offset == Descriptor.APPEND ? offset : offset + source.position() - start;
@@ -491,13 +491,13 @@ public final class OpenFile {
                 }
                 changed();
               });
-      return Steps.andFinally(
+      return Futures.andFinally(
           applied, () -> staysOpen || keepers > 0 ? writers.share(null) : writers.close(null));
     });
   }
 
   CompletableFuture<Void> sync() {
-    return delegated.sync(id).thenCompose(onDisk -> onDisk ? Steps.done() : after(writers::sync));
+    return delegated.sync(id).thenCompose(onDisk -> onDisk ? Futures.done() : after(writers::sync));
   }
 
   /** Keeps a writer open until {@link #letClose}. */
@@ -506,7 +506,7 @@ public final class OpenFile {
       keepers++;
       used();
     }
-    return created ? Steps.done() : after(() -> inOrder(() -> writers.open(appends)));
+    return created ? Futures.done() : after(() -> inOrder(() -> writers.open(appends)));
   }
 
   /** Follows {@link #keepOpen}. */
@@ -608,7 +608,7 @@ public final class OpenFile {
   private CompletableFuture<Void> send(List<Extent> extents) {
     List<CompletableFuture<Void>> added = new ArrayList<>();
     extents.forEach(extent -> added.add(steps.add(() -> inOrder(() -> writers.send(extent)))));
-    return added.isEmpty() ? Steps.done() : added.get(0);
+    return added.isEmpty() ? Futures.done() : added.get(0);
   }
 
   private void ended(Extent extent, @Nullable LeaseFsException failure) {
@@ -645,7 +645,7 @@ public final class OpenFile {
       if (!extent.writers.isEmpty() && !losing.getAndSet(true)) {
         listener.lost(id, failure);
       }
-      Futures.ignore(Steps.whenOver(finishWrites()).thenRun(() -> losing.set(false)));
+      Futures.ignore(Futures.whenOver(finishWrites()).thenRun(() -> losing.set(false)));
     }
   }
 
@@ -678,7 +678,7 @@ public final class OpenFile {
   }
 
   private void stepEnded() {
-    CompletableFuture<Void> noLongerKept = Steps.done();
+    CompletableFuture<Void> noLongerKept = Futures.done();
     synchronized (this) {
       streaming = writers.isStreaming();
       writing = writers.isOpen() || !unacknowledged.isEmpty();
@@ -687,7 +687,7 @@ public final class OpenFile {
         overwrittenChunks.clear();
         delegated.writersClosed(id);
         noLongerKept = keptWriters;
-        keptWriters = Steps.done();
+        keptWriters = Futures.done();
       }
       scheduleTick();
     }
@@ -709,7 +709,7 @@ public final class OpenFile {
 
   /** Sends bytes that have waited for a second, and closes idle writers. */
   private void tick() {
-    Supplier<CompletableFuture<Void>> due = Steps::done;
+    Supplier<CompletableFuture<Void>> due = Futures::done;
     synchronized (this) {
       long now = context.now();
       if (!steps.isIdle()) {

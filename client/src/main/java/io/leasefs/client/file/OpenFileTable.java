@@ -84,7 +84,7 @@ public final class OpenFileTable {
 
   /** Sends a file's buffered bytes, and closes the writers that its delegation has kept open. */
   public CompletableFuture<Void> recalled(FileId file) {
-    return find(file).map(OpenFile::recalled).orElseGet(Steps::done);
+    return find(file).map(OpenFile::recalled).orElseGet(Futures::done);
   }
 
   public synchronized Optional<OpenFile> find(FileId file) {
@@ -123,7 +123,7 @@ public final class OpenFileTable {
         if (--entry.descriptors == 0) {
           entries.remove(entry.file.id());
         }
-        return Steps.done();
+        return Futures.done();
       }
     }
     CompletableFuture<Void> kept = entry.file.whileWritersAreKept();
@@ -136,6 +136,6 @@ public final class OpenFileTable {
   /** One reference stays behind for the writers that a delegation keeps open. */
   private CompletableFuture<Void> leaveLater(Entry entry, CompletableFuture<Void> kept) {
     Futures.ignore(kept.thenCompose(closed -> leave(entry)));
-    return Steps.done();
+    return Futures.done();
   }
 }

@@ -75,7 +75,7 @@ final class OverwritePipeline {
       windowBytes += extent.length();
       write.start();
     }
-    return Steps.done();
+    return Futures.done();
   }
 
   /** Returns a write that must end before the extent may be sent, if there is one. */
@@ -140,11 +140,11 @@ final class OverwritePipeline {
         return;
       }
       Futures.ignore(
-          Steps.start(this::writeRest)
+          Futures.start(this::writeRest)
               .whenComplete((written, failure) -> {
                 if (failure != null) {
                   failed = true;
-                  pastEnd = Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT);
+                  pastEnd = Futures.failedWith(failure, ErrorCode.INVALID_ARGUMENT);
                 }
                 if (pastEnd) {
                   requestSettle.run();
@@ -157,10 +157,10 @@ final class OverwritePipeline {
 
     CompletableFuture<Void> repeatIfPastEnd() {
       if (!pastEnd) {
-        return Steps.done();
+        return Futures.done();
       }
-      return Steps.whenOver(
-          Steps.start(() -> grow.apply(offset()))
+      return Futures.whenOver(
+          Futures.start(() -> grow.apply(offset()))
               .thenCompose(grown -> writeRest())
               .whenComplete((written, failure) -> end(failure)));
     }
@@ -170,7 +170,7 @@ final class OverwritePipeline {
           .write(offset(), unwritten.slice())
           .thenCompose(part -> {
             unwritten.position(unwritten.position() + part.bytes());
-            return unwritten.hasRemaining() ? writeRest() : Steps.done();
+            return unwritten.hasRemaining() ? writeRest() : Futures.done();
           });
     }
 

@@ -52,9 +52,9 @@ final class StepQueue {
       running = true;
       step = waiting.remove();
     }
-    CompletableFuture<Void> outcome = Steps.start(step.action());
+    CompletableFuture<Void> outcome = Futures.start(step.action());
     Futures.ignore(
-        Steps.whenOver(outcome)
+        Futures.whenOver(outcome)
             .thenRun(() -> {
               afterEach.run();
               synchronized (this) {

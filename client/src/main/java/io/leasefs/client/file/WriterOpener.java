@@ -89,7 +89,7 @@ final class WriterOpener {
           }
           long pause = Math.min(MAX_PAUSE_NANOS, Math.max(MIN_PAUSE_NANOS, waited / 20));
           Futures.onDone(
-              Steps.start(() -> context.pause(pause)),
+              Futures.start(() -> context.pause(pause)),
               over -> attempt(opening, startNanos + excused, waitNanos, result),
               result::completeExceptionally);
         });
@@ -102,7 +102,7 @@ final class WriterOpener {
   private <T> CompletableFuture<T> asOwner(Supplier<CompletableFuture<T>> opening) {
     CompletableFuture<T> first = opening.get();
     return first.exceptionallyCompose(failure ->
-        !Steps.failedWith(failure, ErrorCode.PERMISSION)
+        !Futures.failedWith(failure, ErrorCode.PERMISSION)
                 || Futures.failureOf(failure).reason() == ErrorReason.OBJECT_LOCKED
             ? first
             : status()
@@ -115,7 +115,7 @@ final class WriterOpener {
   private <T> CompletableFuture<T> withOwnerWrite(
       int mode, Supplier<CompletableFuture<T>> opening) {
     return setMode(mode | OWNER_WRITE)
-        .thenCompose(writable -> Steps.andFinally(opening.get(), () -> setMode(mode)));
+        .thenCompose(writable -> Futures.andFinally(opening.get(), () -> setMode(mode)));
   }
 
   private CompletableFuture<FileStatus> setMode(int mode) {

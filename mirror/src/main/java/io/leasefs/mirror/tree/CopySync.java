@@ -1,7 +1,7 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
-import static io.leasefs.mirror.tree.Steps.tolerate;
+import static io.leasefs.client.edge.Futures.done;
+import static io.leasefs.client.edge.Futures.tolerate;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Range;

@@ -1,7 +1,7 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
-import static io.leasefs.mirror.tree.Steps.tolerate;
+import static io.leasefs.client.edge.Futures.done;
+import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.Futures;
@@ -51,7 +51,7 @@ final class DetachPhase {
         ? done()
         : target
             .find(path)
-            .thenCompose(copy -> copy.map(it -> narrow(path, it, wanted)).orElseGet(Steps::done));
+            .thenCompose(copy -> copy.map(it -> narrow(path, it, wanted)).orElseGet(Futures::done));
   }
 
   private CompletableFuture<Void> detachAll() {
@@ -81,7 +81,7 @@ final class DetachPhase {
         .visit(
             changes.inOld(old),
             Change::isDirectory,
-            change -> change.entry().map(it -> makeRoomAt(it, directory)).orElseGet(Steps::done));
+            change -> change.entry().map(it -> makeRoomAt(it, directory)).orElseGet(Futures::done));
   }
 
   private CompletableFuture<Void> makeRoomAt(Side entry, FilePath directory) {

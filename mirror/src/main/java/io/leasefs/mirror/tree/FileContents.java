@@ -1,6 +1,6 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.tolerate;
+import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -107,7 +107,7 @@ final class FileContents {
     CompletableFuture<Boolean> cloned =
         present.isEmpty()
             ? completedFuture(false)
-            : Steps.afterBoth(
+            : Futures.afterBoth(
                 source.sealedChunks(wanted.path()),
                 target.chunks(present.get().path()),
                 (now, has) -> completedFuture(has.hasChunksOf(now)));

@@ -1,9 +1,10 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
-import static io.leasefs.mirror.tree.Steps.tolerate;
+import static io.leasefs.client.edge.Futures.done;
+import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
@@ -137,7 +138,7 @@ public final class FileRepair {
   }
 
   private CompletableFuture<Outcome> repairFrom(Damaged file, FileStatus copy) {
-    return Steps.afterBoth(
+    return Futures.afterBoth(
         target.chunks(file.status().path()),
         backup.sealedChunks(copy.path()),
         (lost, kept) -> {

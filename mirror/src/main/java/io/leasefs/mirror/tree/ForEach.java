@@ -1,6 +1,6 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.client.edge.Futures.done;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.LeaseFsException;

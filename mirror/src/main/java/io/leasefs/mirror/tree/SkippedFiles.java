@@ -1,9 +1,10 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.client.edge.Futures.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Range;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -99,7 +100,7 @@ final class SkippedFiles {
     if (old.equals(job.oldRoot()) || now.equals(job.newRoot())) {
       return completedFuture(old.equals(job.oldRoot()) && now.equals(job.newRoot()));
     }
-    return Steps.afterBoth(
+    return Futures.afterBoth(
         source.stat(old.parent()),
         source.stat(now.parent()),
         (before, after) ->
@@ -115,7 +116,7 @@ final class SkippedFiles {
         .thenCompose(found ->
             found.isEmpty()
                 ? done()
-                : Steps.afterBoth(
+                : Futures.afterBoth(
                     target.chunks(saved),
                     target.chunks(copy.path()),
                     (before, now) ->

@@ -1,6 +1,6 @@
 package io.leasefs.mirror.tree;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
+import static io.leasefs.client.edge.Futures.done;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.client.edge.ClientEdges;
@@ -11,11 +11,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,30 +29,6 @@ final class Steps {
 
   Steps(ClientEdges edges) {
     this.edges = edges;
-  }
-
-  static CompletableFuture<Void> done() {
-    return CompletableFuture.allOf();
-  }
-
-  /** The request's result, or nothing if it fails with one of these codes. */
-  static <T> CompletableFuture<Optional<T>> tolerate(
-      CompletableFuture<T> request, ErrorCode... codes) {
-    return request
-        .thenApply(Optional::of)
-        .exceptionallyCompose(failure ->
-            List.of(codes).contains(Futures.failureOf(failure).code())
-                ? completedFuture(Optional.empty())
-                : failedFuture(failure));
-  }
-
-  /** Continues when two requests that run at the same time have both succeeded. */
-  static <T, R> CompletableFuture<R> afterBoth(
-      CompletableFuture<T> one,
-      CompletableFuture<T> other,
-      BiFunction<T, T, CompletableFuture<R>> next) {
-    return CompletableFuture.allOf(one, other)
-        .thenCompose(_ -> next.apply(one.resultNow(), other.resultNow()));
   }
 
   /** Starts a job from any thread. If it has been stopped, it fails with the cause of that. */
@@ -73,8 +47,7 @@ final class Steps {
   <T> CompletableFuture<T> closing(
       CompletableFuture<T> work, Supplier<CompletableFuture<?>> close) {
     CompletableFuture<Void> closed =
-        work.handle((_, _) -> true)
-            .thenCompose(_ -> callAnyway(() -> close.get().thenAccept(_ -> {})));
+        Futures.whenOver(work).thenCompose(_ -> callAnyway(() -> close.get().thenAccept(_ -> {})));
     return work.thenCombine(closed, (result, _) -> result);
   }
 

@@ -1,9 +1,10 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
-import static io.leasefs.mirror.tree.Steps.tolerate;
+import static io.leasefs.client.edge.Futures.done;
+import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileId;
@@ -93,7 +94,7 @@ final class Suspects {
         .thenCompose(old ->
             old.isEmpty()
                 ? completedFuture(true)
-                : Steps.afterBoth(
+                : Futures.afterBoth(
                     target.chunks(old.get().path()),
                     target.chunks(copy.path()),
                     (before, now) ->

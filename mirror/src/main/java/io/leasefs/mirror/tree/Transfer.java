@@ -1,10 +1,11 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.tolerate;
+import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.DirectoryComparison.Side;
 import io.leasefs.common.api.PathChange;
@@ -48,7 +49,7 @@ record Transfer(
       doubtful.addAll(file.rangesOf(chunks));
       doubtful.removeAll(ranges.complement());
       if (doubtful.isEmpty()) {
-        return Steps.done();
+        return Futures.done();
       }
       long start = doubtful.span().lowerEndpoint();
       var first = new DataRange(start, start + 1);

@@ -1,6 +1,6 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.client.edge.Futures.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -214,7 +214,7 @@ public final class TreeComparison {
   }
 
   private CompletableFuture<Set<Kind>> compareChunks(FileStatus original, FileStatus copy) {
-    return Steps.afterBoth(
+    return Futures.afterBoth(
         originals.sealedChunks(original.path()),
         copies.sealedChunks(copy.path()),
         (one, other) -> {

@@ -1,7 +1,7 @@
 package io.leasefs.mirror.tree;
 
 import static com.google.common.base.Preconditions.checkArgument;
-import static io.leasefs.mirror.tree.Steps.done;
+import static io.leasefs.client.edge.Futures.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.ImmutableMap;
