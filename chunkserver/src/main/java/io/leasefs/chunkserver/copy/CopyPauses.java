@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.copy;
 
+import io.leasefs.common.model.Backoff;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 import java.util.LinkedHashMap;
@@ -15,17 +16,17 @@ final class CopyPauses {
   static final long FIRST_NANOS = 100_000_000L;
   static final long MAX_NANOS = 10_000_000_000L;
 
-  private final long maxNanos;
+  private final Backoff backoff;
 
   /** The number of failures remembered. Beyond it the oldest is dropped, which ends its pause. */
   static final int MAX_ENTRIES = 1_024;
 
-  private record Pause(ReplicaId learner, long nanos, long until, long furthest) {}
+  private record Pause(ReplicaId learner, int failures, long until, long furthest) {}
 
   private final Map<ChunkHandle, Pause> pauses = new LinkedHashMap<>();
 
   CopyPauses(long maxNanos) {
-    this.maxNanos = maxNanos;
+    this.backoff = new Backoff(FIRST_NANOS, maxNanos);
   }
 
   /**
@@ -46,13 +47,14 @@ final class CopyPauses {
   /** Records a failure at this position, and returns the pause in nanoseconds. */
   long failed(ChunkHandle chunk, ReplicaId learner, long position, long now) {
     @Nullable Pause before = pauses.remove(chunk);
-    long nanos = FIRST_NANOS;
+    int earlierFailures = 0;
     long furthest = position;
     if (before != null && before.learner.equals(learner)) {
-      nanos = Math.min(maxNanos, 2 * before.nanos);
+      earlierFailures = before.failures;
       furthest = Math.max(position, before.furthest);
     }
-    pauses.put(chunk, new Pause(learner, nanos, now + nanos, furthest));
+    long nanos = backoff.pauseNanos(earlierFailures);
+    pauses.put(chunk, new Pause(learner, earlierFailures + 1, now + nanos, furthest));
     if (pauses.size() > MAX_ENTRIES) {
       pauses.remove(pauses.keySet().iterator().next());
     }

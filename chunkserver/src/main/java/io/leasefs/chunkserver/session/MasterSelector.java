@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.session;
 
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.Backoff;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
 import java.util.Optional;
@@ -71,7 +72,7 @@ final class MasterSelector {
       doubleTimeout();
     }
     long max = registered ? terms.heartbeatNanos() : MAX_BACKOFF_NANOS;
-    return Math.min(max, MIN_BACKOFF_NANOS << Math.min(rounds, 10));
+    return new Backoff(MIN_BACKOFF_NANOS, max).pauseNanos(Math.min(rounds, 10));
   }
 
   /** The current master has not answered a heartbeat in time. Call it before {@link #failed}. */

@@ -2,14 +2,15 @@ package io.leasefs.cli.command;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Backoff;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Polls with back-off until a condition holds or the time limit expires. */
 public final class Waiting {
-  private static final long FIRST_PAUSE_MILLIS = 20;
-  private static final long LONGEST_PAUSE_MILLIS = 500;
+  private static final Backoff PAUSES = new Backoff(20_000_000, 500_000_000);
 
   private final String what;
   private final long limitNanos;
@@ -56,18 +57,16 @@ public final class Waiting {
 
   /** Waits for the condition. Returns false if the time limit expires. */
   public boolean within(BooleanSupplier condition) {
-    long pause = FIRST_PAUSE_MILLIS;
-    while (!condition.getAsBoolean()) {
+    for (int pauses = 0; !condition.getAsBoolean(); pauses++) {
       if (limitNanos != 0 && clock.getAsLong() - progressNanos > limitNanos) {
         return false;
       }
       try {
-        Thread.sleep(pause);
+        TimeUnit.NANOSECONDS.sleep(PAUSES.pauseNanos(pauses));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while waiting for " + what);
       }
-      pause = Math.min(LONGEST_PAUSE_MILLIS, pause * 2);
     }
     return true;
   }

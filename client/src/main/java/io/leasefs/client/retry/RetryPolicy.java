@@ -1,6 +1,7 @@
 package io.leasefs.client.retry;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Backoff;
 
 /**
  * Decides whether and when a failed request is retried. Stateless.
@@ -41,10 +42,7 @@ public record RetryPolicy(long firstPauseNanos, long maxPauseNanos, int maxBackO
    * @param random 64 random bits
    */
   public long pauseNanos(int failures, long random) {
-    long pause =
-        failures > 40
-            ? maxPauseNanos
-            : Math.min(maxPauseNanos, firstPauseNanos << Math.min(failures - 1, 20));
+    long pause = new Backoff(firstPauseNanos, maxPauseNanos).pauseNanos(failures - 1);
     long quarter = Math.max(1, pause / 4);
     return pause - Long.remainderUnsigned(random, quarter);
   }

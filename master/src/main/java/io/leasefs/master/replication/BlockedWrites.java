@@ -29,7 +29,7 @@ import java.util.Set;
  * enough once all members have answered.
  */
 public final class BlockedWrites {
-  private final Backoff exclusions = new Backoff();
+  private final ChunkBackoff exclusions = new ChunkBackoff();
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final ReplicaHealth health;

@@ -40,7 +40,7 @@ public final class LearnerTracker {
   /** When each learner was first seen or last made progress. */
   private final Map<ChunkHandle, Map<Learner, Long>> progress = new HashMap<>();
 
-  private final Backoff joins = new Backoff();
+  private final ChunkBackoff joins = new ChunkBackoff();
   private final long copyTimeoutNanos;
   private final StateReads metadata;
   private final ServerView servers;

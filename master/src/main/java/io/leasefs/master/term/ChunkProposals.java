@@ -2,6 +2,7 @@ package io.leasefs.master.term;
 
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.Causes;
+import io.leasefs.common.model.Backoff;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.log.Operation;
@@ -19,8 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class ChunkProposals {
   private static final Logger logger = LoggerFactory.getLogger(ChunkProposals.class);
 
-  private static final long FIRST_PAUSE_NANOS = 50_000_000;
-  private static final long MAX_PAUSE_NANOS = 5_000_000_000L;
+  private static final Backoff PAUSES = new Backoff(50_000_000, 5_000_000_000L);
 
   /** The first rejections in a row are usually due to stale state, so their pause does not grow. */
   private static final int PROMPT_RETRIES = 3;
@@ -30,8 +30,7 @@ public final class ChunkProposals {
 
   private record Rejections(int count, long lastNanos) {
     long pauseNanos() {
-      int doublings = Math.clamp(count - PROMPT_RETRIES, 0, Integer.SIZE);
-      return Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << doublings);
+      return PAUSES.pauseNanos(Math.max(0, count - PROMPT_RETRIES));
     }
   }
 
@@ -75,7 +74,7 @@ public final class ChunkProposals {
                 chunk,
                 operation,
                 Causes.describe(failure));
-            pause(chunk, FIRST_PAUSE_NANOS);
+            pause(chunk, PAUSES.firstNanos());
           } else if (committed != null && committed.result() instanceof Rejected rejected) {
             pause(chunk, rejected(chunk, operation, rejected));
           } else if (committed != null && !committed.effects().changed().contains(chunk)) {
@@ -87,7 +86,7 @@ public final class ChunkProposals {
   /** Backs off, because the decision was based on stale state. */
   private void pause(ChunkHandle chunk, long nanos) {
     inFlight.remove(chunk);
-    serverSyncNanos = Math.min(serverSyncNanos, clock.nanos() + FIRST_PAUSE_NANOS);
+    serverSyncNanos = Math.min(serverSyncNanos, clock.nanos() + PAUSES.firstNanos());
     pausedUntil.set(chunk, clock.nanos() + nanos);
     sync.accept(chunk);
   }
@@ -97,9 +96,9 @@ public final class ChunkProposals {
     Rejections before = rejections.getOrDefault(chunk, new Rejections(0, 0));
     Rejections now = new Rejections(before.count() + 1, clock.nanos());
     rejections.putLast(chunk, now);
-    if (now.pauseNanos() < MAX_PAUSE_NANOS) {
+    if (now.pauseNanos() < PAUSES.maxNanos()) {
       logger.info("rejected chunk={} op={} reason={}", chunk, operation, result.message());
-    } else if (before.pauseNanos() < MAX_PAUSE_NANOS) {
+    } else if (before.pauseNanos() < PAUSES.maxNanos()) {
       logger.warn(
           "rejected repeatedly, further rejections are not logged chunk={} op={} reason={}",
           chunk,
@@ -129,7 +128,7 @@ public final class ChunkProposals {
   /** Resumes chunks whose back-off is over; returns the next deadline. */
   public long tick(long now) {
     while (!rejections.isEmpty()
-        && now - rejections.firstEntry().getValue().lastNanos() > 2 * MAX_PAUSE_NANOS) {
+        && now - rejections.firstEntry().getValue().lastNanos() > 2 * PAUSES.maxNanos()) {
       rejections.pollFirstEntry();
     }
     if (now >= serverSyncNanos) {

@@ -13,6 +13,7 @@ import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Backoff;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -51,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 final class RawWriter implements ChunkWrites.Listener {
   private static final long MILLI = 1_000_000;
   private static final long SILENT_NANOS = 1_000 * MILLI;
-  private static final long MAX_WAIT_NANOS = 1_000 * MILLI;
+  private static final Backoff LAYOUT_WAITS = new Backoff(50 * MILLI, 1_000 * MILLI);
   private static final int BLOCK = 1 << 16;
   private static final int FEW_BYTES = 64;
   private static final int SOME_BYTES = 4_096;
@@ -673,7 +674,7 @@ final class RawWriter implements ChunkWrites.Listener {
     layoutWanted = false;
     layoutAsked = true;
     ChunkLayout known = currentChunk();
-    long wait = Math.min(MAX_WAIT_NANOS, (50 * MILLI) << Math.min(5, layoutTries++));
+    long wait = LAYOUT_WAITS.pauseNanos(layoutTries++);
     Futures.onDone(
         router.ask(
             file.path() + ": layout",

@@ -3,6 +3,7 @@ package io.leasefs.client.write.append;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Backoff;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -15,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The chunk a file is being appended to: its layout, the server to send to, and how full it is. */
 final class ChunkCursor<T> {
-  private static final long FIRST_WAIT_NANOS = 50_000_000L;
-  private static final long MAX_WAIT_NANOS = 1_000_000_000L;
+  private static final Backoff LAYOUT_WAITS = new Backoff(50_000_000L, 1_000_000_000L);
 
   /** A spare is requested when the room left is at most this many times the bytes in flight. */
   private static final int SPARE_LEAD = 3;
@@ -227,7 +227,7 @@ final class ChunkCursor<T> {
     layoutWanted = false;
     layoutAsked = true;
     layoutAskedFor = chunk.handle();
-    long wait = Math.min(MAX_WAIT_NANOS, FIRST_WAIT_NANOS << Math.min(10, layoutTries));
+    long wait = LAYOUT_WAITS.pauseNanos(layoutTries);
     layoutTries++;
     actions.add(
         new WriteAction.FetchLayout<>(chunk.handle(), chunk.configuration().version(), wait));

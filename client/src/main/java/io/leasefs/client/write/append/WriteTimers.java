@@ -2,14 +2,14 @@ package io.leasefs.client.write.append;
 
 import io.leasefs.client.retry.ProgressDeadline;
 import io.leasefs.client.write.frame.WriteLimits;
+import io.leasefs.common.model.Backoff;
 
 /**
  * The deadlines of one file's writes: retry back-off, the check of a late answer, and the overall
  * timeout.
  */
 final class WriteTimers<T> {
-  private static final long FIRST_PAUSE_NANOS = 2_000_000L;
-  private static final long MAX_PAUSE_NANOS = 500_000_000L;
+  private static final Backoff PAUSES = new Backoff(2_000_000L, 500_000_000L);
 
   private final WriteLimits limits;
   private final WriteWindow<T> window;
@@ -30,8 +30,8 @@ final class WriteTimers<T> {
   /** Suspends sending, with exponential back-off. */
   void pause(long now) {
     if (!resumePending) {
+      resumeAt = now + PAUSES.pauseNanos(failures);
       failures++;
-      resumeAt = now + Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(20, failures - 1));
       resumePending = true;
     }
   }

@@ -1,15 +1,15 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.model.Backoff;
 import io.leasefs.common.model.ChunkHandle;
 import java.util.HashMap;
 import java.util.Map;
 
 /** Exponential back-off per chunk, for reconfigurations: each attempt briefly stalls writers. */
-final class Backoff {
-  private static final long FIRST_NANOS = 2_000_000_000L;
-  private static final long MAX_NANOS = 60_000_000_000L;
+final class ChunkBackoff {
+  private static final Backoff PAUSES = new Backoff(2_000_000_000L, 60_000_000_000L);
 
-  private record Attempt(long nextNanos, long pauseNanos) {}
+  private record Attempt(long nextNanos, int count) {}
 
   private final Map<ChunkHandle, Attempt> attempts = new HashMap<>();
 
@@ -19,8 +19,8 @@ final class Backoff {
     if (last != null && now < last.nextNanos()) {
       return false;
     }
-    long pause = last == null ? FIRST_NANOS : Math.min(MAX_NANOS, 2 * last.pauseNanos());
-    attempts.put(chunk, new Attempt(now + pause, pause));
+    int earlier = last == null ? 0 : last.count();
+    attempts.put(chunk, new Attempt(now + PAUSES.pauseNanos(earlier), earlier + 1));
     return true;
   }
 
