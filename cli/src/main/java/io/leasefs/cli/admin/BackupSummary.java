@@ -1,7 +1,7 @@
 package io.leasefs.cli.admin;
 
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.config.DurationText;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +24,7 @@ record BackupSummary(MasterStatus master, long wallMillis) {
   String text() {
     return "backup   "
         + ageMillis()
-            .map(age -> Quantities.duration(age * 1_000_000) + " old, on " + master.id())
+            .map(age -> DurationText.approximate(age * 1_000_000) + " old, on " + master.id())
             .orElse("none yet")
         + (master.backups().isOverdue(wallMillis) ? "; overdue: see the leader's log" : "");
   }

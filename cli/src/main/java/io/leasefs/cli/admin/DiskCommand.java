@@ -15,6 +15,7 @@ import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
@@ -433,6 +434,6 @@ final class DiskCommand extends CommandGroup {
   }
 
   static String ago(long seconds) {
-    return Quantities.duration(TimeUnit.SECONDS.toNanos(seconds)) + " ago";
+    return DurationText.approximate(TimeUnit.SECONDS.toNanos(seconds)) + " ago";
   }
 }

@@ -8,6 +8,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FilePath;
@@ -180,7 +181,7 @@ final class EcCommand extends CommandGroup {
             path,
             json(one.directory(), one.policy()),
             one.policy().scheme().toString(),
-            Quantities.exactDuration(one.policy().afterMillis()),
+            DurationText.printMillis(one.policy().afterMillis()),
             path);
       }
       listing.finish();

@@ -2,10 +2,10 @@ package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.MirrorApi;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.text.Printable;
 import java.util.List;
@@ -39,7 +39,7 @@ record MirrorSummary(List<MirrorApi.Status> mirrors) {
                 role(mirror),
                 mirror.writable() ? "" : ", read-only",
                 state.lastRound().isPresent()
-                    ? "lag " + Quantities.duration(mirror.lagMillis() * 1_000_000)
+                    ? "lag " + DurationText.approximate(mirror.lagMillis() * 1_000_000)
                     : "first copy",
                 state.pair(),
                 error(mirror).map(text -> "; " + text).orElse("")));

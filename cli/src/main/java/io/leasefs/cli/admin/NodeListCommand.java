@@ -9,6 +9,7 @@ import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.NodeSearch;
 import io.leasefs.common.api.NodeSearch.Condition;
+import io.leasefs.common.config.DurationText;
 import java.util.List;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +92,7 @@ final class NodeListCommand extends BaseCommand {
           Long.toString(node.leases()),
           Long.toString(node.replicas()),
           node.totalBytes() == 0 ? "-" : Quantities.human(node.freeBytes()),
-          node.silentNanos() < 0 ? "never" : Quantities.duration(node.silentNanos()) + " ago",
+          node.silentNanos() < 0 ? "never" : DurationText.approximate(node.silentNanos()) + " ago",
           ReleaseFields.text(node.release()),
           node.session().toString(),
           Long.toString(node.incarnation()));
@@ -138,7 +139,9 @@ final class NodeListCommand extends BaseCommand {
           switch (condition) {
             case FAILED_DISK, HANGING_DISK, SLOW -> " (" + condition.text() + ")";
             case MAINTENANCE ->
-                " (maintenance, " + Quantities.duration(node.maintenanceLeftNanos()) + " left)";
+                " (maintenance, "
+                    + DurationText.approximate(node.maintenanceLeftNanos())
+                    + " left)";
             case DEAD, UNRESPONSIVE, DRAINING, DRAINED -> "";
           });
     }

@@ -4,6 +4,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +56,7 @@ final class NodeMaintenanceCommand extends BaseCommand {
             String.join(", ", names)
                 + (end
                     ? ": maintenance ended"
-                    : ": in maintenance for " + Quantities.exactDuration(nanos / 1_000_000)));
+                    : ": in maintenance for " + DurationText.printMillis(nanos / 1_000_000)));
     return ExitCode.DONE;
   }
 }

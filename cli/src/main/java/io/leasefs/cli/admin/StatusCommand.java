@@ -13,6 +13,7 @@ import io.leasefs.common.api.DiskTotals;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.api.Problem;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FeatureLevel;
@@ -250,7 +251,7 @@ final class StatusCommand extends BaseCommand {
     lines.add(
         String.format(
             "master   %s, version %s, up %s",
-            s.leader(), s.version(), Quantities.duration(s.upMillis() * 1_000_000)));
+            s.leader(), s.version(), DurationText.approximate(s.upMillis() * 1_000_000)));
     for (MasterStatus master : masters) {
       if (!master.id().equals(s.leader())) {
         lines.add(

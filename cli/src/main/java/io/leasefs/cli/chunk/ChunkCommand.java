@@ -11,6 +11,7 @@ import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.KnownReplica;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -144,7 +145,11 @@ final class ChunkCommand extends CommandGroup {
             Long.toString(status.layout().configuration().version()),
             status.layout().seal().map(s -> Quantities.size(s.lengthBytes(), human)).orElse("open"),
             primary,
-            status.lease().map(LeaseStatus::grantorLeftNanos).map(Quantities::duration).orElse("-"),
+            status
+                .lease()
+                .map(LeaseStatus::grantorLeftNanos)
+                .map(DurationText::approximate)
+                .orElse("-"),
             status.layout().configuration().members().stream()
                     .map(m -> m.server().name() + (m.server().name().equals(primary) ? "*" : ""))
                     .collect(Collectors.joining(" "))

@@ -6,6 +6,7 @@ import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ final class ClientLeaseRows {
           kind,
           lease.holder().isEmpty() ? "-" : lease.holder(),
           word(lease.state()),
-          Quantities.duration(lease.remainingNanos()),
+          DurationText.approximate(lease.remainingNanos()),
           subject(lease),
           lease.session().toString());
     }

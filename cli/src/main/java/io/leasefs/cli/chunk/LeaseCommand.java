@@ -14,6 +14,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
@@ -145,7 +146,7 @@ final class LeaseCommand extends CommandGroup {
               lease.chunk().toString(),
               Long.toString(lease.version()),
               lease.holder().name() + (lease.revoked() ? " (revoked)" : ""),
-              Quantities.duration(Math.max(0, lease.grantorLeftNanos())),
+              DurationText.approximate(Math.max(0, lease.grantorLeftNanos())),
               lease.path().map(p -> p.text() + "#" + lease.index()).orElse("-"),
               Long.toString(lease.token()),
               lease.session().toString());
@@ -195,7 +196,7 @@ final class LeaseCommand extends CommandGroup {
                       lease.version(),
                       lease.holder(),
                       lease.token(),
-                      Quantities.duration(Math.max(0, lease.grantorLeftNanos())),
+                      DurationText.approximate(Math.max(0, lease.grantorLeftNanos())),
                       lease.revoked() ? "; revoked" : ""));
       return ExitCode.DONE;
     }

@@ -10,6 +10,7 @@ import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.CopyName;
 import io.leasefs.common.api.AdminApi.QuarantinedCopy;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayList;
@@ -102,7 +103,7 @@ final class QuarantineCommand extends CommandGroup {
             Long.toString(replica.version()),
             Quantities.size(replica.lengthBytes(), human),
             replica.reason().name().toLowerCase(Locale.ROOT),
-            replica.leftNanos() < 0 ? "never" : Quantities.duration(replica.leftNanos()));
+            replica.leftNanos() < 0 ? "never" : DurationText.approximate(replica.leftNanos()));
       }
       listing.finish();
       return ExitCode.DONE;

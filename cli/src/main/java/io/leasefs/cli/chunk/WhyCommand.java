@@ -14,6 +14,7 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Clients;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
@@ -73,7 +74,7 @@ final class WhyCommand extends BaseCommand {
             wait.what(),
             wait.untilNanos() < 0
                 ? ""
-                : "(at most " + Quantities.duration(wait.untilNanos()) + " more)");
+                : "(at most " + DurationText.approximate(wait.untilNanos()) + " more)");
       }
     }
     if (chunk.startsWith("/") && holders.stream().noneMatch(this::forbidsLookup)) {
@@ -167,7 +168,7 @@ final class WhyCommand extends BaseCommand {
                 + " has locked "
                 + Quantities.count(lock.count(), "range", "ranges")
                 + " of this file, for which other programs may be waiting (expires in "
-                + Quantities.duration(lock.remainingNanos())
+                + DurationText.approximate(lock.remainingNanos())
                 + " unless renewed)"
                 + found.holders().stream()
                     .filter(holder -> holder.session().equals(lock.session()))
@@ -246,6 +247,6 @@ final class WhyCommand extends BaseCommand {
             holder.remainingNanos()),
         chunk + ":",
         what,
-        "(expires in " + Quantities.duration(holder.remainingNanos()) + ")");
+        "(expires in " + DurationText.approximate(holder.remainingNanos()) + ")");
   }
 }

@@ -7,6 +7,7 @@ import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Load;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.Locale;
@@ -187,10 +188,10 @@ final class ActivityTables {
     return String.format(Locale.ROOT, perSecond > 0 && perSecond < 10 ? "%.1f" : "%.0f", perSecond);
   }
 
-  /** Like {@link Quantities#duration}, down to microseconds. */
+  /** Like {@link DurationText#approximate}, down to microseconds. */
   static String time(double nanos) {
     if (nanos >= 100e6) {
-      return Quantities.duration(Math.round(nanos));
+      return DurationText.approximate(Math.round(nanos));
     }
     return nanos >= 1e6
         ? String.format(Locale.ROOT, "%.1fms", nanos / 1e6)

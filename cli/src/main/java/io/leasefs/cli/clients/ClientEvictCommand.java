@@ -3,10 +3,10 @@ package io.leasefs.cli.clients;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Eviction;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.Optional;
@@ -112,7 +112,7 @@ final class ClientEvictCommand extends BaseCommand {
     String left =
         progress.remainingNanos() == 0
             ? ""
-            : " (at most " + Quantities.duration(progress.remainingNanos()) + ")";
+            : " (at most " + DurationText.approximate(progress.remainingNanos()) + ")";
     return switch (progress.stage()) {
       case DELEGATIONS -> "its delegations to end" + left;
       case WRITERS -> "the sessions of its writers to end" + left;

@@ -1,9 +1,9 @@
 package io.leasefs.cli.clients;
 
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Clients;
+import io.leasefs.common.config.DurationText;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +51,7 @@ public final class ClientText {
 
   static String age(Clients.Status status) {
     ClientDescription said = status.description();
-    return said.release().isEmpty() ? "" : Quantities.duration(said.ageMillis() * 1_000_000);
+    return said.release().isEmpty() ? "" : DurationText.approximate(said.ageMillis() * 1_000_000);
   }
 
   static String word(Enum<?> constant) {

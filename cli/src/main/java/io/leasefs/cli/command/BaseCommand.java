@@ -10,6 +10,7 @@ import io.leasefs.cli.output.StandardOutput;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -289,7 +290,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     } catch (TimeoutException e) {
       throw new LeaseFsException(
           ErrorCode.TIMED_OUT,
-          "no answer within " + Quantities.duration(timeoutNanos()),
+          "no answer within " + DurationText.approximate(timeoutNanos()),
           "try again, or pass a longer --timeout");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

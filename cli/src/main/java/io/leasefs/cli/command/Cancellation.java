@@ -1,7 +1,7 @@
 package io.leasefs.cli.command;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.time.Duration;
@@ -36,7 +36,7 @@ final class Cancellation implements AutoCloseable {
             cancel(
                 new LeaseFsException(
                     ErrorCode.TIMED_OUT,
-                    "the --deadline of " + Quantities.duration(nanos) + " has passed",
+                    "the --deadline of " + DurationText.approximate(nanos) + " has passed",
                     "pass a longer --deadline"));
           }
         });

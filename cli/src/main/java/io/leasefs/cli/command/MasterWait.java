@@ -1,8 +1,8 @@
 package io.leasefs.cli.command;
 
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -75,7 +75,7 @@ final class MasterWait implements Patience {
               ? failure.getMessage()
               : "no answer from " + asked + " yet (" + why(asked, failure) + ")";
       note.accept(
-          "leasefs: " + problem + "; trying for " + Quantities.duration(leftNanos) + " more");
+          "leasefs: " + problem + "; trying for " + DurationText.approximate(leftNanos) + " more");
     }
     return Optional.empty();
   }

@@ -1,8 +1,8 @@
 package io.leasefs.cli.doctor;
 
 import io.leasefs.cli.doctor.Finding.Check;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.DiagnosticsApi.Target;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.LeaseFsException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ final class Pass {
         findings.add(
             check.error(
                 name,
-                "the check did not finish within " + Quantities.duration(limit.toNanos()),
+                "the check did not finish within " + DurationText.approximate(limit.toNanos()),
                 "pass a longer --timeout"));
       } else if (result.state() == Future.State.FAILED) {
         if (!(result.exceptionNow() instanceof LeaseFsException failure)) {

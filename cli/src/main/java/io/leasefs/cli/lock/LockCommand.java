@@ -10,6 +10,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.Locks;
 import io.leasefs.common.api.LockApi.LockStatus;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.Map;
@@ -154,7 +155,7 @@ final class LockCommand extends CommandGroup {
                   lock.name(),
                   Long.toString(lock.token()),
                   lock.owner(),
-                  Quantities.duration(lock.remainingNanos()),
+                  DurationText.approximate(lock.remainingNanos()),
                   Integer.toString(lock.waiters()),
                   lock.value()));
       listing.finish();

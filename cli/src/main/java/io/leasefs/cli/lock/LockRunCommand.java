@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.FencedLock;
 import io.leasefs.client.LockOptions;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -136,7 +137,7 @@ final class LockRunCommand extends AcquiringCommand {
       Uninterruptibles.sleepUninterruptibly(KILL_INTERVAL);
     }
     if (overran) {
-      warn("killed the command after the --grace of " + Quantities.duration(graceNanos));
+      warn("killed the command after the --grace of " + DurationText.approximate(graceNanos));
     }
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.cli.mirror;
 
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.mirror.MirrorEvent;
 import java.util.Map;
 
@@ -25,14 +26,14 @@ final class EventLines {
                   Quantities.human(round.totals().bytesSent()),
                   round.source(),
                   round.standby(),
-                  Quantities.duration(round.nanos()),
+                  DurationText.approximate(round.nanos()),
                   round.gaps().isEmpty() ? "" : ", but " + round.gaps().describe());
       case MirrorEvent.Kept kept ->
           "saved the former content of " + kept.site() + " as its snapshot " + kept.snapshot();
       case MirrorEvent.Retrying retry ->
           retry.failure().getMessage()
               + "; trying again in "
-              + Quantities.duration(retry.pauseNanos());
+              + DurationText.approximate(retry.pauseNanos());
       case MirrorEvent.Waiting waiting -> "waiting for " + waiting.what();
       case MirrorEvent.Notice notice -> notice.text();
     };

@@ -10,6 +10,7 @@ import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.mirror.Gaps;
 import io.leasefs.mirror.Site;
 import io.leasefs.mirror.UnreadableFiles;
@@ -72,7 +73,7 @@ final class MirrorStatusCommand extends SitesCommand {
         role(state),
         status.writable() ? "yes" : "no",
         state.lastRound().map(round -> Long.toString(round.number())).orElse("-"),
-        Quantities.duration(status.lagMillis() * 1_000_000),
+        DurationText.approximate(status.lagMillis() * 1_000_000),
         status.report().map(report -> Quantities.human(report.bytesLeft())).orElse("-"),
         lease(status),
         state.peer().clusterId() + ":" + state.peer().directory(),
@@ -128,7 +129,9 @@ final class MirrorStatusCommand extends SitesCommand {
     if (status.state().leaseNanos() == 0) {
       return status.state().settings().maxLagNanos() == 0 ? "off" : "pending";
     }
-    return status.remainingNanos() == 0 ? "expired" : Quantities.duration(status.remainingNanos());
+    return status.remainingNanos() == 0
+        ? "expired"
+        : DurationText.approximate(status.remainingNanos());
   }
 
   private static String condition(Status status) {
@@ -141,7 +144,7 @@ final class MirrorStatusCommand extends SitesCommand {
     String gaps = new Gaps(skipped(status.state()), UnreadableFiles.NONE).describe();
     if (!isRunning(status)) {
       return "no mirror has reported for "
-          + Quantities.duration(status.silentNanos())
+          + DurationText.approximate(status.silentNanos())
           + (gaps.isEmpty() ? "" : "; " + gaps);
     }
     return error(status)

@@ -6,6 +6,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.text.Printable;
 import io.leasefs.mirror.Gaps;
 import io.leasefs.mirror.MirrorOptions;
@@ -55,7 +56,7 @@ final class PromoteCommand extends SitesCommand {
               + " with its "
               + countFiles(site)
               + ", but without the source's changes of the last "
-              + Quantities.duration(before.lagMillis() * 1_000_000));
+              + DurationText.approximate(before.lagMillis() * 1_000_000));
     }
     Optional<Round> round =
         perform(MirrorOptions.DEFAULT, mirror -> mirror.promote(site, force))

@@ -10,6 +10,7 @@ import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.AclEntry;
@@ -196,7 +197,7 @@ final class SwitchSurvey {
 
   private static String describe(ScheduleStatus schedule) {
     long lock = schedule.snapshotLockMillis();
-    return schedule.tiers() + (lock == 0 ? "" : ", locked for " + Quantities.exactDuration(lock));
+    return schedule.tiers() + (lock == 0 ? "" : ", locked for " + DurationText.printMillis(lock));
   }
 
   private void compareErasurePolicies() {
@@ -230,7 +231,7 @@ final class SwitchSurvey {
     return "%s after %s, from %s"
         .formatted(
             policy.scheme(),
-            Quantities.exactDuration(policy.afterMillis()),
+            DurationText.printMillis(policy.afterMillis()),
             Quantities.human(policy.minChunkBytes()));
   }
 

@@ -8,6 +8,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -367,7 +368,7 @@ final class ScheduleCommands {
 
     private static String cell(ScheduleStatus status, ToLongFunction<SnapshotSchedule> millis) {
       return status.tiers().tiers().stream()
-          .map(tier -> Quantities.exactDuration(millis.applyAsLong(tier)))
+          .map(tier -> DurationText.printMillis(millis.applyAsLong(tier)))
           .collect(Collectors.joining(","));
     }
   }

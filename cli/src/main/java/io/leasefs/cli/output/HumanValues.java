@@ -1,5 +1,6 @@
 package io.leasefs.cli.output;
 
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.text.Printable;
 import java.util.List;
 import java.util.Map;
@@ -82,7 +83,7 @@ public final class HumanValues {
     if (number < 0) {
       return "-";
     }
-    return Quantities.duration(key.endsWith("Nanos") ? number : number * 1_000_000);
+    return DurationText.approximate(key.endsWith("Nanos") ? number : number * 1_000_000);
   }
 
   private static String pair(String key, Object value) {

@@ -34,38 +34,6 @@ public final class Quantities {
     return unit == 0 ? bytes + " B" : String.format(Locale.ROOT, "%.1f %s", value, UNITS[unit]);
   }
 
-  /** {@code 9.8s}, {@code 210ms}, {@code 3m}, {@code 2h}. */
-  public static String duration(long nanos) {
-    long millis = nanos / 1_000_000;
-    if (millis < 1000) {
-      return millis + "ms";
-    }
-    if (millis < 120_000) {
-      return String.format(Locale.ROOT, "%.1fs", millis / 1000.0);
-    }
-    long minutes = millis / 60_000;
-    if (minutes < 120) {
-      return minutes + "m";
-    }
-    return minutes < 48 * 60 ? minutes / 60 + "h" : minutes / 60 / 24 + "d";
-  }
-
-  /** A duration that a user has set, in the largest unit that needs no rounding: {@code 90m}. */
-  public static String exactDuration(long millis) {
-    if (millis % 1000 != 0) {
-      return millis + "ms";
-    }
-    if (millis == 0 || millis % 60_000 != 0) {
-      return millis / 1000 + "s";
-    }
-    long minutes = millis / 60_000;
-    if (minutes % 60 != 0) {
-      return minutes + "m";
-    }
-    long hours = minutes / 60;
-    return hours % 24 == 0 ? hours / 24 + "d" : hours + "h";
-  }
-
   /** {@code 1 file}, {@code 2 files}. */
   public static String count(long number, String one, String many) {
     return number + " " + (number == 1 ? one : many);

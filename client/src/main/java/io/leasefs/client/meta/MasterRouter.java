@@ -9,6 +9,7 @@ import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -487,13 +488,9 @@ public final class MasterRouter {
         ErrorReason.MASTER_UNANSWERED,
         what
             + ": not sent, because no master answered earlier requests within "
-            + text(timeoutNanos),
+            + DurationText.approximate(timeoutNanos),
         "is a master running? try again, or give another address",
         null);
-  }
-
-  private static String text(long nanos) {
-    return nanos % 1_000_000_000 == 0 ? nanos / 1_000_000_000 + " s" : nanos / 1_000_000 + " ms";
   }
 
   /**
@@ -944,7 +941,7 @@ public final class MasterRouter {
               + ": no answer from master "
               + asked
               + " within "
-              + text(limitNanos)
+              + DurationText.approximate(limitNanos)
               + " ("
               + failures
               + " attempts; last: "

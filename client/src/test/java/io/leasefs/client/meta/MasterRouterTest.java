@@ -129,7 +129,7 @@ class MasterRouterTest {
     CompletableFuture<FileStatus> early = stat();
     time.pass(3 * SECOND);
     assertThat(early.handle((done, thrown) -> thrown).getNow(null))
-        .hasMessageContaining("within 2 s");
+        .hasMessageContaining("within 2.0s");
 
     first.silent = second.silent = false;
     assertThat(stat()).isCompleted();
@@ -475,7 +475,7 @@ class MasterRouterTest {
         .cause()
         .hasMessageContaining("stat /file: no answer from master m")
         .hasFieldOrPropertyWithValue("reason", ErrorReason.MASTER_UNANSWERED)
-        .hasMessageContaining("within 10 s")
+        .hasMessageContaining("within 10.0s")
         .hasMessageContaining("nobody there")
         .extracting(failure -> ((LeaseFsException) failure).code())
         .isEqualTo(ErrorCode.UNREACHABLE);

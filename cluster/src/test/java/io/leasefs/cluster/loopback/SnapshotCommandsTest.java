@@ -169,7 +169,7 @@ class SnapshotCommandsTest {
     new Waiting("three snapshots", 30_000_000_000L)
         .until(() -> client.snapshots().list("/tiers").size() >= 3);
     assertThat(ok("snapshot schedule /tiers --every 1d --keep 30d --every 1s --keep 1m").err())
-        .contains("the former schedule was every 1s, kept for 60s");
+        .contains("the former schedule was every 1s, kept for 1m");
     assertThat(ok("snapshot schedules /tiers").out()).contains("1s,1d", ",30d");
     assertThat(run("snapshot schedule /tiers --every 1s --every 1d --keep 1m").mustBe(2).err())
         .contains("one --keep for each --every");

@@ -109,8 +109,7 @@ public final class DurationText {
   }
 
   /**
-   * The shortest exact form: the largest unit that divides it, but at most seconds for durations
-   * under two minutes, as in {@code 90s}.
+   * The exact form, in the largest unit that needs no rounding: {@code 90s}, {@code 2h}.
    *
    * @throws IllegalArgumentException for a negative duration
    */
@@ -121,11 +120,31 @@ public final class DurationText {
       return "0s";
     }
     for (Map.Entry<String, Long> unit : UNITS.entrySet()) {
-      boolean plain = unit.getValue() <= 1_000_000_000L || nanos >= 120_000_000_000L;
-      if (plain && nanos % unit.getValue() == 0) {
+      if (nanos % unit.getValue() == 0) {
         return nanos / unit.getValue() + unit.getKey();
       }
     }
     throw new AssertionError("every duration is a whole number of nanoseconds: " + nanos);
+  }
+
+  /** Like {@link #print}, for milliseconds. */
+  public static String printMillis(long millis) {
+    return print(Duration.ofMillis(millis));
+  }
+
+  /** A measured time, in few digits: {@code 210ms}, {@code 9.8s}, {@code 3m}, {@code 2h}. */
+  public static String approximate(long nanos) {
+    long millis = nanos / 1_000_000;
+    if (millis < 1000) {
+      return millis + "ms";
+    }
+    if (millis < 120_000) {
+      return String.format(Locale.ROOT, "%.1fs", millis / 1000.0);
+    }
+    long minutes = millis / 60_000;
+    if (minutes < 120) {
+      return minutes + "m";
+    }
+    return minutes < 48 * 60 ? minutes / 60 + "h" : minutes / 60 / 24 + "d";
   }
 }

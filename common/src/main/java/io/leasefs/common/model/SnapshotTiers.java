@@ -3,7 +3,6 @@ package io.leasefs.common.model;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.config.DurationText;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -94,10 +93,8 @@ public record SnapshotTiers(List<SnapshotSchedule> tiers) {
 
   private static String describe(SnapshotSchedule tier) {
     return "every %s, kept for %s"
-        .formatted(print(tier.intervalMillis()), print(tier.expiryMillis()));
-  }
-
-  private static String print(long millis) {
-    return DurationText.print(Duration.ofMillis(millis));
+        .formatted(
+            DurationText.printMillis(tier.intervalMillis()),
+            DurationText.printMillis(tier.expiryMillis()));
   }
 }

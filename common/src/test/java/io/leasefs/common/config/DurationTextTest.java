@@ -58,7 +58,9 @@ class DurationTextTest {
     "PT0S, 0s",
     "PT10S, 10s",
     "PT1M30S, 90s",
-    "PT1M, 60s",
+    "PT1M, 1m",
+    "PT150M, 150m",
+    "PT60H, 60h",
     "PT2M, 2m",
     "PT1.5S, 1500ms",
     "PT48H, 2d",
@@ -66,6 +68,12 @@ class DurationTextTest {
   })
   void largestExactUnitIsPrinted(String duration, String text) {
     assertThat(DurationText.print(Duration.parse(duration))).isEqualTo(text);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PT0.2109S, 210ms", "PT9.84S, 9.8s", "PT3M59S, 3m", "PT47H59M, 47h", "PT71H, 2d"})
+  void measuredTimeIsPrintedInFewDigits(String duration, String text) {
+    assertThat(DurationText.approximate(Duration.parse(duration).toNanos())).isEqualTo(text);
   }
 
   @ParameterizedTest

@@ -7,6 +7,7 @@ import io.leasefs.common.api.AdminApi.PendingChange;
 import io.leasefs.common.api.AdminApi.Wait;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -260,7 +261,8 @@ final class ChunkInspector {
       String silence =
           server == null
               ? ""
-              : ", which has been silent for " + seconds(now - server.lastContactNanos());
+              : ", which has been silent for "
+                  + DurationText.approximate(Math.max(0, now - server.lastContactNanos()));
       waits.add(
           new Wait(
               chunk,
@@ -296,10 +298,5 @@ final class ChunkInspector {
               Optional.empty(),
               0));
     }
-  }
-
-  private static String seconds(long durationNanos) {
-    long tenths = Math.max(0, durationNanos) / 100_000_000;
-    return tenths / 10 + "." + tenths % 10 + "s";
   }
 }

@@ -1,7 +1,7 @@
 package io.leasefs.tools.bench;
 
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.demo.Demo;
@@ -52,7 +52,7 @@ public final class TtlTable {
       return String.format(
           Locale.ROOT,
           "| %s | %.2f | %.0f | %.2f s | %.2f s |%s",
-          Quantities.duration(ttlNanos),
+          DurationText.approximate(ttlNanos),
           renewalsPerSecond,
           bytesPerSecond,
           failover.gapMillis() / 1000.0,
@@ -89,7 +89,7 @@ public final class TtlTable {
             MiniConfig.inNewFolder(
                 "leasefs-bench-", false, NODES, MiniConfig.leaseTtl(ttlNanos), List.of()))) {
       ServerMeters meters = new ServerMeters(cluster);
-      progress.accept("counting renewals for " + Quantities.duration(window));
+      progress.accept("counting renewals for " + DurationText.approximate(window));
       double renewals = -meters.sum("leasefs_heartbeats_answered_total");
       double bytes = -meters.sum("leasefs_heartbeat_bytes_total");
       long begun = System.nanoTime();

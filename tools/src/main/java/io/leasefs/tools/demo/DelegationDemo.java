@@ -1,9 +1,9 @@
 package io.leasefs.tools.demo;
 
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.ClientLease;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.lease.EventText;
 import io.leasefs.common.model.ClusterEvent;
@@ -48,7 +48,7 @@ public final class DelegationDemo {
     long waitedNanos = System.nanoTime() - startNanos;
     stage.say(
         "Bob lists %s, and sees %s entries after %s."
-            .formatted(RECALLED, seen.size(), Quantities.duration(waitedNanos)));
+            .formatted(RECALLED, seen.size(), DurationText.approximate(waitedNanos)));
     stage.say("Alice keeps the delegation until Bob creates an entry.");
     bob.mkdir(RECALLED + "/bob");
     narrate();
@@ -92,7 +92,8 @@ public final class DelegationDemo {
     checks.safety(names(FROZEN).equals(seen), "Alice's late change was not fenced.");
     return new DemoResult(
         "Bob waited %s for a flush, and %s for the frozen holder."
-            .formatted(Quantities.duration(recallNanos), Quantities.duration(waitedNanos)),
+            .formatted(
+                DurationText.approximate(recallNanos), DurationText.approximate(waitedNanos)),
         Json.object(
             "recallMillis",
             recallNanos / 1_000_000,

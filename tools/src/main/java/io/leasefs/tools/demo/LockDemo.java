@@ -1,13 +1,13 @@
 package io.leasefs.tools.demo;
 
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FencedLock;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.LockApi.LockStatus;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.tools.evidence.Checks;
 import java.io.IOException;
@@ -53,7 +53,7 @@ public final class LockDemo {
     checks.speed(promisedNanos > 0, "Alice lost the lock before she was frozen.");
     stage.say(
         "Alice is frozen with SIGSTOP. Bob waits for the lock, whose TTL is "
-            + Quantities.duration(ttl.toNanos())
+            + DurationText.approximate(ttl.toNanos())
             + ".");
 
     Optional<FencedLock> granted =
@@ -84,7 +84,7 @@ public final class LockDemo {
         lines.equals(List.of("alice 1", "bob 1", "bob 2")), "The file has the wrong content.");
     return new DemoResult(
         "Bob waited "
-            + Quantities.duration(waitedNanos)
+            + DurationText.approximate(waitedNanos)
             + ". The file contains: "
             + String.join(", ", lines)
             + ".",

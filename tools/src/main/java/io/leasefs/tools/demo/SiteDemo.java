@@ -2,10 +2,10 @@ package io.leasefs.tools.demo;
 
 import com.google.common.collect.Comparators;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
@@ -129,9 +129,9 @@ public final class SiteDemo {
           "  A is %s; B waits for %s."
               .formatted(
                   a.writable()
-                      ? "writable for " + Quantities.duration(a.remainingNanos())
+                      ? "writable for " + DurationText.approximate(a.remainingNanos())
                       : "read-only",
-                  Quantities.duration(b.remainingNanos())));
+                  DurationText.approximate(b.remainingNanos())));
     } while (!ends(promotion, options.maxLag().orElseThrow().dividedBy(7)));
     stage.say("B is the source now.");
     return promotion.join();

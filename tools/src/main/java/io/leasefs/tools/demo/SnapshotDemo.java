@@ -1,10 +1,10 @@
 package io.leasefs.tools.demo;
 
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsChannel;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.testkit.ServerChild;
@@ -114,7 +114,7 @@ public final class SnapshotDemo {
     String root = LeaseFs.join(creation).path().text();
     long nanos = System.nanoTime() - began;
     List<Long> after = writers.stream().map(PairWriter::started).toList();
-    stage.say("Took " + root + " in " + Quantities.duration(nanos) + ".");
+    stage.say("Took " + root + " in " + DurationText.approximate(nanos) + ".");
 
     Map<String, ByteBuffer> files = read(root);
     checks.safety(ByteBuffer.wrap(data).equals(files.get(fileName(DATA))), root + ": data differs");
