@@ -56,8 +56,7 @@ nav:
       - Commands: docs/reference/cli.md
       - Settings: docs/reference/configuration.md
       - Files: docs/reference/files.md
-      - History and restore: docs/reference/history.md
-      - Versions and object lock: docs/reference/versions.md
+      - Trash, history and versions: docs/reference/history.md
       - Mount: docs/reference/mount.md
       - S3: docs/reference/s3.md
       - Java and Hadoop: docs/reference/java.md
@@ -68,6 +67,7 @@ nav:
       - Metrics: docs/reference/metrics.md
       - Sizing and tuning: docs/reference/sizing.md
       - Benchmarks: docs/reference/benchmarks.md
+      - Terms in logs and code: docs/reference/terms.md
   - Internals:
       - Architecture: ARCHITECTURE.md
       - Protocol: docs/internals/protocol.md

@@ -52,7 +52,11 @@ class ReadmeIT {
     map.put("leasefs cat /tour/log | cmp", out -> assertThat(out).contains("nothing is lost"));
     map.put(
         TIMELINE,
-        out -> assertThat(out).contains("sealed").containsPattern("(?s)(lease granted to.*){2}"));
+        out ->
+            assertThat(out)
+                .startsWith("chunk 0x")
+                .contains("expired")
+                .containsPattern("(?s)(lease granted to.*){2}"));
     map.put("leasefs status", out -> assertThat(out).contains("degraded", "3 live"));
     return map;
   }
@@ -137,7 +141,8 @@ class ReadmeIT {
   private static String script(StepScript marked) {
     List<Step> steps = marked.steps();
     StringBuilder script = new StringBuilder("set -o pipefail\nmini=\n");
-    script.append("stop() { fusermount3 -uz \"$tour/mnt\"; kill $(jobs -p); wait; } 2>/dev/null\n");
+    script.append(
+        "stop() { exec 5>&-; fusermount3 -uz \"$tour/mnt\"; kill $(jobs -p); wait; } 2>/dev/null\n");
     script.append("trap 'code=$?; stop; exit $code' EXIT\n");
     for (int i = 0; i < steps.size(); i++) {
       script.append("echo '" + noteMark(i) + "' >&2\n").append(marked.lines(i));
