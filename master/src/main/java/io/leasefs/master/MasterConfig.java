@@ -143,8 +143,8 @@ record MasterConfig(
   static final ConfigKey<Long> INITIAL_FEATURE_LEVEL =
       ConfigKey.number(
               "initial-feature-level",
-              "feature level of a new cluster; a lower one admits older servers",
-              FeatureLevel.AUTOMATIC.number(),
+              "feature level of a new cluster; 4 admits servers of release 0.7",
+              FeatureLevel.OLDEST.number(),
               FeatureLevel.NEWEST.number())
           .withDefault(FeatureLevel.NEWEST.toString());
 

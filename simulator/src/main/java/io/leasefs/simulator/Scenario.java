@@ -105,7 +105,7 @@ final class Scenario {
   private static final long RATES = 0x7261746573000000L;
   private static final long RACKS = 0x7261636b73000000L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
-  private static final long LEVELS = 0x6c6576656c730000L;
+
   private static final long ACLS = 0x61636c7300000000L;
   private static final long FILE_DEFAULTS = 0x64656661756c7473L;
   private static final long VERSIONS = 0x76657273696f6e73L;
@@ -245,12 +245,7 @@ final class Scenario {
       world.masters().setCopySlice(slicing.nextBoolean() ? 0 : 2 + slicing.nextInt(30));
     }
     if (runs(Workload.UPGRADE)) {
-      int oldest = FeatureLevel.AUTOMATIC.number();
-      int level =
-          runs(Workload.ANY_OLDER_LEVEL)
-              ? streamOf(LEVELS).nextInt(oldest, FeatureLevel.NEWEST.number())
-              : oldest;
-      world.masters().startBeforeFinalizing(new FeatureLevel(level));
+      world.masters().startBeforeFinalizing(FeatureLevel.OLDEST);
     }
     this.delegations = new DelegationRules(loop, swarm);
     this.allowances = new AllowanceRules(loop);

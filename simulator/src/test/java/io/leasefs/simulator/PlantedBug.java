@@ -69,7 +69,6 @@ record PlantedBug(
           Workload.OPEN_FILES,
           Workload.DELEGATIONS,
           Workload.CACHING_READERS,
-          Workload.ANY_OLDER_LEVEL,
           Workload.LINKS,
           Workload.STREAMS,
           Workload.LIMITED_RATES,

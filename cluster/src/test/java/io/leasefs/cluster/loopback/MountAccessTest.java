@@ -10,7 +10,6 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
-import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
@@ -25,7 +24,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -236,31 +234,6 @@ class MountAccessTest {
       assertThat(other.fs.getXattr(inode, ACCESS)).isNotEmpty();
       assertThat(other.errno(() -> other.fs.getXattr(inode, CAPABILITY))).isEqualTo(Errno.ENODATA);
       assertThat(other.lookups()).isEqualTo(before);
-    }
-  }
-
-  @Test
-  void lowFeatureLevelAllowsOnlyModesUntilItIsRaised() throws Exception {
-    client.setAcl(path, Acl.parse("u::6,u:7:7,g::0,o::0"));
-    byte[] named = aclValue();
-    byte[] mode750 =
-        HexFormat.of().parseHex("02000000" + "01000700ffffffff04000500ffffffff20000000ffffffff");
-    try (InProcessCluster old = InProcessCluster.start(1, "--initial-feature-level", "3");
-        LeaseFs admin = old.client();
-        KernelStandIn early = new KernelStandIn(old)) {
-      Stat made = early.fs.makeDirectory(AS_ROOT, ROOT, "d", FileMode.withUmask(0777, 077));
-      long directory = made.inode();
-      assertThat(made.mode()).isEqualTo(Stat.DIRECTORY | 0700);
-      for (String attribute : List.of(ACCESS, DEFAULT, "trusted.a")) {
-        assertThat(early.errno(() -> early.fs.setXattr(directory, attribute, named, XattrMode.ANY)))
-            .isEqualTo(Errno.EOPNOTSUPP);
-      }
-      early.fs.setXattr(directory, ACCESS, mode750, XattrMode.ANY);
-      assertThat(admin.stat("/d").mode()).isEqualTo(0750);
-
-      LeaseFs.join(admin.admin().finalizeUpgrade());
-      early.fs.setXattr(directory, ACCESS, named, XattrMode.ANY);
-      assertThat(early.fs.getXattr(directory, ACCESS)).isEqualTo(named);
     }
   }
 

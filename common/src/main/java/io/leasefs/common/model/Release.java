@@ -25,12 +25,7 @@ public record Release(String version, FeatureLevel maxLevel) {
     return !maxLevel.isBelow(level);
   }
 
-  /** Whether a cluster at this level admits the server. Only finalized levels exclude any. */
-  public boolean mayJoin(FeatureLevel level) {
-    return supports(level) || !FeatureLevel.AUTOMATIC.isBelow(level);
-  }
-
-  /** The error for a server that {@link #mayJoin} excludes. */
+  /** The error for a server that does not support the cluster's level. */
   public static LeaseFsException tooOld(ServerId server, FeatureLevel level) {
     return invalid(
         server + " is too old for the cluster's feature level " + level,

@@ -22,24 +22,31 @@ public final class UpgradePolicy {
   private UpgradePolicy() {}
 
   /**
-   * The level that a new cluster logs with its id: the highest, up to the wanted one, that stops no
-   * running master. Level 1 is not logged here, because the first client call raises it.
+   * The level that a new cluster logs with its id: the wanted one, unless that would stop a running
+   * master of the previous release.
    */
   public static FeatureLevel initialLevel(
       FeatureLevel wanted, Map<ServerId, Optional<Release>> masters) {
-    FeatureLevel level = wanted;
-    for (Optional<Release> master : masters.values()) {
-      if (master.isPresent() && !master.get().supports(level)) {
-        level = master.get().maxLevel();
-      }
-    }
-    return FeatureLevel.AUTOMATIC.isBelow(level) ? level : FeatureLevel.INITIAL;
+    return tooOld(wanted, masters).isEmpty() ? wanted : FeatureLevel.OLDEST;
   }
 
-  /** Whether no running master is too old for level 1, and a majority is known not to be. */
-  public static boolean mayRaiseAutomatically(Map<ServerId, Optional<Release>> masters) {
-    return tooOld(FeatureLevel.AUTOMATIC, masters).isEmpty()
-        && 2 * unreachable(masters).size() < masters.size() + 1;
+  /**
+   * Why a leader may not yet raise the level to {@link FeatureLevel#OLDEST}. An older master stops
+   * at that entry, so a majority must be known to support it.
+   */
+  public static Optional<String> startObstacle(Map<ServerId, Optional<Release>> masters) {
+    List<ServerId> tooOld = tooOld(FeatureLevel.OLDEST, masters);
+    List<ServerId> unreachable = unreachable(masters);
+    if (2 * (tooOld.size() + unreachable.size()) < masters.size() + 1) {
+      return Optional.empty();
+    }
+    StringJoiner obstacles = new StringJoiner("; ");
+    describe(obstacles, "masters too old", tooOld);
+    describe(obstacles, "masters unreachable", unreachable);
+    return Optional.of(
+        "the cluster cannot start until most of its masters run LeaseFS 0.7 or later ("
+            + obstacles
+            + "): upgrade and start them");
   }
 
   /** Why the upgrade cannot be finalized; empty if every server is known to support the level. */

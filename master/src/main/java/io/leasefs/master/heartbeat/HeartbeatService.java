@@ -267,7 +267,7 @@ public final class HeartbeatService {
     }
     Optional<ServerEntry> logged = metadata.read(view -> view.server(request.server()));
     // An older server may have registered while the upgrade was being finalized.
-    if (logged.isEmpty() || !request.release().mayJoin(metadata.read(StateView::featureLevel))) {
+    if (logged.isEmpty() || !request.release().supports(metadata.read(StateView::featureLevel))) {
       return Status.UNKNOWN_SESSION;
     }
     if (request.incarnation() < logged.get().incarnation()) {

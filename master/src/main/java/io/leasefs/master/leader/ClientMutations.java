@@ -308,7 +308,7 @@ final class ClientMutations {
         term.number(),
         attempt.caller,
         true,
-        features.upgradesRules());
+        /* upgradesRules= */ false);
   }
 
   /** Stores a definite refusal, so that every leader repeats it even after its cause has gone. */

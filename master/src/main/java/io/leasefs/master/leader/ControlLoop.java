@@ -57,6 +57,7 @@ public final class ControlLoop {
   private final ControlQueue queue;
   private final HeartbeatStreams streams;
   private final LookupGate lookups;
+  private final StartupUpgrade upgrade;
   private final MirrorTimers mirrorTimers;
   private volatile LeaderState leader;
   private long roleChanges;
@@ -73,6 +74,7 @@ public final class ControlLoop {
         new ControlQueue(threads, clock, environment.settings().limits().maxPending(), this::run);
     this.streams = new HeartbeatStreams(queue::urgent, this::heartbeats);
     this.lookups = new LookupGate(environment.log(), clock, leadership);
+    this.upgrade = new StartupUpgrade(environment, queue);
     this.mirrorTimers =
         new MirrorTimers(clock, environment.random(), environment.settings().terms());
     this.leader = newLeaderState();
@@ -309,21 +311,19 @@ public final class ControlLoop {
     }
   }
 
-  /** A newly elected leader is not ready until its predecessor's {@link LeaderLease} has ended. */
+  /**
+   * A newly elected leader is not ready until its predecessor's {@link LeaderLease} has ended and
+   * the {@link StartupUpgrade} is done.
+   */
   private void roleChanged(Role role) {
     long change = ++roleChanges;
-    if (!role.ready() || role.equals(role()) || alone()) {
+    if (!role.ready() || role.equals(role()) || (alone() && !upgrade.isNeeded())) {
       assume(role);
       return;
     }
     assume(new Role(role.term(), role.leading(), false, role.leader()));
-    Runnable begin =
-        () -> {
-          if (change == roleChanges) {
-            assume(role);
-          }
-        };
-    long wait = LeaderLease.successorWaitNanos(environment.settings().terms());
+    Runnable begin = () -> upgrade.run(() -> change == roleChanges, () -> assume(role));
+    long wait = alone() ? 0 : LeaderLease.successorWaitNanos(environment.settings().terms());
     var _ = environment.scheduler().after(wait, () -> queue.urgent(begin));
   }
 

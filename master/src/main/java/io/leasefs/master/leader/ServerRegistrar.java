@@ -153,7 +153,7 @@ final class ServerRegistrar {
       CompletableFuture<Registration.Response> answer,
       String cluster) {
     FeatureLevel level = metadata.read(StateView::featureLevel);
-    if (!request.release().mayJoin(level)) {
+    if (!request.release().supports(level)) {
       answer.completeExceptionally(Release.tooOld(request.server(), level));
       return;
     }

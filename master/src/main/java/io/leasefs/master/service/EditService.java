@@ -116,7 +116,7 @@ final class EditService {
         file,
         (leader, then) -> leader.edits.prepareHoles(file, change, deadline(leader), then),
         (leader, call) -> {
-          leader.features.require(Feature.HOLES, call);
+          leader.features.require(Feature.HOLES);
           if (change instanceof HoleChange.Extend) {
             leader.heap.requireRoom();
           }

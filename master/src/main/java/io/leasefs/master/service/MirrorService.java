@@ -77,8 +77,8 @@ final class MirrorService implements MirrorApi {
   private static Operation admit(
       LeaderState leader, Operation.ClientCall call, Transition transition) {
     FilePath directory = transition.directory();
-    leader.features.require(Feature.MIRRORS, call);
-    leader.features.require(MirrorRules.featureOf(transition.step()), call);
+    leader.features.require(Feature.MIRRORS);
+    leader.features.require(MirrorRules.featureOf(transition.step()));
     Optional<MirrorEntry> present = find(leader, directory);
     new MirrorArguments(directory, leader.settings.terms()).check(transition.step(), present);
     if (transition.step() instanceof MirrorStep.Promote) {

@@ -75,7 +75,7 @@ final class SmallFileService {
         (leader, call) -> {
           SmallFiles.verify(batch);
           if (Loops.any(batch.changes(), SmallFileService::needsChangeGroups)) {
-            leader.features.require(Feature.CHANGE_GROUPS, call);
+            leader.features.require(Feature.CHANGE_GROUPS);
           }
           if (Loops.any(batch.members(), SmallFileService::setsFileDefaults)) {
             leader.features.require(Feature.FILE_DEFAULTS);

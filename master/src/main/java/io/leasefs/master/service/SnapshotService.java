@@ -149,7 +149,7 @@ final class SnapshotService implements SnapshotApi {
     return requests.mutateFile(
         id,
         (leader, call) -> {
-          leader.features.require(Feature.SNAPSHOT_SCHEDULES, call);
+          leader.features.require(Feature.SNAPSHOT_SCHEDULES);
           return schedule.isPresent() && leader.features.has(Feature.SCHEDULE_TIERS)
               ? oneTier(leader, call, directory, schedule.get(), OptionalLong.empty())
               : new Operation.SetSnapshotSchedule(call, directory, schedule);
@@ -170,7 +170,7 @@ final class SnapshotService implements SnapshotApi {
     return requests.mutateFile(
         id,
         (leader, call) -> {
-          checkLock(leader, call, directory, millis);
+          checkLock(leader, directory, millis);
           return new Operation.LockSnapshot(call, SnapshotApi.path(directory, name), millis);
         });
   }
@@ -181,7 +181,7 @@ final class SnapshotService implements SnapshotApi {
     return requests.mutateFile(
         id,
         (leader, call) -> {
-          checkLock(leader, call, directory, millis);
+          checkLock(leader, directory, millis);
           return leader.features.has(Feature.SCHEDULE_TIERS)
               ? oneTier(leader, call, directory, schedule, OptionalLong.of(millis))
               : new Operation.LockSchedule(call, directory, schedule, millis);
@@ -193,10 +193,8 @@ final class SnapshotService implements SnapshotApi {
     return requests.mutateFile(
         request.id(),
         (leader, call) -> {
-          leader.features.require(Feature.SCHEDULE_TIERS, call);
-          request
-              .lockMillis()
-              .ifPresent(millis -> checkLock(leader, call, request.directory(), millis));
+          leader.features.require(Feature.SCHEDULE_TIERS);
+          request.lockMillis().ifPresent(millis -> checkLock(leader, request.directory(), millis));
           return new ChangeSchedule(
               call,
               request.directory(),
@@ -212,7 +210,7 @@ final class SnapshotService implements SnapshotApi {
     return requests.mutateFile(
         request.id(),
         (leader, call) -> {
-          leader.features.require(Feature.SCHEDULE_TIERS, call);
+          leader.features.require(Feature.SCHEDULE_TIERS);
           return new Operation.AcknowledgeScheduleMove(call, request.directory());
         });
   }
@@ -241,9 +239,8 @@ final class SnapshotService implements SnapshotApi {
         leader.settings.limits().snapshots().maxSnapshots());
   }
 
-  private static void checkLock(
-      LeaderState leader, Operation.ClientCall call, FilePath directory, long millis) {
-    leader.features.require(Feature.LOCKED_SNAPSHOTS, call);
+  private static void checkLock(LeaderState leader, FilePath directory, long millis) {
+    leader.features.require(Feature.LOCKED_SNAPSHOTS);
     Duration limit = leader.settings.retention().maxSnapshotLock();
     if (millis > limit.toMillis()) {
       throw invalid(

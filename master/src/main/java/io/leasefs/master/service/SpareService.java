@@ -47,7 +47,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.features.require(Feature.SPARE_CHUNKS, call);
+          leader.features.require(Feature.SPARE_CHUNKS);
           if (!leader.metadata.read(view -> view.access(caller).maySeeChecksums(file))) {
             // Attaching it takes the predecessor's checksum. The writer goes on without a spare.
             throw LeaseFsException.invalid(
@@ -86,7 +86,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.features.require(Feature.SPARE_CHUNKS, call);
+          leader.features.require(Feature.SPARE_CHUNKS);
           ChunkSeal predecessorSeal =
               leader.metadata.read(view -> trusted(view, caller, id, file, reported));
           boolean usable = !leader.edits.isTruncating(file) && hasHealthyMembers(leader, spare);

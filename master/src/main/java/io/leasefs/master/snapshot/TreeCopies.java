@@ -453,7 +453,7 @@ public final class TreeCopies {
   /** Even a copy that will be refused is logged, so every master must know its kind. */
   private CopyTree admitted(Job job, ClientCall call) {
     if (job.request.kind == CopyTree.Kind.CLONE_PRESERVING) {
-      features.require(Feature.PRESERVING_CLONES, call);
+      features.require(Feature.PRESERVING_CLONES);
     }
     return operation(job, call);
   }

@@ -6,7 +6,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Acl;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +18,7 @@ class AclAdmissionTest {
   private static final PathChange SHARE =
       new PathChange.SetAcl(Acl.parse("u::rwx,u:bob:rx,g::-,o::-,d:u:bob:rx"));
 
-  private World world = withDirectory(FeatureLevel.NEWEST);
+  private final World world = withDirectory();
 
   @Test
   void anOlderHolderLeavesWhatHasAnAclToTheMaster() {
@@ -46,14 +45,8 @@ class AclAdmissionTest {
     assertThat(world.state.stat(INNER).acl()).isEqualTo(Acl.NONE);
   }
 
-  @Test
-  void nothingIsLoggedBeforeTheUpgradeIsFinalized() {
-    world = withDirectory(new FeatureLevel(3));
-    assertThat(world.refusal(change(SHARE))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-  }
-
-  private static World withDirectory(FeatureLevel level) {
-    World world = World.at(level);
+  private static World withDirectory() {
+    World world = World.with();
     world.get(world.client.mkdir(world.request(), INNER, true, 0755));
     return world;
   }

@@ -7,7 +7,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.replicated.Checkpoint;
 import java.io.ByteArrayInputStream;
@@ -21,24 +20,7 @@ class ChangeBatchTest {
   private static final FilePath DIRECTORY = FilePath.parse("/d");
   private static final PathChange MKDIR = new PathChange.Mkdir(false, 0755);
 
-  private final World world = World.at(FeatureLevel.INITIAL, "cs1", "cs2", "cs3");
-
-  @Test
-  void newKindsAreNotLoggedWhileAnOlderMasterIsInTheGroup() {
-    var batch = batch(new ChangeGroup(List.of(MKDIR.at(DIRECTORY))));
-    world.log.hasOlderMember = true;
-    world.get(world.client.mkdir(world.request(), FilePath.parse("/single"), false, 0755));
-
-    assertThat(world.refusal(world.client.writeFiles(world.request(), batch)))
-        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-    assertThat(world.refusal(world.client.changePath(world.request(), DIRECTORY, MKDIR)))
-        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-    assertThat(world.state.exists(DIRECTORY)).isFalse();
-
-    world.log.hasOlderMember = false;
-    world.get(world.client.writeFiles(world.request(), batch));
-    assertThat(world.state.exists(DIRECTORY)).isTrue();
-  }
+  private final World world = World.with("cs1", "cs2", "cs3");
 
   @Test
   void limitsOfSingleRequestsApplyInAGroup() {

@@ -248,15 +248,4 @@ class ClientEvictorTest {
     assertThat(world.state.evicted().contains(new ClientKey(0))).isFalse();
     assertThat(world.state.evicted().contains(new ClientKey(1))).isTrue();
   }
-
-  @Test
-  void olderFeatureLevelHasNoEvictionAndNoClientsOfLocks() {
-    world = World.at(new FeatureLevel(3));
-    SessionId locks = openLocks(Optional.of(KEY));
-    assertThat(world.state.locks().clientOf(locks)).isEmpty();
-    assertThat(
-            world.refusal(
-                world.operator.evictClient(new Eviction.Request(KEY, Optional.empty(), 0))))
-        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-  }
 }

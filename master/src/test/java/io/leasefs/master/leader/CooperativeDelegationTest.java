@@ -7,7 +7,6 @@ import io.leasefs.common.api.Delegating.Demand;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -146,15 +145,6 @@ class CooperativeDelegationTest {
 
     assertThat(holder.obtains("/q/b")).isFalse();
     assertThat(holder.holding("/").lookUp("/q").leased()).isFalse();
-  }
-
-  @Test
-  void quotaIsNotDelegatedBeforeTheUpgradeIsFinalized() {
-    World older = World.at(FeatureLevel.AUTOMATIC);
-    older.get(older.client.mkdir(older.request(), Q, false, 0755));
-    older.get(older.client.setQuota(older.request(), Q, new Quota(100, 100)));
-
-    assertThat(new DelegationHolder(older, 1, true).obtains("/q")).isFalse();
   }
 
   private void fillAllButTheAllowance() {

@@ -17,7 +17,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -148,15 +147,6 @@ class DelegationScenariosTest {
     }
 
     assertThat(holder.recalls()).containsExactly("/n0");
-  }
-
-  @Test
-  void noSessionOpensWhileAnOlderMasterIsInTheGroup() {
-    World mixed = World.at(FeatureLevel.INITIAL);
-    mixed.log.hasOlderMember = true;
-
-    assertThat(mixed.refusal(mixed.client.openDelegationSession(new ClientId(1, 1), "mount")))
-        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
   }
 
   // ---------------------------------------------------------------- recalls

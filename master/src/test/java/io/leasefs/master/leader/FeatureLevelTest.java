@@ -6,25 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FeatureLevel;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Release;
-import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.UpgradePolicy;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.OperationCodec;
-import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.replicated.Checkpoint;
-import io.leasefs.proto.v1.OperationProto;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,88 +26,104 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FeatureLevelTest {
   private static final ClientId CLIENT = new ClientId(1, 1);
   private static final long SECOND = 1_000_000_000L;
-  private static final FeatureLevel LEVEL_2 = new FeatureLevel(2);
-  private static final Release RELEASE_0_5 = new Release("0.1.0-SNAPSHOT", LEVEL_2);
+  private static final ServerId M2 = new ServerId("m2");
+  private static final ServerId M3 = new ServerId("m3");
+  private static final Release RELEASE_0_6 = new Release("0.6.0", new FeatureLevel(3));
+  private static final Release RELEASE_0_7 = new Release("0.7.0", FeatureLevel.OLDEST);
 
-  private final World world = World.at(FeatureLevel.AUTOMATIC, "cs1", "cs2", "cs3");
+  private static final SmallFiles.Batch NEEDS_LEVEL_5 =
+      new SmallFiles.Batch(
+          List.of(new PathChange.RequirePermissions(0755, Acl.NONE).at(FilePath.ROOT)),
+          List.of(),
+          /* endSession= */ false);
+
+  private final World world = World.at(FeatureLevel.OLDEST, "cs1", "cs2", "cs3");
 
   @Test
   void newClusterStartsAtTheNewestLevelUnlessAMasterIsOlder() {
     assertThat(World.with().state.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
 
     World mixed = new World();
-    mixed.log.hasOlderMember = true;
+    mixed.log.peers.put(M2, Optional.of(RELEASE_0_7));
     mixed.log.lead();
     mixed.settle();
     assertThat(mixed.state.clusterId()).isPresent();
-    assertThat(mixed.state.featureLevel()).isEqualTo(FeatureLevel.INITIAL);
-  }
-
-  @Test
-  void newClusterStartsAtTheHighestLevelThatEveryRunningMasterSupports() {
-    Map<ServerId, Optional<Release>> peers =
-        Map.of(new ServerId("m2"), Optional.of(RELEASE_0_5), new ServerId("m3"), Optional.empty());
-
-    assertThat(UpgradePolicy.initialLevel(FeatureLevel.NEWEST, peers)).isEqualTo(LEVEL_2);
-    assertThat(UpgradePolicy.initialLevel(FeatureLevel.AUTOMATIC, peers))
-        .isEqualTo(FeatureLevel.INITIAL);
-  }
-
-  @Test
-  void chunkserverOfLevelTwoServesThatLevelAndPreventsFinalizing() {
-    World atTwo = World.at(LEVEL_2, "cs1");
-    World.FakeServer old = atTwo.server("cs1");
-    old.release = RELEASE_0_5;
-    atTwo.pass(30 * SECOND);
-
-    assertThat(atTwo.state.server(old.id).orElseThrow().session()).isPresent();
-    assertThatThrownBy(() -> atTwo.get(atTwo.operator.finalizeUpgrade()))
-        .hasMessageEndingWith("to 5 (chunkservers too old: cs1)");
-    assertThat(atTwo.state.featureLevel()).isEqualTo(LEVEL_2);
+    assertThat(mixed.state.featureLevel()).isEqualTo(FeatureLevel.OLDEST);
   }
 
   @ParameterizedTest
-  @CsvSource({"1, ADD_CHUNK", "2, ADD_CHUNK", "3, REFUSE_REQUEST"})
-  void aRefusalHasItsOwnTagFromLevelThree(int level, OperationProto.OperationCase tag)
-      throws IOException {
-    World at = World.at(new FeatureLevel(level), "cs1");
-    at.get(at.client.mkdir(at.request(), FilePath.parse("/d"), false, 0755));
-    RequestId id = at.request();
-    var invalid =
-        new PathChange.SetAttributes(Optional.of(1000), Optional.empty(), Optional.empty());
-    var batch = new SmallFiles.Batch(List.of(invalid.at(FilePath.ROOT)), List.of(), false);
+  @ValueSource(ints = {0, 1, 2, 3})
+  void leaderRaisesAnOlderLevelBeforeItLogsOrServesAnything(int level) {
+    World old = followerAt(level);
+    old.log.lead();
+    old.log.loseQuorum();
+    old.pass(10 * SECOND);
 
-    assertThatThrownBy(() -> at.get(at.client.writeFiles(id, batch))).hasMessageContaining("1000");
+    assertThat(old.log.appended)
+        .containsExactly(
+            new Operation.Barrier(), new Operation.RaiseFeatureLevel(FeatureLevel.OLDEST));
+    assertThat(old.refusal(old.client.stat(FilePath.ROOT))).isEqualTo(ErrorCode.STARTING);
+    assertThat(old.refusal(old.loop.register(old.server("cs1").registration())))
+        .isEqualTo(ErrorCode.STARTING);
 
-    byte[] logged = OperationCodec.encode(at.log.appended.getLast());
-    assertThat(OperationProto.parseFrom(logged).getOperationCase()).isEqualTo(tag);
-    assertThat(OperationCodec.decode(logged))
-        .isInstanceOfSatisfying(
-            Operation.RefuseRequest.class,
-            refusal -> assertThat(at.state.result(id)).contains(refusal.result()));
+    old.log.regainQuorum();
+    old.settle();
+    old.get(old.client.mkdir(old.request(), FilePath.parse("/d"), false, 0755));
+    assertThat(old.state.featureLevel()).isEqualTo(FeatureLevel.OLDEST);
+  }
+
+  @Test
+  void leaderWaitsUntilAMajorityOfTheMastersCanApplyTheRaise() {
+    World old = followerAt(3);
+    old.log.peers.putAll(Map.of(M2, Optional.of(RELEASE_0_6), M3, Optional.empty()));
+    old.log.lead();
+    old.pass(10 * SECOND);
+
+    assertThat(old.state.featureLevel()).isEqualTo(new FeatureLevel(3));
+    assertThat(old.loop.role().ready()).isFalse();
+    assertThat(UpgradePolicy.startObstacle(old.log.peers).orElseThrow())
+        .contains("(masters too old: m2; masters unreachable: m3)");
+
+    old.log.peers.put(M3, Optional.of(RELEASE_0_7));
+    old.pass(SECOND);
+    assertThat(old.state.featureLevel()).isEqualTo(FeatureLevel.OLDEST);
+    assertThat(old.loop.role().ready()).isTrue();
+  }
+
+  @Test
+  void masterThatCeasesToLeadDuringTheRaiseDoesNotServe() {
+    World old = followerAt(3);
+    old.log.lead();
+    old.log.loseQuorum();
+    old.pass(10 * SECOND);
+    old.log.become(new OperationLog.Role(9, false, false, Optional.of(M2)));
+    old.log.regainQuorum();
+    old.pass(SECOND);
+
+    assertThat(old.refusal(old.client.stat(FilePath.ROOT))).isEqualTo(ErrorCode.NOT_LEADER);
+  }
+
+  @Test
+  void restoredBackupIsRaisedAndStaysReadOnly() {
+    World old = followerAt(2);
+    old.state.restores().markRestored();
+    old.log.lead();
+    old.pass(SECOND);
+
+    assertThat(old.state.featureLevel()).isEqualTo(FeatureLevel.OLDEST);
+    assertThat(old.loop.rollback()).isPresent();
   }
 
   @Test
   void checkpointKeepsItsFormatUntilTheUpgradeIsFinalized() throws IOException {
-    world.get(world.client.mkdir(world.request(), FilePath.parse("/d"), false, 0755));
-    assertLevel(FeatureLevel.AUTOMATIC, 10);
-
-    world.log.follow(new Operation.RaiseFeatureLevel(LEVEL_2));
-    assertLevel(LEVEL_2, 11);
-
-    world.log.follow(new Operation.RaiseFeatureLevel(new FeatureLevel(3)));
-    assertLevel(new FeatureLevel(3), 12);
-
-    world.log.follow(new Operation.RaiseFeatureLevel(new FeatureLevel(4)));
-    assertLevel(new FeatureLevel(4), 13);
+    assertLevel(FeatureLevel.OLDEST, 13);
 
     world.get(world.operator.finalizeUpgrade());
     assertLevel(FeatureLevel.NEWEST, 14);
@@ -131,33 +141,33 @@ class FeatureLevelTest {
 
   @Test
   void refusalNamesTheServersThatAreTooOldOrUnreachable() {
-    world.log.hasOlderMember = true;
-    world.server("cs1").release = Release.UNKNOWN;
+    assertThat(world.get(world.operator.status()).canFinalize()).isTrue();
+    world.log.peers.putAll(Map.of(M2, Optional.of(RELEASE_0_7), M3, Optional.empty()));
+    world.server("cs1").release = RELEASE_0_7;
     world.server("cs2").kill();
     world.pass(2 * SECOND);
 
+    assertThat(world.get(world.operator.status()).canFinalize()).isFalse();
     assertThatThrownBy(() -> world.get(world.operator.finalizeUpgrade()))
         .hasMessageEndingWith(
-            "(masters too old: m2; chunkservers too old: cs1; chunkservers unreachable: cs2)");
-    assertThat(world.state.featureLevel()).isEqualTo(FeatureLevel.INITIAL);
+            "(masters too old: m2; masters unreachable: m3;"
+                + " chunkservers too old: cs1; chunkservers unreachable: cs2)");
+    assertThat(world.state.featureLevel()).isEqualTo(FeatureLevel.OLDEST);
   }
 
   @Test
-  void levelOneNeedsAMajorityOfTheMastersAndFinalizingNeedsAll() {
-    ServerId down = new ServerId("m3");
-    Map<ServerId, Optional<Release>> peers =
-        Map.of(new ServerId("m2"), Optional.of(Release.CURRENT), down, Optional.empty());
+  void chunkserverBeforeTheLastReleaseIsRefused() {
+    World.FakeServer old = world.server("old");
+    old.release = RELEASE_0_6;
 
-    assertThat(UpgradePolicy.mayRaiseAutomatically(peers)).isTrue();
-    assertThat(UpgradePolicy.mayRaiseAutomatically(Map.of(down, Optional.empty()))).isFalse();
-    assertThat(UpgradePolicy.refusal(FeatureLevel.NEWEST, peers, Map.of()).orElseThrow())
-        .hasMessageEndingWith("(masters unreachable: m3)");
+    assertThatThrownBy(() -> world.get(world.loop.register(old.registration())))
+        .hasMessageContaining("old is too old for the cluster's feature level 4");
   }
 
   @Test
   void olderChunkserverThatJoinedDuringFinalizingLosesItsSessionAndGetsNoOther() {
     World.FakeServer old = world.server("cs1");
-    old.release = Release.UNKNOWN;
+    old.release = RELEASE_0_7;
     world.log.follow(new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST));
     world.pass(30 * SECOND);
 
@@ -167,44 +177,9 @@ class FeatureLevelTest {
   }
 
   @Test
-  void missingFeatureIsUnsupportedAndNamesTheCommand() {
-    world.log.hasOlderMember = true;
-
-    assertThatThrownBy(() -> world.get(world.client.openDelegationSession(CLIENT, "mount")))
-        .cause()
-        .hasMessageContaining("'leasefs upgrade finalize'")
-        .isInstanceOfSatisfying(
-            LeaseFsException.class, e -> assertThat(e.reason()).isEqualTo(ErrorReason.UNSUPPORTED));
-  }
-
-  @Test
-  void theConditionOnPermissionsIsNotLoggedBeforeFinalizing() {
-    PathChange condition = new PathChange.RequirePermissions(0755, Acl.NONE);
-    var batch = new SmallFiles.Batch(List.of(condition.at(FilePath.ROOT)), List.of(), false);
-
-    assertThatThrownBy(() -> world.get(world.client.writeFiles(world.request(), batch)))
-        .hasMessageContaining("'leasefs upgrade finalize'");
-  }
-
-  @Test
-  void theConditionOnUseIsNotLoggedBeforeFinalizing() {
-    var batch =
-        new SmallFiles.Batch(
-            List.of(new PathChange.RequireUnused().at(FilePath.ROOT)), List.of(), false);
-
-    assertThatThrownBy(() -> world.get(world.client.writeFiles(world.request(), batch)))
-        .hasMessageContaining("'leasefs upgrade finalize'");
-    world.get(world.operator.finalizeUpgrade());
-    assertThat(world.get(world.client.writeFiles(world.request(), batch)).outcomes())
-        .singleElement()
-        .isNotInstanceOf(SmallFiles.Failed.class);
-  }
-
-  @Test
   void aRefusedRequestIsNotAppliedWhenItIsRepeatedAfterFinalizing() {
     var id = world.request();
-    Runnable send =
-        () -> world.get(world.client.setSnapshotSchedule(id, FilePath.ROOT, Optional.empty()));
+    Runnable send = () -> world.get(world.client.writeFiles(id, NEEDS_LEVEL_5));
     assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
     world.get(world.operator.finalizeUpgrade());
     assertThatThrownBy(send::run).hasMessageContaining("'leasefs upgrade finalize'");
@@ -220,59 +195,33 @@ class FeatureLevelTest {
   @Test
   void aStoredRefusalKeepsItsReasonInACheckpointThatOlderMastersCanRead() throws IOException {
     var id = world.request();
-    assertThatThrownBy(
-            () -> world.get(world.client.setSnapshotSchedule(id, FilePath.ROOT, Optional.empty())))
+    assertThatThrownBy(() -> world.get(world.client.writeFiles(id, NEEDS_LEVEL_5)))
         .hasMessageContaining("'leasefs upgrade finalize'");
 
     var out = new ByteArrayOutputStream();
     Checkpoint.write(world.state, out);
-    assertThat(out.toString(ISO_8859_1)).contains("feature level 2").doesNotContain("UNSUPPORTED");
+    assertThat(out.toString(ISO_8859_1)).contains("feature level 5").doesNotContain("UNSUPPORTED");
     assertThat(Checkpoint.read(new ByteArrayInputStream(out.toByteArray())).result(id))
         .isPresent()
         .isEqualTo(world.state.result(id));
   }
 
   @Test
-  void anOlderMasterRejectsTheEntryOfARefusal() throws IOException {
-    var id = world.request();
-    var refusal =
-        new Operation.RefuseRequest(
-            new Operation.ClientCall(id, SECOND),
-            new OperationResult.Rejected(ErrorCode.INVALID_ARGUMENT, "refused"),
-            false);
-    var entry = OperationProto.parseFrom(OperationCodec.encode(refusal)).toBuilder();
-    entry.getAddChunkBuilder().clearRefusal();
-
-    world.log.follow(OperationCodec.decode(entry.build().toByteArray()));
-    assertThat(world.state.result(id))
-        .contains(
-            new OperationResult.Rejected(
-                ErrorCode.NOT_FOUND, "file " + new FileId(Long.MAX_VALUE) + ": no such file"));
-  }
-
-  @Test
-  void clonesKeepOwnersOnlyAfterFinalizing() {
-    FilePath source = FilePath.parse("/source");
-    FilePath target = FilePath.parse("/target");
-    world.get(world.client.mkdir(world.request(), source, false, 0755));
-    Function<RequestId, FileStatus> clone =
-        id -> world.get(world.client.cloneTree(id, source, target, CloneMode.PRESERVE));
-    RequestId early = world.request();
-    assertThatThrownBy(() -> clone.apply(early)).hasMessageContaining("'leasefs upgrade finalize'");
-    world.get(world.operator.finalizeUpgrade());
-    assertThatThrownBy(() -> clone.apply(early)).hasMessageContaining("'leasefs upgrade finalize'");
-    assertThat(clone.apply(world.request()).path()).isEqualTo(target);
-  }
-
-  @Test
   void levelNeverFallsAndAnUnknownOneStopsTheMaster() {
     world.get(world.operator.finalizeUpgrade());
-    world.log.follow(new Operation.RaiseFeatureLevel(FeatureLevel.AUTOMATIC));
+    world.log.follow(new Operation.RaiseFeatureLevel(FeatureLevel.OLDEST));
     assertThat(world.state.featureLevel()).isEqualTo(FeatureLevel.NEWEST);
 
     assertThatThrownBy(
             () -> world.log.follow(new Operation.RaiseFeatureLevel(new FeatureLevel(99))))
         .isInstanceOf(IllegalStateException.class);
+  }
+
+  /** A master that has replayed the log of an older release. */
+  private static World followerAt(int level) {
+    World old = new World();
+    old.log.follow(new Operation.FoundCluster("c1", 0, new FeatureLevel(level)));
+    return old;
   }
 
   private void assertLevel(FeatureLevel level, int checkpointFormat) throws IOException {

@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -21,7 +19,7 @@ class FileDefaultsAdmissionTest {
   private static final FilePath INNER = new FilePath("/d/inner");
   private static final FileDefaults DEFAULTS = new FileDefaults(2, 3 << 20, Durability.SYNCED);
 
-  private World world = World.at(FeatureLevel.NEWEST);
+  private final World world = World.with();
 
   @Test
   void anOlderHolderLeavesTheDirectoryToTheMaster() {
@@ -50,12 +48,6 @@ class FileDefaultsAdmissionTest {
         .containsOnly(DEFAULTS);
     assertThat(settings("chosen")).isEqualTo(DEFAULTS.withReplication(cluster.replication()));
     assertThat(settings("copy")).isEqualTo(filledIn);
-  }
-
-  @Test
-  void nothingIsLoggedBeforeTheUpgradeIsFinalized() {
-    world = World.at(new FeatureLevel(3));
-    assertThat(world.refusal(set())).isEqualTo(ErrorCode.INVALID_ARGUMENT);
   }
 
   private CompletableFuture<?> set() {

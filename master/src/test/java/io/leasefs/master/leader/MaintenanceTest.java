@@ -2,10 +2,8 @@ package io.leasefs.master.leader;
 
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.replicated.Checkpoint;
@@ -114,15 +112,6 @@ class MaintenanceTest {
     assertThat(Checkpoint.read(new ByteArrayInputStream(bytes.toByteArray())).maintenance())
         .containsOnlyKeys(CS1)
         .isEqualTo(world.state.maintenance());
-  }
-
-  @Test
-  void needsAFinalizedUpgradeAndStatusSaysWhenThatIsPossible() {
-    world = World.at(FeatureLevel.AUTOMATIC, "cs1");
-    assertThatThrownBy(() -> maintain(60, CS1)).hasMessageContaining("maintenance mode");
-    assertThat(world.get(world.operator.status()).canFinalize()).isTrue();
-    world.log.hasOlderMember = true;
-    assertThat(world.get(world.operator.status()).canFinalize()).isFalse();
   }
 
   private ServerId stopOne(ChunkHandle chunk) {

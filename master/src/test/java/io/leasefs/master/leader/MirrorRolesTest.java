@@ -18,7 +18,6 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -208,19 +207,6 @@ class MirrorRolesTest {
     assertOldMirrorIsRefused();
   }
 
-  @Test
-  void oldAndNewMirrorsCanTakeTurnsBelowLevelFour() {
-    var early = new ScriptedMirror(World.at(new FeatureLevel(3), "a", "b", "c"), 1);
-    early.pair(Role.SOURCE, UNLEASED);
-    early.take(DEMOTE);
-    early.take(copying(/* knowsAcls= */ true));
-    early.complete(0);
-
-    early.take(copying(/* knowsAcls= */ false));
-
-    assertThat(early.status().state().progress().value()).isEqualTo("copying");
-  }
-
   private void assertOldMirrorIsRefused() {
     var refused = mirror.attempt(copying(/* knowsAcls= */ false));
     var _ = world.refusal(refused);
@@ -230,17 +216,6 @@ class MirrorRolesTest {
 
   private static MirrorStep copying(boolean knowsAcls) {
     return new MirrorStep.Save(new Progress("copying", List.of()), knowsAcls);
-  }
-
-  @Test
-  void gapsNeedLevelFour() {
-    World old = World.at(new FeatureLevel(3), "a", "b", "c");
-    var early = new ScriptedMirror(old, 1);
-    early.pair(Role.STANDBY, UNLEASED);
-
-    var _ = old.refusal(early.attempt(new MirrorStep.SetGaps(List.of("f"))));
-
-    assertThat(early.status().state().gaps()).isEmpty();
   }
 
   @Test
@@ -447,16 +422,6 @@ class MirrorRolesTest {
     mirror.take(new MirrorStep.BeginPromotion(true));
     mirror.take(new MirrorStep.Promote(ROUND, Progress.NONE));
     assertThat(mirror.status().writable()).isTrue();
-  }
-
-  @Test
-  void mirrorsNeedTheirFeatureLevel() {
-    World older = World.at(new FeatureLevel(2));
-    ScriptedMirror early = new ScriptedMirror(older, 1);
-
-    assertThat(early.reasonOf(early.tryPair(FilePath.ROOT, Role.SOURCE, UNLEASED)))
-        .isEqualTo(ErrorReason.UNSUPPORTED);
-    assertThat(older.log.appended).noneMatch(Operation.MirrorOperation.class::isInstance);
   }
 
   private void restore() {

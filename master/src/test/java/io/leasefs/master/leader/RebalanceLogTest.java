@@ -4,8 +4,6 @@ import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Rebalance;
-import io.leasefs.common.model.FeatureLevel;
-import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.Checkpoint;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -21,7 +19,7 @@ class RebalanceLogTest {
 
   @Test
   void newLeaderFinishesTheRunAtItsRate() throws IOException {
-    runFor40Seconds(FeatureLevel.NEWEST);
+    runFor40Seconds();
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     Checkpoint.write(world.state, bytes);
     assertThat(Checkpoint.read(new ByteArrayInputStream(bytes.toByteArray())).rebalance())
@@ -35,19 +33,13 @@ class RebalanceLogTest {
 
   @Test
   void stoppedRunStaysStopped() {
-    runFor40Seconds(FeatureLevel.NEWEST);
+    runFor40Seconds();
     world.get(world.operator.rebalance(Rebalance.Request.STOP));
     assertThat(afterElection().state()).isEqualTo(Rebalance.State.IDLE);
   }
 
-  @Test
-  void nothingIsLoggedBeforeTheUpgradeIsFinalized() {
-    runFor40Seconds(new FeatureLevel(2));
-    assertThat(world.log.appended).noneMatch(Operation.RecordRebalance.class::isInstance);
-  }
-
-  private void runFor40Seconds(FeatureLevel level) {
-    world = World.at(level, "cs1", "cs2", "cs3");
+  private void runFor40Seconds() {
+    world = World.with("cs1", "cs2", "cs3");
     world.writeSmallFiles(IntStream.range(0, 20).mapToObj(i -> "/f" + i).toList());
     world.server("empty").start();
     world.pass(2 * SECOND);

@@ -9,7 +9,6 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
@@ -147,13 +146,6 @@ class SnapshotLocksTest {
     }
     assertThat(world.get(client.listSnapshotSchedules(DIR))).isEmpty();
     world.get(delete("s"));
-  }
-
-  @Test
-  void locksNeedFeatureLevelThree() {
-    World old = World.at(new FeatureLevel(2), "cs1");
-    assertThatThrownBy(() -> old.get(old.client.lockSnapshot(old.request(), DIR, "s", 1_000)))
-        .hasMessageContaining("'leasefs upgrade finalize'");
   }
 
   @Test

@@ -373,8 +373,8 @@ final class World {
 
   /** Applies at once, on the caller's turn; may be told to keep results back. */
   final class FakeLog implements OperationLog {
-    /** Whether a master of an earlier release is in the group. */
-    boolean hasOlderMember;
+    /** The other masters, each with its release unless it is unreachable. */
+    final Map<ServerId, Optional<Release>> peers = new TreeMap<>();
 
     /** The error of each unreachable master's clock. */
     final Map<ServerId, Long> unreachableClockErrors = new TreeMap<>();
@@ -386,7 +386,7 @@ final class World {
 
     @Override
     public Map<ServerId, Optional<Release>> peerReleases() {
-      return hasOlderMember ? Map.of(new ServerId("m2"), Optional.of(Release.UNKNOWN)) : Map.of();
+      return peers;
     }
 
     private long term = 1;

@@ -52,7 +52,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /**
    * Creates the directory if necessary, locks it, checks that it belongs to this server, and closes
-   * it to other accounts.
+   * it to other accounts. An older format is raised to that of {@link FeatureLevel#OLDEST}.
    *
    * @param role {@code master} or {@code chunkserver}
    * @param server the server's name within its role
@@ -242,7 +242,7 @@ public final class DataDirectory implements AutoCloseable {
       }
       DirectoryIdentity fresh =
           new DirectoryIdentity(
-              DirectoryIdentity.formatAt(FeatureLevel.INITIAL, role), role, server, cluster);
+              DirectoryIdentity.formatAt(FeatureLevel.OLDEST, role), role, server, cluster);
       DurableFile.replace(file, fresh.toBytes());
       return fresh;
     }
@@ -265,7 +265,7 @@ public final class DataDirectory implements AutoCloseable {
     }
     DirectoryIdentity now =
         new DirectoryIdentity(found.format(), role, server, found.cluster().or(() -> cluster))
-            .raisedTo(FeatureLevel.INITIAL);
+            .raisedTo(FeatureLevel.OLDEST);
     if (!now.equals(found)) {
       DurableFile.replace(file, now.toBytes());
     }

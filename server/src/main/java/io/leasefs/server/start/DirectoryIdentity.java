@@ -54,9 +54,6 @@ public record DirectoryIdentity(int format, String role, String server, Optional
   static int formatAt(FeatureLevel level, String role) {
     boolean master = role.equals(MASTER);
     return switch (level.number()) {
-      case 0, 1 -> master ? 8 : 3;
-      case 2 -> master ? 9 : 4;
-      case 3 -> master ? 10 : 5;
       case 4 -> master ? 11 : 6;
       case 5 -> master ? 12 : 7;
       default -> throw new IllegalArgumentException("feature level " + level + " has no format");
@@ -96,6 +93,9 @@ public record DirectoryIdentity(int format, String role, String server, Optional
 
   /** This identity with at least the format of this level, which older releases refuse. */
   DirectoryIdentity raisedTo(FeatureLevel level) {
+    if (level.isBelow(FeatureLevel.OLDEST)) {
+      return raisedTo(FeatureLevel.OLDEST); // old entries that are replayed have lower levels
+    }
     return new DirectoryIdentity(Math.max(format, formatAt(level, role)), role, server, cluster);
   }
 

@@ -28,7 +28,7 @@ class DataDirectoryTest {
     Path path = temporary.resolve("a/b");
     try (DataDirectory folder = open(path, "cs1", Optional.empty())) {
       assertThat(folder.cluster()).isEmpty();
-      assertThat(path.resolve("VERSION")).content().startsWith("format: 3\nrole: chunkserver\n");
+      assertThat(path.resolve("VERSION")).content().startsWith("format: 6\nrole: chunkserver\n");
       assertThat(path.resolve("VERSION.new")).doesNotExist();
     }
   }
@@ -77,11 +77,11 @@ class DataDirectoryTest {
   }
 
   @Test
-  void mastersFolderOfFormat1IsTakenOverAndWrittenInTheNewest() throws IOException {
+  void mastersFolderOfFormat1IsTakenOverAndRaisedToLevelFour() throws IOException {
     DirectoryIdentity old = new DirectoryIdentity(1, "master", "m1", Optional.of("c1"));
     Files.write(temporary.resolve("VERSION"), old.toBytes());
     DataDirectory.open(temporary, "master", "m1", Optional.empty()).close();
-    assertThat(temporary.resolve("VERSION")).content().startsWith("format: 8\nrole: master\n");
+    assertThat(temporary.resolve("VERSION")).content().startsWith("format: 11\nrole: master\n");
     try (DataDirectory folder = DataDirectory.open(temporary, "master", "m1", Optional.empty())) {
       assertThat(folder.cluster()).contains("c1");
     }
@@ -171,15 +171,14 @@ class DataDirectoryTest {
   void formatRisesOnlyWithTheFeatureLevelAndNeverFalls() throws IOException {
     Path version = temporary.resolve("VERSION");
     try (var directory = DataDirectory.open(temporary, "master", "m1", Optional.empty())) {
-      directory.raiseFormat(FeatureLevel.AUTOMATIC);
-      assertThat(version).content().startsWith("format: 8\n");
+
       directory.raiseFormat(new FeatureLevel(2));
-      assertThat(version).content().startsWith("format: 9\n");
+      assertThat(version).content().startsWith("format: 11\n");
       directory.raiseFormat(FeatureLevel.NEWEST);
       directory.joinCluster("c1");
     }
     try (var directory = DataDirectory.open(temporary, "master", "m1", Optional.empty())) {
-      directory.raiseFormat(FeatureLevel.AUTOMATIC);
+      directory.raiseFormat(FeatureLevel.OLDEST);
     }
     assertThat(version).content().startsWith("format: 12\n");
   }

@@ -46,7 +46,7 @@ public enum Workload {
   LIMITED_RATES(4),
   /** More load than slow links and disks can carry. It replaces all faults and other workloads. */
   OVERLOAD(12),
-  /** The cluster starts at an older feature level, and an operator finalizes the upgrade. */
+  /** The cluster starts at the previous feature level, and an operator finalizes the upgrade. */
   UPGRADE(3),
   /** Servers share two or three racks. Whole racks fail, and servers stop cleanly. */
   RACKS(2),
@@ -54,8 +54,6 @@ public enum Workload {
   MAINTENANCE(4),
   /** If the seed draws {@link #DELEGATIONS}, other clients try to cache what is delegated. */
   CACHING_READERS(2),
-  /** An {@link #UPGRADE} starts at any older level. Without this, it starts at the oldest. */
-  ANY_OLDER_LEVEL(1),
   /** A directory is mirrored to or from a second cluster, and an operator changes the roles. */
   MIRROR(4),
   /** Clients miss the answers to their writes, while chunks are sealed and sessions expire. */
@@ -90,6 +88,9 @@ public enum Workload {
     Random random = new SplitMixRandom(new SplitMixRandom(seed ^ STREAM).nextLong());
     Set<Workload> drawn = EnumSet.noneOf(Workload.class);
     for (Workload workload : values()) {
+      if (workload == MIRROR) {
+        random.nextInt(1); // an unused draw, on which the workloads of known seeds depend
+      }
       if (random.nextInt(workload.oneIn) == 0) {
         drawn.add(workload);
       }

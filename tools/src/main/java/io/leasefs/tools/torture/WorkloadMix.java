@@ -28,7 +28,7 @@ public final class WorkloadMix implements AutoCloseable {
    * finalize.
    */
   public static final List<String> MASTER_FLAGS =
-      List.of("--trash-expiry", "365d", "--initial-feature-level", "1");
+      List.of("--trash-expiry", "365d", "--initial-feature-level", "4");
 
   private static final String RESTORE = "backup-restore";
   private static final String POWER_CUT = "power-cut";

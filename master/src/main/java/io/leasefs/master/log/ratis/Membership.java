@@ -86,7 +86,7 @@ final class Membership {
     if (self.isOtherCluster(status) || status.phase() == PeerStatus.Phase.VOTING) {
       throw invalid(id + " already belongs to a group of masters", hint);
     }
-    if (!status.release().mayJoin(self.featureLevel())) {
+    if (!status.release().supports(self.featureLevel())) {
       throw Release.tooOld(id, self.featureLevel());
     }
   }
