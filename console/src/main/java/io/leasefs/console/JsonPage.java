@@ -2,26 +2,16 @@ package io.leasefs.console;
 
 import com.google.common.base.Suppliers;
 import com.google.gson.Gson;
-import com.google.gson.GsonBuilder;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSerializer;
 import io.leasefs.client.blocking.IoExceptions;
-import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.FileId;
-import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.model.ServerId;
-import io.leasefs.common.model.SessionId;
+import io.leasefs.common.json.JsonText;
 import io.leasefs.server.admin.AdminAnswer;
 import io.leasefs.server.admin.AdminPage;
 import io.leasefs.server.admin.AdminRequest;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Answers one HTTP method with the handler's result as JSON. {@code web/types.d.ts} has the shapes.
@@ -60,23 +50,10 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
   }
 
   private static Gson gson() {
-    JsonSerializer<Optional<?>> content = (value, _, json) -> json.serialize(value.orElse(null));
-    JsonSerializer<Object> text = (value, _, _) -> new JsonPrimitive(value.toString());
-    GsonBuilder builder = new GsonBuilder().registerTypeAdapter(Optional.class, content);
-    Stream.of(
-            ServerId.class,
-            ServerAddress.class,
-            ChunkHandle.class,
-            FilePath.class,
-            FileId.class,
-            SessionId.class,
-            ClientId.class,
-            ClientKey.class)
-        .forEach(type -> builder.registerTypeAdapter(type, text));
     // JavaScript would round a larger number, such as a fencing token.
     JsonSerializer<Long> exact =
         (value, _, _) ->
             value < (1L << 53) ? new JsonPrimitive(value) : new JsonPrimitive(value.toString());
-    return builder.registerTypeAdapter(long.class, exact).create();
+    return JsonText.builder().registerTypeAdapter(long.class, exact).create();
   }
 }

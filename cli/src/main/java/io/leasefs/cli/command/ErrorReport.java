@@ -5,6 +5,7 @@ import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.json.JsonText;
 import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -52,7 +53,7 @@ public final class ErrorReport {
     ErrorCode code = error.code();
     if (json) {
       err.println(
-          Json.line(
+          JsonText.line(
               Json.object(
                   "error",
                   Json.object(

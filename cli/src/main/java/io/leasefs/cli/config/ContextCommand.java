@@ -12,6 +12,7 @@ import io.leasefs.common.config.Credentials;
 import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.json.JsonText;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Tls;
 import java.io.IOException;
@@ -180,7 +181,7 @@ final class ContextCommand extends CommandGroup {
               config.masters().stream().map(ServerAddress::toString).toList(),
               config.clusterId(),
               config.credentials().map(ExportedContext.Pems::read));
-      out().answer(exported.json(), Json.pretty(exported.json()));
+      out().answer(exported.json(), JsonText.pretty(exported.json()));
       return ExitCode.DONE;
     }
   }

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
-import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.json.JsonText;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
 import picocli.CommandLine.Command;
@@ -90,7 +90,7 @@ final class TreeCommand extends WalkingCommand implements ReadOnlyCommand {
   private void printJson(FileStatus entry, int level, boolean unusedLast) {
     String before =
         firstChild && level == openDirectories ? "" : "]}".repeat(openDirectories - level) + ",";
-    String object = Json.line(FileRows.json(entry));
+    String object = JsonText.line(FileRows.json(entry));
     firstChild = entry.folder() && level < depth;
     openDirectories = firstChild ? level + 1 : level;
     if (firstChild) {

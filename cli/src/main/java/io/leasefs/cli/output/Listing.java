@@ -2,6 +2,7 @@ package io.leasefs.cli.output;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.common.json.JsonText;
 import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,7 +42,7 @@ public final class Listing {
       printBlock();
     }
     switch (output.format()) {
-      case JSONL -> output.line(Json.line(object));
+      case JSONL -> output.line(JsonText.line(object));
       case JSON -> objects.add(object);
       case NAME -> output.name(name);
       case TABLE, WIDE -> rows.add(Arrays.stream(cells).map(Printable::of).toArray(String[]::new));
@@ -76,7 +77,7 @@ public final class Listing {
   /** Prints elements of the array and leaves it open. */
   private void printObjects() {
     if (!objects.isEmpty()) {
-      String array = Json.pretty(objects);
+      String array = JsonText.pretty(objects);
       String elements = array.substring(1, array.lastIndexOf('\n'));
       output.bytes(((continued ? "," : "[") + elements).getBytes(UTF_8));
     }

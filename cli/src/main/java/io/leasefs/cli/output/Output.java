@@ -1,5 +1,6 @@
 package io.leasefs.cli.output;
 
+import io.leasefs.common.json.JsonText;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
 import java.io.IOException;
@@ -65,15 +66,15 @@ public final class Output {
 
   /** Prints one event of a live stream. */
   public void event(Map<String, Object> object, String text) {
-    line(isJson() ? Json.line(object) : text);
+    line(isJson() ? JsonText.line(object) : text);
     flush();
   }
 
   /** Prints a command's single result. */
   public void answer(Map<String, Object> object, String text) {
     switch (format) {
-      case JSON -> line(Json.pretty(object));
-      case JSONL -> line(Json.line(object));
+      case JSON -> line(JsonText.pretty(object));
+      case JSONL -> line(JsonText.line(object));
       case TABLE, WIDE, NAME -> {
         if (!text.isEmpty()) {
           line(text);

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.cli.clients.ActivityTables.Table;
-import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.common.api.Activity;
@@ -12,6 +11,7 @@ import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Load;
+import io.leasefs.common.json.JsonText;
 import io.leasefs.common.model.FilePath;
 import java.io.ByteArrayOutputStream;
 import java.util.EnumSet;
@@ -90,7 +90,7 @@ class ActivityTablesTest {
 
   @Test
   void jsonLeavesOutWhatIsUnknown() {
-    assertThat(Json.line(ActivityJson.of(sample, EnumSet.of(Table.CLIENT))))
+    assertThat(JsonText.line(ActivityJson.of(sample, EnumSet.of(Table.CLIENT))))
         .contains(
             "\"writtenBytesPerSecond\":3145728,\"latencyNanos\":250000",
             "\"requestsPerSecond\":1.5,\"requestLatencyNanos\":2000000,\"reported\":{}")

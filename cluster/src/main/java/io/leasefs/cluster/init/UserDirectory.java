@@ -4,8 +4,8 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.context.ExportedContext;
-import io.leasefs.cli.output.Json;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.json.JsonText;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.server.certs.AtomicFiles;
@@ -46,7 +46,7 @@ record UserDirectory(Path root) {
       certificates.provide(user, List.of(), root);
       var pems = ExportedContext.Pems.read(Credentials.in(root, name));
       var exported = new ExportedContext(cluster.masters(), cluster.cluster(), Optional.of(pems));
-      AtomicFiles.replace(contextOf(name), Json.pretty(exported.json()) + "\n", "rw-------");
+      AtomicFiles.replace(contextOf(name), JsonText.pretty(exported.json()) + "\n", "rw-------");
     }
   }
 

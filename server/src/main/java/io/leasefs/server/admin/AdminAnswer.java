@@ -1,5 +1,6 @@
 package io.leasefs.server.admin;
 
+import io.leasefs.common.json.JsonText;
 import java.io.InputStream;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -30,14 +31,14 @@ public record AdminAnswer(
     return new AdminAnswer(200, contentType, "", Optional.of(download));
   }
 
-  /** A response with status 200 and one line of JSON, printed by {@link JsonLine}. */
+  /** A response with status 200 and one line of JSON, printed by {@link JsonText}. */
   public static AdminAnswer json(@Nullable Object value) {
     return json(200, value);
   }
 
   /** A response with one line of JSON. */
   public static AdminAnswer json(int status, @Nullable Object value) {
-    return new AdminAnswer(status, "application/json", JsonLine.print(value) + "\n");
+    return new AdminAnswer(status, "application/json", JsonText.line(value) + "\n");
   }
 
   /** A plain text response. */

@@ -1,5 +1,6 @@
 package io.leasefs.server.admin;
 
+import io.leasefs.common.json.JsonText;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,6 +25,6 @@ public record Health(boolean serving, String state, Map<String, ?> facts) {
     line.put("serving", serving);
     line.put("state", state);
     line.putAll(facts);
-    return JsonLine.print(line);
+    return JsonText.line(line);
   }
 }

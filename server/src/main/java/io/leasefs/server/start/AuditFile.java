@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.OutputStreamAppender;
-import io.leasefs.server.admin.JsonLine;
+import io.leasefs.common.json.JsonText;
 import io.leasefs.server.security.AuditEvent;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ final class AuditFile implements Consumer<AuditEvent>, AutoCloseable {
     long count = dropped.get() - droppedAndReported;
     if (count > 0) {
       droppedAndReported += count;
-      write(JsonLine.print(Map.of("time", Instant.now(), "dropped", count)));
+      write(JsonText.line(Map.of("time", Instant.now(), "dropped", count)));
     }
   }
 
@@ -113,7 +113,7 @@ final class AuditFile implements Consumer<AuditEvent>, AutoCloseable {
     if (!event.reason().isEmpty()) {
       line.put("reason", event.reason());
     }
-    return JsonLine.print(line);
+    return JsonText.line(line);
   }
 
   /** Writes the queued events and closes the file. */
