@@ -297,13 +297,8 @@ public final class ChunkServer implements ChunkApi {
     forwarder = new SmallChunkForwarder(config.name(), session::leader, toPeers);
     smallChunks =
         new SmallChunkReceiver(
-            table,
-            volumes,
-            forwarder,
-            frames,
-            edges.clock,
-            record::featureLevel,
-            this::reportToMaster);
+            table, volumes, forwarder, frames, edges.clock, this::reportToMaster);
+
     retirer = new ReplicaRetirer(table, repair, this::reportToMaster);
     monitors =
         new VolumeMonitors(

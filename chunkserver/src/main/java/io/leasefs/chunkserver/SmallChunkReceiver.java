@@ -14,12 +14,8 @@ import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ChunkOrigin;
-import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.Feature;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Identity;
@@ -30,7 +26,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /** Stores batches of small chunks that clients send whole. Thread-safe; does not block. */
 final class SmallChunkReceiver {
@@ -43,7 +38,6 @@ final class SmallChunkReceiver {
   private final FlightBudget budget;
   private final Consumer<HeartbeatUpdate> updates;
   private final Clock clock;
-  private final Supplier<FeatureLevel> level;
 
   private final EarlyReportPolicy earlyReports = new EarlyReportPolicy();
 
@@ -53,10 +47,8 @@ final class SmallChunkReceiver {
       SmallChunkForwarder forwarder,
       FlightBudget budget,
       Clock clock,
-      Supplier<FeatureLevel> level,
       Consumer<HeartbeatUpdate> updates) {
     this.clock = clock;
-    this.level = level;
     this.table = table;
     this.volumes = volumes;
     this.forwarder = forwarder;
@@ -147,11 +139,7 @@ final class SmallChunkReceiver {
           "chunk " + handle + " was deleted, or was reserved before this server started");
     }
     volumes.requireAbsent(handle);
-    ChunkSpec spec =
-        level.get().has(Feature.CHUNK_ORIGINS)
-            ? chunk.spec()
-            : chunk.spec().withOrigin(ChunkOrigin.NONE);
-    return WholeChunk.created(spec, chunk.summary().seal(), chunk.content());
+    return WholeChunk.created(chunk.spec(), chunk.summary().seal(), chunk.content());
   }
 
   private static Throwable forClient(Throwable thrown) {

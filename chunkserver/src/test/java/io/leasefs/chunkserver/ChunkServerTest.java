@@ -38,7 +38,6 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
@@ -644,7 +643,7 @@ class ChunkServerTest {
   }
 
   @Test
-  void disksCannotBeChangedBeforeTheFeatureLevelAllowsIt() {
+  void disksCannotBeChangedBeforeTheFeatureLevelIsKnown() {
     CompletableFuture<Void> added = server(CS1).changeDisk(DiskChange.ADD, "/disk2");
     time.settle();
     assertThat(added.exceptionNow()).hasMessageContaining("feature level");
@@ -697,7 +696,7 @@ class ChunkServerTest {
   @Test
   void rewriteRecordsItsCallerAlongTheChain() {
     Identity ann = new Identity("ann", Role.USER, List.of("analytics", "engineering", "staff"));
-    assertThat(storeRewrite(2, ChunkOrigin.REWRITE, ann))
+    assertThat(storeRewrite(ChunkOrigin.REWRITE, ann))
         .map(RewriteOrigins::writer)
         .containsOnly(Optional.of(ann));
   }
@@ -705,26 +704,20 @@ class ChunkServerTest {
   @Test
   void clientCannotNameTheWriterOfARewrite() {
     Identity ann = new Identity("ann", Role.USER);
-    assertThat(storeRewrite(2, RewriteOrigins.of(new Identity("ops", Role.ADMIN)), ann))
+    assertThat(storeRewrite(RewriteOrigins.of(new Identity("ops", Role.ADMIN)), ann))
         .containsOnly(RewriteOrigins.of(ann));
   }
 
   @Test
   void forwardedRewriteKeepsItsWriter() {
     ChunkOrigin origin = RewriteOrigins.of(new Identity("ann", Role.USER));
-    assertThat(storeRewrite(2, origin, new Identity("cs3", Role.CHUNKSERVER))).containsOnly(origin);
+    assertThat(storeRewrite(origin, new Identity("cs3", Role.CHUNKSERVER))).containsOnly(origin);
   }
 
   @Test
   void rewriteHasNoOriginIfItsWriterDoesNotFit() {
     List<String> groups = IntStream.range(0, 6).mapToObj(i -> "g".repeat(60) + i).toList();
-    assertThat(storeRewrite(2, ChunkOrigin.REWRITE, new Identity("ann", Role.USER, groups)))
-        .containsOnly(ChunkOrigin.NONE);
-  }
-
-  @Test
-  void rewriteHasNoOriginBeforeTheFeatureLevelAllowsIt() {
-    assertThat(storeRewrite(1, ChunkOrigin.REWRITE, new Identity("ann", Role.USER)))
+    assertThat(storeRewrite(ChunkOrigin.REWRITE, new Identity("ann", Role.USER, groups)))
         .containsOnly(ChunkOrigin.NONE);
   }
 
@@ -762,8 +755,7 @@ class ChunkServerTest {
   }
 
   /** Returns the origins that two servers in a chain report. */
-  private List<ChunkOrigin> storeRewrite(int level, ChunkOrigin stated, Identity caller) {
-    master.level = new FeatureLevel(level);
+  private List<ChunkOrigin> storeRewrite(ChunkOrigin stated, Identity caller) {
     time.pass(4_000);
     reserveOn(CS1, CS2);
     assertThat(storeWhole(SPEC.withOrigin(stated), Optional.of(caller), "small", CS2))

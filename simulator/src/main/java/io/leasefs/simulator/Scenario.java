@@ -399,12 +399,10 @@ final class Scenario {
       client.run(new StreamWorkload(world, client.stack(), streamOf(STREAMS)));
     }
     if (runs(Workload.VERSIONS) && position == 0) {
-      client.run(new VersionWorkload(client.stack(), streamOf(VERSIONS), runs(Workload.UPGRADE)));
+      client.run(new VersionWorkload(client.stack(), streamOf(VERSIONS)));
     }
     if (runs(Workload.ACLS) && position < 2) {
-      client.run(
-          new AclWorkload(
-              world, client.stack(), delegations, streamOf(ACLS), runs(Workload.UPGRADE)));
+      client.run(new AclWorkload(world, client.stack(), delegations, streamOf(ACLS)));
     }
     if (runs(Workload.FILE_DEFAULTS) && position == 0) {
       client.run(

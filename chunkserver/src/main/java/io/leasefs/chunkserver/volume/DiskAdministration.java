@@ -14,7 +14,6 @@ import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -147,7 +146,6 @@ public final class DiskAdministration {
       throw new LeaseFsException(
           ErrorCode.STARTING, "the server does not know the cluster's feature level yet");
     }
-    record.featureLevel().require(Feature.DISK_CHANGES);
   }
 
   private void add(String path, CompletableFuture<Void> result) {

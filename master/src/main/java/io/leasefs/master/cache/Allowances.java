@@ -6,7 +6,6 @@ import io.leasefs.common.api.Delegating.Allowance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cache.lease.CacheHolder;
@@ -14,7 +13,6 @@ import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.cache.lease.DelegationTable;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
@@ -33,21 +31,14 @@ public final class Allowances {
   private final Term term;
   private final StateReads metadata;
   private final Proposer log;
-  private final FeatureGate features;
   private final CacheLeases caches;
   private final DelegationTable table;
 
   Allowances(
-      Term term,
-      StateReads metadata,
-      Proposer log,
-      FeatureGate features,
-      CacheLeases caches,
-      DelegationTable table) {
+      Term term, StateReads metadata, Proposer log, CacheLeases caches, DelegationTable table) {
     this.term = term;
     this.metadata = metadata;
     this.log = log;
-    this.features = features;
     this.caches = caches;
     this.table = table;
   }
@@ -55,7 +46,6 @@ public final class Allowances {
   /** Logs an allowance, and replies with as much of it as fits by then. */
   public void request(
       Caching.Session session, FilePath directory, CompletableFuture<Allowance> reply) {
-    features.require(Feature.ALLOWANCES);
     CacheHolder holder = caches.findActive(session);
     if (holder == null || !table.delegationOf(holder, directory).equals(Optional.of(directory))) {
       throw LeaseFsException.at(

@@ -11,7 +11,6 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
@@ -32,7 +31,6 @@ import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.PauseDetector;
@@ -74,7 +72,6 @@ public final class CacheLeases {
   private final Proposer log;
   private final LeaderCheck leaderCheck;
   private final TermTasks tasks;
-  private final FeatureGate features;
   private final PauseDetector pauses;
   private final SiteLeases sites;
   private final CacheLeaseTable table;
@@ -102,7 +99,6 @@ public final class CacheLeases {
       TermContext context,
       Proposer log,
       LeaderCheck leaderCheck,
-      FeatureGate features,
       HeapGuard heap,
       PauseDetector pauses,
       SiteLeases sites,
@@ -114,7 +110,6 @@ public final class CacheLeases {
     this.log = log;
     this.leaderCheck = leaderCheck;
     this.tasks = context.tasks();
-    this.features = features;
     this.pauses = pauses;
     this.sites = sites;
     this.cacheEvents = new CacheEvents(context);
@@ -143,7 +138,7 @@ public final class CacheLeases {
     this.grants =
         new DelegationGrants(
             context, heap, sites, this, table.delegations(), List.of(gate.pending, gate.recalling));
-    this.allowances = new Allowances(term, metadata, log, features, this, table.delegations());
+    this.allowances = new Allowances(term, metadata, log, this, table.delegations());
   }
 
   /** Must run before the first proposal of the term. */
@@ -239,7 +234,6 @@ public final class CacheLeases {
       String name,
       Optional<Identity> caller,
       CompletableFuture<Delegating.Session> reply) {
-    features.require(Feature.DELEGATIONS);
     long ttl = Math.min(MAX_DELEGATION_TTL_NANOS, settings.terms().ttlNanos());
     open(
         new Operation.OpenCacheSession(term.number(), client, name, ttl, caller, true),

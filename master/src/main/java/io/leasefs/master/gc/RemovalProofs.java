@@ -11,7 +11,6 @@ import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -153,9 +152,6 @@ public final class RemovalProofs {
     if (remains != PROVEN) {
       return remains;
     }
-    if (!serversCanVerify()) {
-      return WAIT;
-    }
     Member staying = intact(entry, others(one)).getFirst();
     long bytes = entry.seal().orElseThrow().lengthBytes();
     return waitUnless(isVerified(staying, one.chunk(), bytes));
@@ -173,19 +169,13 @@ public final class RemovalProofs {
             .map(held -> held.seal().equals(entry.seal()))
             .orElseGet(() -> hasFailedDisk(one.server()))
         && intact(entry, others(one)).size() == 1
-        && wanted(entry) > 1
-        && serversCanVerify();
+        && wanted(entry) > 1;
   }
 
   /** A server does not report the packed replicas of such a disk. */
   private boolean hasFailedDisk(ServerId id) {
     var server = servers.find(id);
     return server != null && server.disks().stream().anyMatch(DiskReport::failed);
-  }
-
-  /** Chunkservers from before readmission do not verify replicas on command. */
-  private boolean serversCanVerify() {
-    return metadata.read(StateView::featureLevel).has(Feature.READMISSION);
   }
 
   /** The member's server is dead, and enough others hold the blocks that are left of the chunk. */
@@ -253,8 +243,7 @@ public final class RemovalProofs {
       return WAIT;
     }
     if (report.lengthBytes() == 0
-        || facts.accepted(one.server(), report) < one.entry().active().version()
-        || !serversCanVerify()) {
+        || facts.accepted(one.server(), report) < one.entry().active().version()) {
       return PROVEN;
     }
     return waitUnless(

@@ -6,7 +6,6 @@ import io.leasefs.common.api.Heartbeat.Request;
 import io.leasefs.common.api.Heartbeat.Response;
 import io.leasefs.common.api.Heartbeat.Status;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
@@ -311,10 +310,8 @@ public final class HeartbeatService {
   private void recordStop(Server server) {
     long wallMillis = clock.wallMillis();
     registry.stopReported(server, wallMillis);
-    if (metadata.read(StateView::featureLevel).has(Feature.CLEAN_STOPS)) {
-      log.propose(
-          new Operation.RecordStop(server.id(), server.incarnation(), wallMillis), (_, _) -> {});
-    }
+    log.propose(
+        new Operation.RecordStop(server.id(), server.incarnation(), wallMillis), (_, _) -> {});
   }
 
   /** Starts a barrier for the requests that have arrived, unless one is in flight. */

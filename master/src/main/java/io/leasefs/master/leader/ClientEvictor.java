@@ -8,7 +8,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
@@ -26,7 +25,6 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
-import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
@@ -84,7 +82,6 @@ public final class ClientEvictor {
   private final TermTasks tasks;
   private final EventSink events;
   private final Proposer log;
-  private final FeatureGate features;
   private final SessionMonitor sessions;
   private final CacheLeases caches;
   private final LockManager locks;
@@ -98,7 +95,6 @@ public final class ClientEvictor {
   ClientEvictor(
       TermContext context,
       Proposer log,
-      FeatureGate features,
       SessionMonitor sessions,
       CacheLeases caches,
       LockManager locks,
@@ -111,7 +107,6 @@ public final class ClientEvictor {
     this.tasks = context.tasks();
     this.events = context.events();
     this.log = log;
-    this.features = features;
     this.sessions = sessions;
     this.caches = caches;
     this.locks = locks;
@@ -123,7 +118,6 @@ public final class ClientEvictor {
   /** Begins the eviction unless it has begun, and replies with its progress. */
   public void evict(
       Eviction.Request request, Optional<Identity> caller, CompletableFuture<Eviction> reply) {
-    features.require(Feature.CLIENT_EVICTION);
     ClientKey client = request.client();
     if (metadata.read(view -> view.evicted().contains(client))) {
       await(request, reply);

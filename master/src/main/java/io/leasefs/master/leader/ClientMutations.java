@@ -8,7 +8,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
@@ -28,7 +27,6 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.snapshot.SnapshotGuard;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.Proposer;
@@ -68,7 +66,6 @@ final class ClientMutations {
   private final StateReads metadata;
   private final Proposer log;
   private final LeaderCheck leaderCheck;
-  private final FeatureGate features;
   private final HeapGuard heap;
   private final WritePauses writePauses;
   private final LateReplies replies;
@@ -82,7 +79,6 @@ final class ClientMutations {
       TermContext context,
       Proposer log,
       LeaderCheck leaderCheck,
-      FeatureGate features,
       HeapGuard heap,
       WritePauses writePauses,
       LateReplies replies,
@@ -98,7 +94,6 @@ final class ClientMutations {
     this.metadata = context.metadata();
     this.log = log;
     this.leaderCheck = leaderCheck;
-    this.features = features;
     this.heap = heap;
     this.writePauses = writePauses;
     this.replies = replies;
@@ -188,7 +183,7 @@ final class ClientMutations {
       }
       Operation operation = attempt.operation.apply(call);
       checkRestoredFiles(operation);
-      new ObjectLockAdmission(settings.retention().objectLocks(), features, heap, attempt.caller)
+      new ObjectLockAdmission(settings.retention().objectLocks(), heap, attempt.caller)
           .check(operation);
       return operation;
     } catch (LeaseFsException e) {
@@ -314,10 +309,9 @@ final class ClientMutations {
   /** Stores a definite refusal, so that every leader repeats it even after its cause has gone. */
   private void logRefusal(Attempt attempt, ClientCall call, LeaseFsException refusal) {
     var rejected = new OperationResult.Rejected(refusal);
-    boolean ownTag = metadata.read(StateView::featureLevel).has(Feature.REFUSAL_TAG);
     propose(
         attempt,
-        new Operation.RefuseRequest(call, rejected, ownTag),
+        new Operation.RefuseRequest(call, rejected, /* ownTag= */ true),
         committed -> {
           if (committed.result().equals(rejected)) {
             attempt.result.completeExceptionally(refusal); // The stored result has no hint.

@@ -212,7 +212,7 @@ public final class LeaderState {
 
     // Leases, sessions and heartbeats.
     activity = new ActivityTable(context.clock());
-    caches = new CacheLeases(context, log, leaderCheck, features, heap, pauses, sites, activity);
+    caches = new CacheLeases(context, log, leaderCheck, heap, pauses, sites, activity);
     reconfigurator =
         new Reconfigurator(
             context,
@@ -338,7 +338,6 @@ public final class LeaderState {
             context,
             log,
             leaderCheck,
-            features,
             heap,
             writePauses,
             new LateReplies(sites),
@@ -367,7 +366,7 @@ public final class LeaderState {
     endedClients = new ClientCollector(context, log, heap);
     evictor =
         new ClientEvictor(
-            context, log, features, sessions, caches, locks, heartbeats, closer, parts.requests());
+            context, log, sessions, caches, locks, heartbeats, closer, parts.requests());
     fileLocks = new FileLockGate(context, heartbeats);
     decommissioner = new Decommissioner(metadata, servers, parts.requests());
 
@@ -536,7 +535,6 @@ public final class LeaderState {
             context,
             log,
             leaderCheck,
-            features,
             heap,
             writePauses,
             closer,

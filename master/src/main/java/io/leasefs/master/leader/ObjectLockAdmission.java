@@ -7,7 +7,6 @@ import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Retention;
@@ -17,7 +16,6 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ObjectLockApplier;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.ObjectLockLimits;
 import java.util.ArrayList;
@@ -30,14 +28,11 @@ import java.util.Optional;
  */
 final class ObjectLockAdmission {
   private final ObjectLockLimits limits;
-  private final FeatureGate features;
   private final HeapGuard heap;
   private final Optional<Identity> caller;
 
-  ObjectLockAdmission(
-      ObjectLockLimits limits, FeatureGate features, HeapGuard heap, Optional<Identity> caller) {
+  ObjectLockAdmission(ObjectLockLimits limits, HeapGuard heap, Optional<Identity> caller) {
     this.limits = limits;
-    this.features = features;
     this.heap = heap;
     this.caller = caller;
   }
@@ -92,7 +87,6 @@ final class ObjectLockAdmission {
         checkDuration(path, c.retention().get(), c.clientMillis(), now);
         heap.requireRoom();
       }
-      case PathChange.SetRetention _ -> features.require(Feature.OBJECT_VERSIONS);
       case PathChange.SetLegalHold c -> {
         checkUser(path);
         if (c.on()) {
@@ -118,7 +112,6 @@ final class ObjectLockAdmission {
   }
 
   private void checkUser(FilePath path) {
-    features.require(Feature.OBJECT_VERSIONS);
     if (!caller.map(limits::allows).orElse(true)) {
       throw refusal(
           path,

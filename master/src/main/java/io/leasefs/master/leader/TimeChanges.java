@@ -2,7 +2,6 @@ package io.leasefs.master.leader;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.StateView;
@@ -26,9 +25,7 @@ final class TimeChanges {
       Operation operation, Optional<Identity> caller, StateView view) {
     List<ChunkEntry> chunks = new ArrayList<>();
     for (SmallFiles.Change change : changes(operation)) {
-      if (change instanceof PathChange.At at
-          && setsModificationTime(at.change())
-          && view.featureLevel().has(Feature.TIMES_SET_WHILE_OPEN)) {
+      if (change instanceof PathChange.At at && setsModificationTime(at.change())) {
         List<ChunkEntry> writable = view.writableChunks(at.path());
         if (!writable.isEmpty() && view.access(caller).maySetTimes(at.path())) {
           chunks.addAll(writable);

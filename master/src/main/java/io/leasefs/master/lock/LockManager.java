@@ -10,7 +10,6 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LockLimits;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
@@ -20,7 +19,6 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.LockTable;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
@@ -151,7 +149,7 @@ public final class LockManager {
     checkNotEvicted(client, ErrorCode.FENCED);
     requireRoom(read(LockTable::sessionCount), MAX_SESSIONS, "lock sessions");
     log.propose(
-        new Operation.OpenLockSession(owner, ttlNanos, detached, caller, loggable(client)),
+        new Operation.OpenLockSession(owner, ttlNanos, detached, caller, client),
         reply,
         (committed, failure) -> {
           if (committed == null) {
@@ -179,16 +177,11 @@ public final class LockManager {
     return expiry.remainingNanos(session, clock.nanos());
   }
 
-  private Optional<ClientKey> loggable(Optional<ClientKey> client) {
-    return client.filter(_ -> metadata.read(StateView::featureLevel).has(Feature.CLIENTS_OF_LOCKS));
-  }
-
-  /** Logs the client of a session that began before the upgrade, or on an unknown connection. */
+  /** Logs the client of a session that began below feature level 4. */
   private void recordClient(SessionId id, Optional<ClientKey> named) {
     if (read(locks -> locks.session(id).isPresent() && locks.clientOf(id).isEmpty())) {
-      loggable(named)
-          .ifPresent(
-              client -> log(new LockUpdate.SetClient(id, client), new CompletableFuture<>()));
+      named.ifPresent(
+          client -> log(new LockUpdate.SetClient(id, client), new CompletableFuture<>()));
     }
   }
 

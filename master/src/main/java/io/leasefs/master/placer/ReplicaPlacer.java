@@ -6,7 +6,6 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -171,15 +170,10 @@ public final class ReplicaPlacer {
     return standsIn(server) && needsDrainingServers(ControlSettings.minReplicas(goal), need);
   }
 
-  /**
-   * A drained server must stay empty, because the operator may stop it at any time. At a lower
-   * feature level, the log refuses small files on any draining server.
-   */
+  /** A drained server must stay empty, because the operator may stop it at any time. */
   private boolean hasUnfinishedDrain(ServerId server) {
     return servers.status(server).mayStoreWritesDespiteDrain()
-        && metadata.read(view ->
-            view.chunkCountAt(server) > 0
-                && view.featureLevel().has(Feature.COMMITS_DURING_DRAINS));
+        && metadata.read(view -> view.chunkCountAt(server) > 0);
   }
 
   /**

@@ -3,7 +3,6 @@ package io.leasefs.master.replication;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ChunkSet;
@@ -14,7 +13,6 @@ import io.leasefs.master.gc.ReplicaVerifier;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.Participant;
 import io.leasefs.master.restore.RestoredChunks;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
@@ -161,7 +159,6 @@ public final class Readmission {
   private boolean accepts(ChunkEntry entry, boolean misplaced) {
     return entry.seal().isPresent()
         && entry.pending().isEmpty()
-        && metadata.read(StateView::featureLevel).has(Feature.READMISSION)
         && !metadata.isDeleted(entry)
         && ((health.goal(entry) > 1 && (misplaced || lacksReplicas(entry)))
             || replicaFacts.reliesOnDegradedStripe(entry.handle())
@@ -206,8 +203,7 @@ public final class Readmission {
    * gone, but cannot be removed if it is the last one.
    */
   private boolean mayReplaceMember(ChunkEntry entry) {
-    return metadata.read(StateView::featureLevel).has(Feature.READMISSION_ANYWHERE)
-        && !replicaFacts.isHeldWhole(entry);
+    return !replicaFacts.isHeldWhole(entry);
   }
 
   private boolean hasNewSession(ServerId server) {

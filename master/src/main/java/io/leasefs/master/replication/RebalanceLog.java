@@ -2,7 +2,6 @@ package io.leasefs.master.replication;
 
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.model.Feature;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.state.StateView;
@@ -80,8 +79,8 @@ public final class RebalanceLog {
     Optional<Rebalance.Settings> running = rebalancer.running();
     if (running.isEmpty()) {
       lastIdleNanos = clock.nanos();
-    } else if (!logging && clock.nanos() - lastIdleNanos >= SHORT_RUN_NANOS) {
-      logging = metadata.read(StateView::featureLevel).has(Feature.LOGGED_REBALANCE);
+    } else if (clock.nanos() - lastIdleNanos >= SHORT_RUN_NANOS) {
+      logging = true;
     }
     if (logging && (!running.equals(proposed) || proposal.isCompletedExceptionally())) {
       proposed = running;

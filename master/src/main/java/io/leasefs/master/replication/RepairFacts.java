@@ -89,8 +89,7 @@ public final class RepairFacts {
         members,
         copying,
         damaged ? takers(entry) : Set.of(),
-        replicaFacts.spareMembers(entry.handle()),
-        health.allowsPartialCopies());
+        replicaFacts.spareMembers(entry.handle()));
   }
 
   /**

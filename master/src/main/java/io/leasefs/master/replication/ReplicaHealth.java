@@ -5,7 +5,6 @@ import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ServerId;
@@ -18,7 +17,6 @@ import io.leasefs.master.reconfig.ReconfigurationDriver;
 import io.leasefs.master.reconfig.SealTracker;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
 import io.leasefs.master.restore.RestoredChunks;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ControlSettings;
@@ -277,17 +275,12 @@ public final class ReplicaHealth {
         .allMatch(one -> of(entry, one, now).needsReplacement());
   }
 
-  boolean allowsPartialCopies() {
-    return metadata.read(StateView::featureLevel).has(Feature.PARTIAL_COPIES);
-  }
-
   /** The corrupt members of a sealed chunk, if it can be neither copied nor rebuilt as a whole. */
   List<Member> partialSources(ChunkEntry entry) {
     List<Member> members = entry.active().members();
     if (!entry.isSealed()
         || entry.pending().isPresent()
         || members.stream().anyMatch(member -> isUsable(entry, member))
-        || !allowsPartialCopies()
         || replicaFacts.spareMembers(entry.handle()) >= 0) {
       return List.of();
     }

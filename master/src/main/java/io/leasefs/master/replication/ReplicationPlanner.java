@@ -69,7 +69,6 @@ public final class ReplicationPlanner {
    * @param members if there are too many, the last good one is removed
    * @param takers servers that could store a new replica, including those of current members
    * @param spareMembers how many more members its stripe can lose; negative if it cannot be rebuilt
-   * @param partialCopies false while an older release could take such a copy for an intact one
    */
   public record Facts(
       ChunkHandle chunk,
@@ -80,8 +79,7 @@ public final class ReplicationPlanner {
       List<Copy> members,
       List<Copy> learners,
       Set<ServerId> takers,
-      int spareMembers,
-      boolean partialCopies) {}
+      int spareMembers) {}
 
   /** One action. */
   public sealed interface Step {
@@ -189,7 +187,6 @@ public final class ReplicationPlanner {
 
   private static boolean isCopiedInPart(Facts facts) {
     return count(facts.members(), Health.GOOD) + count(facts.members(), Health.DRAINING) == 0
-        && facts.partialCopies()
         && facts.spareMembers() < 0
         && facts.sealed()
         && !facts.moving()

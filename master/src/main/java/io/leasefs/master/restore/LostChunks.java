@@ -3,7 +3,6 @@ package io.leasefs.master.restore;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
@@ -98,10 +97,7 @@ final class LostChunks {
 
   private boolean replace(RestorePlanner.Facts facts, ChunkReference position) {
     ChunkEntry lost = facts.entry().at(position);
-    if (!metadata.read(
-        view ->
-            view.restores().isUnwritten(position.file())
-                && view.featureLevel().has(Feature.CHUNK_ORIGINS))) {
+    if (!metadata.read(view -> view.restores().isUnwritten(position.file()))) {
       return false;
     }
     // A copy continues the serials of its source, so one with fewer was abandoned before the

@@ -5,10 +5,8 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ErasureScheme;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.cluster.ReplicaMap;
-import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.StateReads;
 import java.util.ArrayList;
@@ -24,13 +22,9 @@ public final class Origins {
     this.replicas = replicas;
   }
 
-  public boolean areRecorded() {
-    return metadata.read(StateView::featureLevel).has(Feature.CHUNK_ORIGINS);
-  }
-
   /** For a copy on write of this chunk, as it appears in the file. A hole is never lost. */
   public ChunkOrigin ofCopy(ChunkEntry source) {
-    return encode(source.isHole() ? Origin.UNKNOWN : position(source));
+    return OriginCodec.encode(source.isHole() ? Origin.UNKNOWN : position(source));
   }
 
   /** For the parity at this index of a stripe. */
@@ -49,7 +43,7 @@ public final class Origins {
               chunk.seal().orElseThrow(),
               inherited(chunk)));
     }
-    return encode(new Origin.Parity(scheme, index, coded));
+    return OriginCodec.encode(new Origin.Parity(scheme, index, coded));
   }
 
   /** Describes a further replica of a logged chunk. */
@@ -63,7 +57,7 @@ public final class Origins {
                 .filter(stripe -> !stripe.data().contains(handle))
                 .map(stripe ->
                     ofParity(stripe.scheme(), stripe.members().indexOf(handle), stripe.data()))
-                .orElseGet(() -> encode(inherited(chunk))));
+                .orElseGet(() -> OriginCodec.encode(inherited(chunk))));
   }
 
   /** Only replicas show whether a chunk has replaced another, so that is assumed without one. */
@@ -97,9 +91,5 @@ public final class Origins {
                     .isPresent()
             ? new Origin.Copy(file, view.fileOffset(file, chunk.index()))
             : Origin.UNKNOWN);
-  }
-
-  private ChunkOrigin encode(Origin origin) {
-    return areRecorded() ? OriginCodec.encode(origin) : ChunkOrigin.NONE;
   }
 }

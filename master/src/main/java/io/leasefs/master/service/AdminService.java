@@ -21,7 +21,6 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.EventKind;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
@@ -200,7 +199,6 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
     return loop.later((leader, reply) -> {
-      leader.features.require(Feature.MAINTENANCE);
       requireKnown(leader.servers, servers);
       if (durationMillis < 0 || durationMillis > MAX_MAINTENANCE_MILLIS) {
         throw invalid(
@@ -256,7 +254,6 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<Void> setErasurePolicy(
       FilePath directory, Optional<ErasurePolicy> policy) {
     return loop.later((leader, reply) -> {
-      leader.features.require(Feature.ERASURE_CODING);
       policy.ifPresent(wanted -> requireServers(leader.servers, wanted.scheme()));
       propose(leader.log, new Operation.SetErasurePolicy(directory, policy), reply, () -> {});
     });

@@ -161,9 +161,7 @@ final class ChangeService {
           PathChange.CreateLink _,
           PathChange.SetTimes _ ->
           leader.heap.requireRoom();
-      case PathChange.SetVersioning _ -> leader.features.require(Feature.OBJECT_VERSIONS);
       case PathChange.DeleteVersion delete -> {
-        leader.features.require(Feature.OBJECT_VERSIONS);
         if (delete.version().isPresent()) {
           return leader.metadata.read(view -> openChunks(view, at.path()));
         }
@@ -189,30 +187,24 @@ final class ChangeService {
           leader.heap.requireRoomForAcl();
         }
       }
-      case PathChange.RestoreEntry _, PathChange.PurgeEntry _ ->
-          leader.features.require(Feature.RESTORE_BY_VERSION);
       case PathChange.CopyVersion copy -> {
-        leader.features.require(Feature.RESTORE_BY_VERSION);
         leader.heap.requireRoom();
         leader.copies.checkReconciled(copy.source());
       }
       case PathChange.SetAcl set -> {
-        leader.features.require(Feature.ACLS);
         if (!set.aclAfter(Acl.NONE).isEmpty()) {
           leader.heap.requireRoomForAcl();
         }
       }
       case PathChange.Whiteout whiteout -> {
-        leader.features.require(Feature.WHITEOUTS);
         leader.heap.requireRoom();
         whiteout.owner().ifPresent(owner -> admit(leader, owner.at(at.path())));
         return admit(leader, whiteout.move().at(at.path()));
       }
-      case PathChange.RequireUnused _ -> leader.features.require(Feature.UNUSED_CONDITION);
       case PathChange.RequirePermissions _ -> leader.features.require(Feature.CONDITIONAL_ACLS);
       case PathChange.SetOwner set -> {
-        set.owner().ifPresent(name -> checkOwner(leader, name));
-        set.group().ifPresent(name -> checkOwner(leader, name));
+        set.owner().ifPresent(ChangeService::checkOwner);
+        set.group().ifPresent(ChangeService::checkOwner);
       }
       default -> {}
     }
@@ -224,10 +216,8 @@ final class ChangeService {
   }
 
   /** The empty name stands for the administrators. A mirror must be able to copy it. */
-  private static void checkOwner(LeaderState leader, String name) {
-    if (name.isEmpty()) {
-      leader.features.require(Feature.MIRRORS);
-    } else {
+  private static void checkOwner(String name) {
+    if (!name.isEmpty()) {
       Identity.checkName(name);
     }
   }

@@ -124,7 +124,6 @@ final class ClusterSummary {
         .flatMap(mirror -> MirrorProblems.of(mirror).stream())
         .distinct() // Both sides may be in this cluster.
         .forEach(problems::add);
-    // It must be last, because clients of release 0.6 do not get it or anything after it.
     leader.trash.problem().ifPresent(problems::add);
     return problems;
   }

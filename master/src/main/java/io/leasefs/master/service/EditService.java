@@ -6,7 +6,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.RequestId;
@@ -116,7 +115,6 @@ final class EditService {
         file,
         (leader, then) -> leader.edits.prepareHoles(file, change, deadline(leader), then),
         (leader, call) -> {
-          leader.features.require(Feature.HOLES);
           if (change instanceof HoleChange.Extend) {
             leader.heap.requireRoom();
           }

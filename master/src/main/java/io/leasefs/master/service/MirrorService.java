@@ -10,7 +10,6 @@ import io.leasefs.common.api.MirrorApi.Transition;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Caller;
@@ -77,8 +76,6 @@ final class MirrorService implements MirrorApi {
   private static Operation admit(
       LeaderState leader, Operation.ClientCall call, Transition transition) {
     FilePath directory = transition.directory();
-    leader.features.require(Feature.MIRRORS);
-    leader.features.require(MirrorRules.featureOf(transition.step()));
     Optional<MirrorEntry> present = find(leader, directory);
     new MirrorArguments(directory, leader.settings.terms()).check(transition.step(), present);
     if (transition.step() instanceof MirrorStep.Promote) {

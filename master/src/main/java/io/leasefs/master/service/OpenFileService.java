@@ -86,11 +86,7 @@ final class OpenFileService {
         id,
         (leader, call) -> {
           leader.heap.requireRoom();
-          var files =
-              new NewFiles(
-                  settings.replication(),
-                  settings.chunkBytes(),
-                  leader.metadata.read(StateView::featureLevel));
+          var files = new NewFiles(settings.replication(), settings.chunkBytes());
           SmallFiles.Create file = files.prepare(changeOf(request));
           SmallFiles.Create expected = leader.metadata.read(view -> view.withFileDefaults(file));
           // If the directory sets another replication, the first write asks for a chunk.

@@ -6,7 +6,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Endpoints;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.log.Operation.Placement;
@@ -51,7 +50,7 @@ public final class ReservationReplies {
         new FileId(reserved.firstFile()),
         reserved.count(),
         targets,
-        view.featureLevel().has(Feature.SMALL_FILE_CHAINS),
-        view.featureLevel().has(Feature.SYNCED_STORES));
+        /* forwards= */ true,
+        /* syncs= */ true);
   }
 }

@@ -15,7 +15,6 @@ import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.RequestId;
@@ -74,17 +73,7 @@ final class SmallFileService {
         batch.members(),
         (leader, call) -> {
           SmallFiles.verify(batch);
-          if (Loops.any(batch.changes(), SmallFileService::needsChangeGroups)) {
-            leader.features.require(Feature.CHANGE_GROUPS);
-          }
-          if (Loops.any(batch.members(), SmallFileService::setsFileDefaults)) {
-            leader.features.require(Feature.FILE_DEFAULTS);
-          }
-          var files =
-              new NewFiles(
-                  settings.replication(),
-                  settings.chunkBytes(),
-                  leader.metadata.read(StateView::featureLevel));
+          var files = new NewFiles(settings.replication(), settings.chunkBytes());
           return new Operation.WriteFiles(
               call,
               new Batch(prepare(batch.changes(), files), batch.released(), batch.endSession()),
@@ -93,16 +82,6 @@ final class SmallFileService {
               leader.term.number());
         },
         (view, value) -> reply(view, (FilesWritten) value));
-  }
-
-  private static boolean needsChangeGroups(Change change) {
-    return change instanceof PathChange.At
-        || change instanceof ChangeGroup
-        || change instanceof Delegating.Changes;
-  }
-
-  private static boolean setsFileDefaults(Change change) {
-    return change instanceof PathChange.At(_, PathChange.SetFileDefaults _);
   }
 
   private static List<Placement> place(

@@ -6,7 +6,6 @@ import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.config.DurationText;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
@@ -148,12 +147,10 @@ final class SnapshotService implements SnapshotApi {
       RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
     return requests.mutateFile(
         id,
-        (leader, call) -> {
-          leader.features.require(Feature.SNAPSHOT_SCHEDULES);
-          return schedule.isPresent() && leader.features.has(Feature.SCHEDULE_TIERS)
-              ? oneTier(leader, call, directory, schedule.get(), OptionalLong.empty())
-              : new Operation.SetSnapshotSchedule(call, directory, schedule);
-        });
+        (leader, call) ->
+            schedule.isPresent()
+                ? oneTier(leader, call, directory, schedule.get(), OptionalLong.empty())
+                : new Operation.SetSnapshotSchedule(call, directory, schedule));
   }
 
   @Override
@@ -182,9 +179,7 @@ final class SnapshotService implements SnapshotApi {
         id,
         (leader, call) -> {
           checkLock(leader, directory, millis);
-          return leader.features.has(Feature.SCHEDULE_TIERS)
-              ? oneTier(leader, call, directory, schedule, OptionalLong.of(millis))
-              : new Operation.LockSchedule(call, directory, schedule, millis);
+          return oneTier(leader, call, directory, schedule, OptionalLong.of(millis));
         });
   }
 
@@ -193,7 +188,6 @@ final class SnapshotService implements SnapshotApi {
     return requests.mutateFile(
         request.id(),
         (leader, call) -> {
-          leader.features.require(Feature.SCHEDULE_TIERS);
           request.lockMillis().ifPresent(millis -> checkLock(leader, request.directory(), millis));
           return new ChangeSchedule(
               call,
@@ -209,10 +203,7 @@ final class SnapshotService implements SnapshotApi {
   public CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request) {
     return requests.mutateFile(
         request.id(),
-        (leader, call) -> {
-          leader.features.require(Feature.SCHEDULE_TIERS);
-          return new Operation.AcknowledgeScheduleMove(call, request.directory());
-        });
+        (_, call) -> new Operation.AcknowledgeScheduleMove(call, request.directory()));
   }
 
   @Override
@@ -240,7 +231,6 @@ final class SnapshotService implements SnapshotApi {
   }
 
   private static void checkLock(LeaderState leader, FilePath directory, long millis) {
-    leader.features.require(Feature.LOCKED_SNAPSHOTS);
     Duration limit = leader.settings.retention().maxSnapshotLock();
     if (millis > limit.toMillis()) {
       throw invalid(

@@ -7,7 +7,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
@@ -47,7 +46,6 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.features.require(Feature.SPARE_CHUNKS);
           if (!leader.metadata.read(view -> view.access(caller).maySeeChecksums(file))) {
             // Attaching it takes the predecessor's checksum. The writer goes on without a spare.
             throw LeaseFsException.invalid(
@@ -86,7 +84,6 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.features.require(Feature.SPARE_CHUNKS);
           ChunkSeal predecessorSeal =
               leader.metadata.read(view -> trusted(view, caller, id, file, reported));
           boolean usable = !leader.edits.isTruncating(file) && hasHealthyMembers(leader, spare);

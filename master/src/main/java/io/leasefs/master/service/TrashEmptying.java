@@ -1,6 +1,5 @@
 package io.leasefs.master.service;
 
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
@@ -87,9 +86,7 @@ final class TrashEmptying {
 
   /** A repeated request must not delete what has entered the trash since it was applied. */
   private List<Long> nextEntries(StateView view) {
-    if (!view.featureLevel().has(Feature.DELETION_IN_STEPS)
-        || view.result(id).isPresent()
-        || mayBeForgotten(view)) {
+    if (view.result(id).isPresent() || mayBeForgotten(view)) {
       return List.of();
     }
     return view.oldestTrash(beforeMillis, caller, Removals.STEP).stream()

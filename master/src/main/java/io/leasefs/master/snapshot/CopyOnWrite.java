@@ -84,7 +84,6 @@ public final class CopyOnWrite {
     final ChunkEntry source;
 
     final ChunkOrigin origin;
-    final boolean predatesOrigins;
     final List<Placement> places;
     final List<Member> sources;
     final int minReplicas;
@@ -103,7 +102,6 @@ public final class CopyOnWrite {
         long now) {
       this.source = source;
       this.origin = origins.ofCopy(source);
-      this.predatesOrigins = !origins.areRecorded();
       this.places = places;
       this.sources = sources;
       this.minReplicas = minReplicas;
@@ -350,8 +348,7 @@ public final class CopyOnWrite {
       return;
     }
     // The reservation ends with its writer's session, and the replicas are then deleted.
-    if (metadata.read(view -> view.activeReservation(handle)).isEmpty()
-        || (copy.predatesOrigins && origins.areRecorded())) {
+    if (metadata.read(view -> view.activeReservation(handle)).isEmpty()) {
       withdrawCommands(handle);
       abandon(copy, handle);
       return;

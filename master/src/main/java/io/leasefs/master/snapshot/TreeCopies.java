@@ -6,7 +6,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.EventKind;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
@@ -23,7 +22,6 @@ import io.leasefs.master.replication.ReplicationMonitor;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
-import io.leasefs.master.term.FeatureGate;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.LongRequest;
@@ -113,7 +111,6 @@ public final class TreeCopies {
   private final LeaderCheck leaderCheck;
   private final TermTasks tasks;
   private final EventSink events;
-  private final FeatureGate features;
   private final HeapGuard heap;
   private final WritePauses writePauses;
   private final ChunkCloser closer;
@@ -131,7 +128,6 @@ public final class TreeCopies {
       TermContext context,
       Proposer log,
       LeaderCheck leaderCheck,
-      FeatureGate features,
       HeapGuard heap,
       WritePauses writePauses,
       ChunkCloser closer,
@@ -149,7 +145,6 @@ public final class TreeCopies {
     this.leaderCheck = leaderCheck;
     this.tasks = context.tasks();
     this.events = context.events();
-    this.features = features;
     this.heap = heap;
     this.writePauses = writePauses;
     this.closer = closer;
@@ -205,10 +200,7 @@ public final class TreeCopies {
   /** The limits follow this leader's heap, so the log cannot check them. Other jobs count too. */
   private void admitSnapshot(Job job) {
     Request request = job.request;
-    if (metadata.read(
-        view ->
-            !view.featureLevel().has(Feature.SNAPSHOT_SHARES)
-                || view.mirrors().isPromoting(call(job)))) {
+    if (metadata.read(view -> view.mirrors().isPromoting(call(job)))) {
       return;
     }
     boolean scheduled = request.kind == CopyTree.Kind.SCHEDULED_SNAPSHOT;
@@ -378,7 +370,7 @@ public final class TreeCopies {
           }
         });
     try {
-      mutations.mutate(job.request.id, job.request.caller, call -> admitted(job, call), logged);
+      mutations.mutate(job.request.id, job.request.caller, call -> operation(job, call), logged);
     } catch (LeaseFsException e) {
       leaderCheck.refuse(logged, e);
     }
@@ -448,14 +440,6 @@ public final class TreeCopies {
         job.request.caller,
         /* onlyInTerm= */ true,
         /* upgradesRules= */ false);
-  }
-
-  /** Even a copy that will be refused is logged, so every master must know its kind. */
-  private CopyTree admitted(Job job, ClientCall call) {
-    if (job.request.kind == CopyTree.Kind.CLONE_PRESERVING) {
-      features.require(Feature.PRESERVING_CLONES);
-    }
-    return operation(job, call);
   }
 
   private CopyTree operation(Job job, ClientCall call) {

@@ -23,11 +23,6 @@ public final class FeatureGate {
     return log.peerReleases();
   }
 
-  /** Whether the logged level has the feature. */
-  public boolean has(Feature feature) {
-    return metadata.read(StateView::featureLevel).has(feature);
-  }
-
   /** Throws with the reason UNSUPPORTED unless an operation may use the feature. */
   public void require(Feature feature) {
     metadata.read(StateView::featureLevel).require(feature);

@@ -2,7 +2,6 @@ package io.leasefs.master.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
@@ -10,11 +9,10 @@ import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** When the leader accepts file defaults, and how it applies them for older clients. */
+/** How the leader applies file defaults, and to whom it delegates a directory that has them. */
 class FileDefaultsAdmissionTest {
   private static final FilePath INNER = new FilePath("/d/inner");
   private static final FileDefaults DEFAULTS = new FileDefaults(2, 3 << 20, Durability.SYNCED);
@@ -30,24 +28,16 @@ class FileDefaultsAdmissionTest {
   }
 
   @Test
-  void theClustersDefaultsThatAnOlderClientFillsInAreNoChoice() {
+  void aRequestWithoutChoicesHasChosenTheValuesThatItGives() {
     world.get(set());
-    MasterApi.Greeting cluster = world.get(world.client.greet(world.clientId));
-    var filledIn =
-        new FileDefaults(cluster.replication(), cluster.chunkBytes(), Durability.REPLICATED);
-    world.get(write(file("mount", FileDefaults.NONE)));
-    world.get(write(file("hadoop", filledIn).asExclusive(false)));
-    world.get(
-        write(
-            new SmallFiles.Put(
-                file("empty", filledIn), Optional.empty(), false, Optional.empty())));
-    world.get(write(file("chosen", FileDefaults.NONE.withReplication(cluster.replication()))));
-    world.get(write(file("copy", filledIn)));
+    var given = new FileDefaults(3, 1 << 20, Durability.REPLICATED);
+    world.get(write(file("none", FileDefaults.NONE)));
+    world.get(write(file("some", FileDefaults.NONE.withReplication(3))));
+    world.get(write(file("all", given)));
 
-    assertThat(List.of(settings("mount"), settings("hadoop"), settings("empty")))
-        .containsOnly(DEFAULTS);
-    assertThat(settings("chosen")).isEqualTo(DEFAULTS.withReplication(cluster.replication()));
-    assertThat(settings("copy")).isEqualTo(filledIn);
+    assertThat(settings("none")).isEqualTo(DEFAULTS);
+    assertThat(settings("some")).isEqualTo(DEFAULTS.withReplication(3));
+    assertThat(settings("all")).isEqualTo(given);
   }
 
   private CompletableFuture<?> set() {

@@ -28,15 +28,11 @@ class ReplicationPlannerTest {
   private final ReplicationPlanner planner = new ReplicationPlanner();
 
   @Test
-  void corruptLastReplicaIsCopiedOnlyAtAFeatureLevelThatAllowsIt() {
+  void corruptLastReplicaIsCopied() {
     List<Copy> last = copies(Health.CORRUPT);
-    assertThat(
-            planner.plan(new Facts(CHUNK, 3, 2, true, false, last, List.of(), Set.of(), -1, true)))
+    assertThat(planner.plan(new Facts(CHUNK, 3, 2, true, false, last, List.of(), Set.of(), -1)))
         .singleElement()
         .isInstanceOf(AddCopy.class);
-    assertThat(
-            planner.plan(new Facts(CHUNK, 3, 2, true, false, last, List.of(), Set.of(), -1, false)))
-        .isEmpty();
   }
 
   @Test
@@ -112,15 +108,11 @@ class ReplicationPlannerTest {
     List<Copy> members = copies(Health.GOOD, Health.DAMAGED);
     Set<ServerId> another = Set.of(new ServerId("s1"), new ServerId("s7"));
 
-    assertThat(
-            planner.plan(
-                new Facts(CHUNK, 2, 2, true, false, members, List.of(), another, -1, true)))
+    assertThat(planner.plan(new Facts(CHUNK, 2, 2, true, false, members, List.of(), another, -1)))
         .hasSize(1)
         .hasOnlyElementsOfType(AddCopy.class);
     List<Copy> replaced = copies(Health.GOOD, Health.DAMAGED, Health.GOOD);
-    assertThat(
-            planner.plan(
-                new Facts(CHUNK, 2, 2, true, false, replaced, List.of(), another, -1, true)))
+    assertThat(planner.plan(new Facts(CHUNK, 2, 2, true, false, replaced, List.of(), another, -1)))
         .containsExactly(new DropCopy(CHUNK, member(1), RemovalReason.DAMAGED));
   }
 
@@ -129,9 +121,7 @@ class ReplicationPlannerTest {
     List<Copy> members = copies(Health.GOOD, Health.DAMAGED);
     Set<ServerId> otherOnly = Set.of(new ServerId("s0"));
 
-    assertThat(
-            planner.plan(
-                new Facts(CHUNK, 2, 2, true, false, members, List.of(), otherOnly, -1, true)))
+    assertThat(planner.plan(new Facts(CHUNK, 2, 2, true, false, members, List.of(), otherOnly, -1)))
         .noneMatch(DropCopy.class::isInstance);
   }
 
@@ -202,7 +192,7 @@ class ReplicationPlannerTest {
       boolean sealed, boolean moving, List<Copy> members, List<Copy> learners) {
     Set<ServerId> servers = new TreeSet<>();
     members.forEach(copy -> servers.add(copy.member().server()));
-    return new Facts(CHUNK, 3, 2, sealed, moving, members, learners, servers, -1, true);
+    return new Facts(CHUNK, 3, 2, sealed, moving, members, learners, servers, -1);
   }
 
   private static List<Copy> copies(Health... healths) {

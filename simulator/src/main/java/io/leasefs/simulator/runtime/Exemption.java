@@ -135,8 +135,6 @@ public enum Exemption {
   RESTORE_REMOVED("RESTORE.removed", 0.16),
   /** A restored cluster settles late, because its copies keep to an operator's rate. */
   RESTORE_THROTTLED("RESTORE.throttled", 0.01),
-  /** A restored file is unreadable, and its chunk was replaced below feature level 2. */
-  RESTORE_UNFINALIZED("RESTORE.unfinalized", 0.02),
   /** A restored file is unreadable, and has a chunk that was never written. */
   RESTORE_UNWRITTEN("RESTORE.unwritten", 0.01),
   /** A server is refused, because it lacks the only disk that has its last registration. */

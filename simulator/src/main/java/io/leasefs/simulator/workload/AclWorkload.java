@@ -52,23 +52,9 @@ public final class AclWorkload extends SteppedWorkload {
   /** Whether a change has failed or was lost, so that the next step needs a new tree. */
   private boolean uncertain = true;
 
-  /**
-   * @param upgrading whether the cluster starts at a feature level that refuses ACLs
-   */
   public AclWorkload(
-      SimulatedWorld world,
-      ClientStack client,
-      DelegationRules rules,
-      Random random,
-      boolean upgrading) {
-    super(
-        NAME,
-        client,
-        random,
-        STEPS,
-        upgrading
-            ? Set.of(ErrorCode.FENCED, ErrorCode.INVALID_ARGUMENT)
-            : Set.of(ErrorCode.FENCED));
+      SimulatedWorld world, ClientStack client, DelegationRules rules, Random random) {
+    super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED));
     SimulatedProcess process = client.process;
     ClientStack own =
         new ClientStack(

@@ -8,7 +8,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.Versions;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -38,11 +37,6 @@ final class BucketClient {
       Collection<T> items, Function<T, CompletableFuture<?>> request) {
     return CompletableFuture.allOf(
         items.stream().map(request).toArray(CompletableFuture<?>[]::new));
-  }
-
-  /** Completes with false until the upgrade is finalized. */
-  CompletableFuture<Boolean> isSupported() {
-    return client.router.featureLevel().thenApply(level -> level.has(Feature.OBJECT_VERSIONS));
   }
 
   CompletableFuture<FileStatus> put(FilePath path, String content, PublishOptions options) {

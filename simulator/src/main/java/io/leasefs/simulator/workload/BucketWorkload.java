@@ -63,9 +63,7 @@ public final class BucketWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> prepare() {
-    return requests
-        .isSupported()
-        .thenCompose(supported -> supported ? begin(newBucket()) : CompletableFuture.allOf());
+    return begin(newBucket());
   }
 
   /** The first file is from before versioning. */

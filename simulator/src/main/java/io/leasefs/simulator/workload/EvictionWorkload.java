@@ -4,7 +4,6 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.common.api.Eviction;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -98,8 +97,7 @@ public final class EvictionWorkload implements Checks.LogObserver {
   private void nextRound() {
     if (!world.isInjectingFaults() || rounds == ROUNDS) {
       done = true;
-    } else if (!world.state().read(StateView::featureLevel).has(Feature.CLIENT_EVICTION)) {
-      start();
+
     } else {
       FilePath home = ROOT.child("r" + ++rounds);
       Futures.onDone(

@@ -58,7 +58,7 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
   private boolean uncertain = true;
 
   /**
-   * @param upgrading whether the cluster starts at a feature level that refuses file defaults
+   * @param upgrading whether the cluster starts at a feature level that has no durability on-close
    */
   public FileDefaultsWorkload(
       SimulatedWorld world,
@@ -66,14 +66,7 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
       DelegationRules rules,
       Random random,
       boolean upgrading) {
-    super(
-        NAME,
-        client,
-        random,
-        STEPS,
-        upgrading
-            ? Set.of(ErrorCode.FENCED, ErrorCode.INVALID_ARGUMENT)
-            : Set.of(ErrorCode.FENCED));
+    super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED));
     SimulatedProcess process = client.process;
     ClientStack own =
         new ClientStack(

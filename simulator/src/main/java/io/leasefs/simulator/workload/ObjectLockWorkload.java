@@ -106,16 +106,11 @@ public final class ObjectLockWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> prepare() {
-    return requests
-        .isSupported()
-        .thenCompose(supported ->
-            supported
-                ? CompletableFuture.allOf(
-                        client.mkdirs(Buckets.OUTSIDE),
-                        create(PLAIN, Optional.empty()),
-                        create(WITH_DEFAULT, Optional.of(DEFAULT)))
-                    .thenRun(() -> ready = true)
-                : CompletableFuture.allOf());
+    return CompletableFuture.allOf(
+            client.mkdirs(Buckets.OUTSIDE),
+            create(PLAIN, Optional.empty()),
+            create(WITH_DEFAULT, Optional.of(DEFAULT)))
+        .thenRun(() -> ready = true);
   }
 
   private CompletableFuture<?> create(FilePath bucket, Optional<DefaultRetention> defaults) {

@@ -3,7 +3,6 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.model.Feature;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
@@ -34,8 +33,7 @@ public final class RemovalRules implements Checks.LogObserver {
     if (operation instanceof Operation.WriteFiles write
         && result instanceof OperationResult.Applied(OperationResult.FilesWritten written)
         && seen.add(write.call().id().client() + " " + write.call().id().sequence())
-        && written.results().stream().allMatch(OperationResult::isApplied)
-        && view.featureLevel().has(Feature.UNDOABLE_REMOVAL)) {
+        && written.results().stream().allMatch(OperationResult::isApplied)) {
       long removed = write.batch().members().stream().filter(RemovalRules::isUnlink).count();
       if (added < removed && removed > 0) {
         loop.violated(

@@ -58,9 +58,6 @@ final class RestoreRules implements Checks.LogObserver {
   /** The chunks of those files at that time. */
   private final Map<FileId, List<ChunkHandle>> lastChunks = new HashMap<>();
 
-  /** The files that have lost a chunk of a backup from before replicas recorded their origins. */
-  private final Set<FileId> replacedWithoutOrigin = new HashSet<>();
-
   /** The files that have been read with a content that they never had. */
   private final Set<FilePath> mixed = new TreeSet<>();
 
@@ -91,10 +88,6 @@ final class RestoreRules implements Checks.LogObserver {
   void heldBeforeRestore(FileId file, List<ChunkHandle> chunks, ByteBuffer content) {
     lastChunks.put(file, chunks);
     lastContents.put(file, content);
-  }
-
-  void replacedBeforeUpgrade(FileId file) {
-    replacedWithoutOrigin.add(file);
   }
 
   /** The bytes before the first chunk that the file had dropped, and that has its older content. */
@@ -170,7 +163,6 @@ final class RestoreRules implements Checks.LogObserver {
   /** Whether the lost history has removed no part of the file, so it must survive. */
   boolean isIntact(FileStatus file) {
     return !loop.exempts(Exemption.RESTORE_REMOVED, !keepsItsLength(file))
-        && !loop.exempts(Exemption.RESTORE_UNFINALIZED, replacedWithoutOrigin.contains(file.id()))
         && !loop.exempts(Exemption.RESTORE_UNWRITTEN, unwritten.contains(file.id()));
   }
 

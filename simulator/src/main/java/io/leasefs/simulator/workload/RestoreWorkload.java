@@ -11,7 +11,6 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -178,9 +177,6 @@ public final class RestoreWorkload {
     if (!interruptsLoad) {
       recordLastContents(newClient(), survivors);
     }
-    if (!saved.read(StateView::featureLevel).has(Feature.CHUNK_ORIGINS)) {
-      files.forEach(file -> findDroppedChunk(saved, file));
-    }
     if (loop.isOver()) {
       return;
     }
@@ -277,14 +273,6 @@ public final class RestoreWorkload {
           .ifPresent(content ->
               rules.heldBeforeRestore(
                   file.id(), world.state().read(view -> Trees.chunks(view, file)), content));
-    }
-  }
-
-  private void findDroppedChunk(ReplicatedState saved, FileStatus file) {
-    List<ChunkHandle> then = saved.read(view -> Trees.chunks(view, file));
-    List<ChunkHandle> now = world.state().read(view -> Trees.chunks(view, file));
-    if (!now.containsAll(then)) {
-      rules.replacedBeforeUpgrade(file.id());
     }
   }
 

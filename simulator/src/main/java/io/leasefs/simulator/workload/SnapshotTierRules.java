@@ -1,7 +1,6 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
@@ -58,13 +57,12 @@ public final class SnapshotTierRules implements Checks.LogObserver {
 
   private void taken(Operation.CopyTree copy, StateView view) {
     Long previous = lastMillis.put(copy.source(), copy.wallMillis());
-    if (view.featureLevel().has(Feature.SCHEDULE_TIERS)) {
-      long created = view.stat(copy.target()).createdMillis();
-      for (SnapshotSchedule tier : schedules.getOrDefault(copy.source(), List.of())) {
-        if (previous == null
-            || copy.wallMillis() / tier.intervalMillis() > previous / tier.intervalMillis()) {
-          keptUntilMillis.merge(copy.target(), created + tier.expiryMillis(), Math::max);
-        }
+
+    long created = view.stat(copy.target()).createdMillis();
+    for (SnapshotSchedule tier : schedules.getOrDefault(copy.source(), List.of())) {
+      if (previous == null
+          || copy.wallMillis() / tier.intervalMillis() > previous / tier.intervalMillis()) {
+        keptUntilMillis.merge(copy.target(), created + tier.expiryMillis(), Math::max);
       }
     }
   }

@@ -54,11 +54,8 @@ public final class VersionWorkload extends SteppedWorkload {
   private FilePath directory = ROOT;
   private boolean inDoubt;
 
-  /**
-   * @param upgrading whether the cluster starts at a feature level that refuses these changes
-   */
-  public VersionWorkload(ClientStack client, Random random, boolean upgrading) {
-    super(NAME, client, random, STEPS, upgrading ? Set.of(ErrorCode.INVALID_ARGUMENT) : Set.of());
+  public VersionWorkload(ClientStack client, Random random) {
+    super(NAME, client, random, STEPS, Set.of());
     this.loop = client.process.host().loop();
     this.smallFiles = client.newSmallFileClient();
     this.mayExpire = client.swarm.faults().contains(Swarm.Fault.WALL_STEP);

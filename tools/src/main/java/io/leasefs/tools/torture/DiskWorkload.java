@@ -26,7 +26,6 @@ final class DiskWorkload implements Workload {
 
   private final MiniCluster cluster;
   private final LeaseFs admin;
-  private final Upgrade upgrade;
 
   /** The number in the name of each server's second disk. */
   private final Map<String, Integer> numbers = new HashMap<>();
@@ -34,10 +33,9 @@ final class DiskWorkload implements Workload {
   private final Set<String> draining = new HashSet<>();
   private @Nullable String unfinished;
 
-  DiskWorkload(MiniCluster cluster, Clients clients, Upgrade upgrade) {
+  DiskWorkload(MiniCluster cluster, Clients clients) {
     this.cluster = cluster;
     this.admin = clients.admin();
-    this.upgrade = upgrade;
   }
 
   @Override
@@ -47,7 +45,6 @@ final class DiskWorkload implements Workload {
 
   /** An interrupted replacement continues in the next step. */
   private void replace(CheckedDirectory directory) throws InterruptedException {
-    upgrade.finish();
     List<ServerChild> servers = cluster.chunkServers();
     String server =
         unfinished != null
@@ -96,7 +93,7 @@ final class DiskWorkload implements Workload {
     numbers.put(server, number + 1);
   }
 
-  /** Returns false while a fault, the feature level or a remaining replica prevents the change. */
+  /** Returns false while a fault or a remaining replica prevents the change. */
   private boolean send(String server, DiskChange change, int number) {
     String path = path(server + "-disk" + number);
     try {

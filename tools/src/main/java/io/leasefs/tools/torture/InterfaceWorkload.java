@@ -15,7 +15,7 @@ record InterfaceWorkload(List<Step> steps, List<FileView> views) implements Work
   private static final int WORKLOADS = 5;
 
   /** Deals the steps out in turn, so that each workload uses every interface. */
-  static Map<String, Workload> all(Frontends frontends, LeaseFs admin, Upgrade upgrade) {
+  static Map<String, Workload> all(Frontends frontends, LeaseFs admin) {
     List<FileInterface> mounts = frontends.mountInterfaces();
     FileInterface nio = frontends.nioInterface();
     S3Interface s3 = frontends.s3Interface();
@@ -24,7 +24,7 @@ record InterfaceWorkload(List<Step> steps, List<FileView> views) implements Work
       FileSteps ofMount = new FileSteps(mounts.get(i), mounts.get((i + 1) % mounts.size()));
       steps.addAll(ofMount.steps());
       steps.addAll(ofMount.mountSteps());
-      QuotaBurst burst = new QuotaBurst(mounts.get(i).withoutSyncs(), admin, upgrade);
+      QuotaBurst burst = new QuotaBurst(mounts.get(i).withoutSyncs(), admin);
       steps.add(new Step(mounts.get(i).name() + "-quota", burst::run));
     }
     steps.addAll(new FileSteps(nio, mounts.isEmpty() ? nio : mounts.getFirst()).steps());

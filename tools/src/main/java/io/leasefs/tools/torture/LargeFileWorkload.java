@@ -23,12 +23,6 @@ final class LargeFileWorkload implements Workload {
   private static final int PAGE_BYTES = 8 << 10;
   private static final int WRITES = 12;
 
-  private final Upgrade upgrade;
-
-  LargeFileWorkload(Upgrade upgrade) {
-    this.upgrade = upgrade;
-  }
-
   @Override
   public List<Step> steps() {
     return List.of(new Step("scatter-under-snapshots", this::scatterUnderSnapshots));
@@ -59,8 +53,7 @@ final class LargeFileWorkload implements Workload {
         () -> client.snapshots().restore(directory.root(), second));
   }
 
-  private String newImage(CheckedDirectory directory) throws InterruptedException {
-    upgrade.finish();
+  private String newImage(CheckedDirectory directory) {
     String name = directory.newName();
     String path = directory.path(name);
     LeaseFs client = directory.client();

@@ -71,7 +71,6 @@ final class MaintenanceWorkload implements Workload {
 
   /** Leaves the maintenance to run out during the following steps and faults. */
   private void maintain(CheckedDirectory directory) throws InterruptedException {
-    upgrade.finish();
     List<NodeStatus> nodes = nodes();
     ServerId server = nodes.get(directory.random().nextInt(nodes.size())).server();
     try {

@@ -22,16 +22,13 @@ final class QuotaBurst {
 
   private final FileInterface mount;
   private final LeaseFs admin;
-  private final Upgrade upgrade;
 
-  QuotaBurst(FileInterface mount, LeaseFs admin, Upgrade upgrade) {
+  QuotaBurst(FileInterface mount, LeaseFs admin) {
     this.mount = mount;
     this.admin = admin;
-    this.upgrade = upgrade;
   }
 
   void run(CheckedDirectory beside) throws InterruptedException {
-    upgrade.finish();
     LeaseFs client = beside.client();
     String root = beside.root() + "-quota-" + beside.newName();
     String home = root + "/mount";

@@ -20,10 +20,8 @@ final class RenameWorkload implements Workload {
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   private final LeaseFs impatient;
-  private final Upgrade upgrade;
 
-  RenameWorkload(Clients clients, Upgrade upgrade) {
-    this.upgrade = upgrade;
+  RenameWorkload(Clients clients) {
     this.impatient = clients.user(NAME, config -> config.withTimeout(SHORT_TIMEOUT));
   }
 
@@ -83,8 +81,7 @@ final class RenameWorkload implements Workload {
         () -> directory.client().exchange(directory.path(name), directory.path(other)));
   }
 
-  private void whiteout(CheckedDirectory directory) throws InterruptedException {
-    upgrade.finish();
+  private void whiteout(CheckedDirectory directory) {
     String from = directory.newFile(FILE_BYTES);
     String to = directory.newSubdirectoryName();
     var move = new PathChange.Rename(FilePath.parse(directory.path(to)), false);

@@ -9,12 +9,6 @@ final class TrashWorkload implements Workload {
   static final String NAME = "trash";
   private static final int FILE_BYTES = 512 << 10;
 
-  private final Upgrade upgrade;
-
-  TrashWorkload(Upgrade upgrade) {
-    this.upgrade = upgrade;
-  }
-
   @Override
   public List<Step> steps() {
     return List.of(
@@ -45,8 +39,7 @@ final class TrashWorkload implements Workload {
     restore(directory, name);
   }
 
-  private void restoreEntry(CheckedDirectory directory) throws InterruptedException {
-    upgrade.finish();
+  private void restoreEntry(CheckedDirectory directory) {
     String name = directory.newFile(FILE_BYTES);
     String path = directory.path(name);
     directory.delete(name, false);
@@ -58,8 +51,7 @@ final class TrashWorkload implements Workload {
         });
   }
 
-  private void purgeEntry(CheckedDirectory directory) throws InterruptedException {
-    upgrade.finish();
+  private void purgeEntry(CheckedDirectory directory) {
     String name = directory.newFile(FILE_BYTES);
     directory.delete(name, false);
     History history = directory.client().history();

@@ -11,7 +11,7 @@ final class Upgrade {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   private final LeaseFs admin;
-  private volatile FeatureLevel finalized = FeatureLevel.INITIAL;
+  private volatile FeatureLevel finalized = FeatureLevel.OLDEST;
 
   Upgrade(Clients clients) {
     this.admin = clients.admin();

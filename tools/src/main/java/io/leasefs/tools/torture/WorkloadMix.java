@@ -87,11 +87,11 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(SmallFileWorkload.NAME, new SmallFileWorkload());
     workloads.put(EditWorkload.NAME, new EditWorkload());
     workloads.put(HoleWorkload.NAME, new HoleWorkload());
-    workloads.put(LargeFileWorkload.NAME, new LargeFileWorkload(upgrade));
+    workloads.put(LargeFileWorkload.NAME, new LargeFileWorkload());
     workloads.put(ErasureWorkload.NAME, new ErasureWorkload());
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
-    workloads.put(RenameWorkload.NAME, new RenameWorkload(clients, upgrade));
-    workloads.put(TrashWorkload.NAME, new TrashWorkload(upgrade));
+    workloads.put(RenameWorkload.NAME, new RenameWorkload(clients));
+    workloads.put(TrashWorkload.NAME, new TrashWorkload());
     workloads.put(VersioningWorkload.NAME, new VersioningWorkload(clients, upgrade));
     workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload(clients, upgrade));
     workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
@@ -107,8 +107,8 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put(CacheWorkload.NAME, new CacheWorkload(clients));
     workloads.put(ReplicationWorkload.NAME, new ReplicationWorkload(cluster.chunkServers().size()));
     workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients, upgrade));
-    workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients, upgrade));
-    workloads.putAll(InterfaceWorkload.all(frontends, clients.admin(), upgrade));
+    workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients));
+    workloads.putAll(InterfaceWorkload.all(frontends, clients.admin()));
     if (clients.isSecure()) {
       workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients, upgrade));
     }
