@@ -4,7 +4,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.ChunkReferences;
+import io.leasefs.master.state.namespace.RetainedChunks;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
@@ -48,7 +48,7 @@ public final class RetentionPolicy {
    * still need.
    */
   boolean keeps(StateView view, FileId file) {
-    ChunkReferences.Retained kept = view.references().retention(file).orElse(null);
+    RetainedChunks.Retained kept = view.references().retention(file).orElse(null);
     if (kept == null && (!view.mayBeOpen(file) || view.isPartlyPurged(file))) {
       return false;
     }

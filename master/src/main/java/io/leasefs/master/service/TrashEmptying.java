@@ -7,7 +7,6 @@ import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.Removals;
 import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.term.LongRequests;
 import java.util.List;
@@ -47,7 +46,7 @@ final class TrashEmptying {
     return loop.later((leader, reply) -> {
       Emptying key = new Emptying(id, caller);
       if (leader.longRequests.has(key)
-          || leader.metadata.read(this::nextEntries).size() >= Removals.STEP) {
+          || leader.metadata.read(this::nextEntries).size() >= Trash.STEP) {
         leader.longRequests.serve(key, reply, result -> step(leader, result));
       } else {
         finish(reply);
@@ -57,7 +56,7 @@ final class TrashEmptying {
 
   private void step(LeaderState leader, CompletableFuture<Integer> reply) {
     List<Long> entries = leader.metadata.read(this::nextEntries);
-    if (entries.size() < Removals.STEP) {
+    if (entries.size() < Trash.STEP) {
       finish(reply);
       return;
     }
@@ -89,7 +88,7 @@ final class TrashEmptying {
     if (view.result(id).isPresent() || mayBeForgotten(view)) {
       return List.of();
     }
-    return view.oldestTrash(beforeMillis, caller, Removals.STEP).stream()
+    return view.oldestTrash(beforeMillis, caller, Trash.STEP).stream()
         .map(Trash.Entry::ordinal)
         .toList();
   }

@@ -43,7 +43,7 @@ final class CacheSessionApplier {
             operation.name(),
             operation.ttlNanos(),
             operation.delegates()
-                ? Optional.of(new FileId(namespace.reserveIds(Delegating.IDS, ordinal)))
+                ? Optional.of(new FileId(namespace.inodes.reserveIds(Delegating.IDS, ordinal)))
                 : Optional.empty());
     sessions.add(entry);
     identities.addSession(entry.session(), IdentityTable.SessionKind.CACHE, operation.creator());

@@ -176,7 +176,7 @@ final class ChangeApplier {
 
   private void check(Rule<?> rule, List<Touch> touches, FileAccess access) {
     if (!access.isUnrestricted()) {
-      rule.permission().accept(new OperationPermissions(namespace, access));
+      rule.permission().accept(new OperationPermissions(access));
     }
     guard.checkWritable(touches);
     guard.checkNotFrozen(touches);

@@ -44,7 +44,7 @@ record ChangeContext(
 
   /** The source of the ids of the inodes that the change creates. */
   LongSupplier ids(Namespace namespace) {
-    return () -> newId.map(FileId::value).orElseGet(() -> namespace.reserveIds(1, ordinal));
+    return () -> newId.map(FileId::value).orElseGet(() -> namespace.inodes.reserveIds(1, ordinal));
   }
 
   String user() {

@@ -192,7 +192,7 @@ final class ChunkApplier {
    * does a last chunk that a quota keeps from growing.
    */
   private ChunkEntry forReopening(ChunkEntry chunk, BeginReconfiguration operation) {
-    Inode.File file = namespace.requireFile(chunk.spec().file());
+    Inode.File file = namespace.lookup.requireFile(chunk.spec().file());
     boolean last = file.chunks.value(file.chunks.size() - 1) == chunk.handle().value();
     boolean keepsLength =
         !last || (namespace.has(Feature.REVISED_RULES) && quotaErrorOnReopen(chunk).isPresent());
@@ -208,7 +208,7 @@ final class ChunkApplier {
         // A former writer may have asked for this. A truncated chunk must still be trimmed.
         || (namespace.objectLocks().isLocked(file) && chunk.isShareable())
         || operation.seal()
-        || namespace.placeOf(file) == Place.DELETING) {
+        || namespace.lookup.placeOf(file) == Place.DELETING) {
       throw stale(chunk, "cannot be reopened");
     }
     if (fixedLength.isEmpty()) {
@@ -233,7 +233,7 @@ final class ChunkApplier {
   private void checkQuotaToReopen(ChunkEntry chunk) {
     if (chunk.isShareable()
         && !chunks.isImmutable(chunk)
-        && namespace.find(chunk.spec().file()) instanceof Inode.File file
+        && namespace.lookup.find(chunk.spec().file()) instanceof Inode.File file
         && chunk.index() == file.chunks.size() - 1
         && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
       long growth = chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow();
@@ -482,7 +482,8 @@ final class ChunkApplier {
   }
 
   private boolean isPermanentlyDeleted(ChunkEntry chunk) {
-    return namespace.placeOf(namespace.requireFile(chunk.spec().file())) == Place.DELETING;
+    return namespace.lookup.placeOf(namespace.lookup.requireFile(chunk.spec().file()))
+        == Place.DELETING;
   }
 
   /** Sealing again, as a repair does, or sealing an empty chunk does not modify the file. */

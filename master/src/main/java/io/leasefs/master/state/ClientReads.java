@@ -44,10 +44,10 @@ public final class ClientReads {
 
   /** The files that stay usable for this session even if they are deleted. */
   public Collection<FileId> heldFiles(SessionId session) {
-    return Collections2.transform(view.namespace.removals().heldBy(session), FileId::new);
+    return Collections2.transform(view.namespace.holds.heldBy(session), FileId::new);
   }
 
   public Collection<SessionId> holders(FileId file) {
-    return Collections.unmodifiableCollection(view.namespace.removals().holders(file));
+    return Collections.unmodifiableCollection(view.namespace.deleted.holders(file));
   }
 }

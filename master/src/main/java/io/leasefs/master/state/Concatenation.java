@@ -54,7 +54,7 @@ public final class Concatenation {
     LongStream.Builder added = LongStream.builder();
     for (Inode.File source : sources) {
       namespace.links().evictNames(source);
-      namespace.links().collapse(source);
+      namespace.purges.collapse(source);
       for (int i = 0; i < source.chunks.size(); i++) {
         long handle = source.chunks.value(i);
         added.add(handle);
@@ -72,13 +72,13 @@ public final class Concatenation {
         chunks.put(chunk.movedTo(id, index++, lastVersion));
       }
       if (source.attributes.sparse()) {
-        namespace.markSparse(target);
+        namespace.inodes.markSparse(target);
       }
       namespace.tree.setChunks(source, ChunkList.empty());
       Inode.Directory parent = Objects.requireNonNull(source.parent);
       namespace.edit(parent).setModified(operation.wallMillis());
       // At once, so that a reader of the source gets an error instead of an empty file.
-      namespace.removals().purge(source);
+      namespace.purges.purge(source);
     }
     namespace.tree.setChunks(target, target.chunks.plus(added.build().toArray()));
     namespace.edit(target).setModified(operation.wallMillis());
@@ -96,7 +96,7 @@ public final class Concatenation {
       if (source == target || !sources.add(source)) {
         throw invalid(path + ": is named twice in one concat");
       }
-      namespace.versions().checkMove(namespace.requireEntry(path), path, operation.target());
+      namespace.versions().checkMove(namespace.lookup.requireEntry(path), path, operation.target());
       if (namespace.links().hasSeveralKeptNames(source)) {
         throw invalid(path + ": has hard links, which would lose their content");
       }
@@ -111,7 +111,7 @@ public final class Concatenation {
   }
 
   private static Inode.File requireClosed(Namespace namespace, ChunkTable chunks, FilePath path) {
-    Inode.File file = namespace.requireRegularFile(namespace.entryPath(path));
+    Inode.File file = namespace.lookup.requireRegularFile(namespace.lookup.entryPath(path));
     FileId id = new FileId(file.id);
     namespace.writers().checkNoWriter(path, id);
     if (namespace.writers().fenceFloor(id) > 0) {

@@ -67,12 +67,12 @@ final class CopyOnWriteApplier {
   }
 
   Value replace(ReplaceChunk operation, long ordinal) {
-    Inode.File file = namespace.requireFile(operation.file());
+    Inode.File file = namespace.lookup.requireFile(operation.file());
     int index = operation.index();
     if (index < 0
         || index >= file.chunks.size()
         || file.chunks.value(index) != operation.source().value()
-        || namespace.placeOf(file) == Place.DELETING
+        || namespace.lookup.placeOf(file) == Place.DELETING
         || namespace.writers().openings(operation.file()).isEmpty()) {
       throw stale(operation, "is no longer in an open file");
     }

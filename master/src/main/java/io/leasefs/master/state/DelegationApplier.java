@@ -48,10 +48,10 @@ final class DelegationApplier {
     if (step.created().isPresent()) {
       Delegating.NewInode inode = step.created().get();
       FilePath path = createdPath(step.change());
-      if (!session.hasId(inode.id()) || namespace.find(inode.id()) != null) {
+      if (!session.hasId(inode.id()) || namespace.lookup.find(inode.id()) != null) {
         throw invalid("id " + inode.id() + " is in use, or is not reserved for this session");
       }
-      new OperationPermissions(namespace, access).checkNewOwner(path, inode.owner(), inode.group());
+      new OperationPermissions(access).checkNewOwner(path, inode.owner(), inode.group());
       Stream.of(inode.owner(), inode.group())
           .filter(name -> !name.isEmpty())
           .forEach(Identity::checkName);
@@ -63,7 +63,7 @@ final class DelegationApplier {
 
   /** Gives a new inode what its creator has shown. */
   void finish(Delegating.NewInode shown, Inode inode, ChangeContext in) {
-    namespace.setOwner(inode, shown.owner(), shown.group());
+    namespace.inodes.setOwner(inode, shown.owner(), shown.group());
     inode.changedMillis = ModificationTimes.plausible(shown.changedMillis(), in.wallMillis());
   }
 

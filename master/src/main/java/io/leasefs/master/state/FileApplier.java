@@ -39,8 +39,10 @@ import io.leasefs.master.state.namespace.FileEntry.Opening;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.InodeLookup;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.Removals;
+import io.leasefs.master.state.namespace.Purges;
+import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.master.state.namespace.WriterTable;
 import java.util.List;
 import java.util.Optional;
@@ -89,7 +91,7 @@ final class FileApplier {
       chunks.effects().routine(file.chunks.getLast());
       reportIfInUse(new FileId(file.id));
     }
-    FileStatus status = reads.status(namespace.pathOf(inode), inode);
+    FileStatus status = reads.status(namespace.lookup.pathOf(inode), inode);
     return new Touched(
         new FileId(inode.named().id),
         Optional.of(status.withDetails(status.details().forReplyToChange())));
@@ -121,13 +123,13 @@ final class FileApplier {
       Create request, List<Placement> firstChunk, int maxReplication, ChangeContext in) {
     Create create = namespace.withFileDefaults(request);
     checkNewFile(create, maxReplication, in);
-    boolean replaces = create.overwrite() && namespace.findOrNull(create.path()) != null;
+    boolean replaces = create.overwrite() && namespace.lookup.findOrNull(create.path()) != null;
     if (replaces) {
       namespace
           .removals()
           .deleteForOverwrite(create.path(), in.user(), in.ordinal(), in.wallMillis());
     }
-    Namespace.Slot slot = namespace.slotFor(create.path(), create.parents());
+    InodeLookup.Slot slot = namespace.lookup.slotFor(create.path(), create.parents());
     chunkApplier.checkPlacements(firstChunk);
     if (!replaces) {
       namespace.checkQuota(slot, 0);
@@ -170,7 +172,7 @@ final class FileApplier {
   }
 
   Value open(OpenForWrite operation, SessionId session, long ordinal) {
-    Inode.File file = namespace.requireRegularFile(operation.path());
+    Inode.File file = namespace.lookup.requireRegularFile(operation.path());
     FileId id = new FileId(file.id);
     if (!operation.expected().orElse(id).equals(id)) {
       throw LeaseFsException.at(
@@ -179,21 +181,21 @@ final class FileApplier {
     if (namespace.writers().exclusiveOpening(id).isPresent()) {
       namespace.writers().checkNoWriter(operation.path(), id);
     }
-    namespace.versions().checkWritable(file, session);
+    namespace.holds.checkWritable(file, session);
     checkToken(file, operation.token());
     if (operation.token() > namespace.writers().fenceFloor(id)) {
       chunks.inUse(id).forEach(chunks.effects()::changed);
     }
     namespace.writers().open(file, new Opening(session, ordinal, operation.token(), false));
-    namespace.newContentVersion(file, ordinal);
+    namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
   }
 
   Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
-    Inode.File file = namespace.requireRegularFile(operation.path());
+    Inode.File file = namespace.lookup.requireRegularFile(operation.path());
     FileId id = new FileId(file.id);
-    namespace.versions().checkWritable(file, session);
+    namespace.holds.checkWritable(file, session);
     checkToken(file, 0);
     namespace.writers().checkNoWriter(operation.path(), id);
     // Until the seal, the previous writer can still append in the version that it knows.
@@ -201,13 +203,13 @@ final class FileApplier {
       throw LeaseFsException.at(operation.path().text(), ErrorCode.BUSY, "is still being closed");
     }
     namespace.writers().open(file, new Opening(session, ordinal, 0, true));
-    namespace.newContentVersion(file, ordinal);
+    namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
   }
 
   Value recoverLease(Operation.RecoverLease operation) {
-    Inode.File file = namespace.requireFile(operation.path());
+    Inode.File file = namespace.lookup.requireFile(operation.path());
     FileId id = new FileId(file.id);
     WriterTable writers = namespace.writers();
     writers
@@ -329,7 +331,7 @@ final class FileApplier {
 
   Value concat(Operation.Concat operation, long ordinal) {
     Inode.File target = Concatenation.apply(namespace, chunks, operation);
-    namespace.newContentVersion(target, ordinal);
+    namespace.inodes.newContentVersion(target, ordinal);
     namespace.privileged.beforeWrite(target, operation.call().caller());
     namespace.objectLocks().closed(new FileId(target.id), operation.wallMillis());
     return touched(target);
@@ -337,7 +339,7 @@ final class FileApplier {
 
   /** Ends an opening. A small file is closed {@code withContent}, which the caller then adds. */
   Value close(CloseFile operation, boolean withContent, SessionId session, long ordinal) {
-    Inode.File file = namespace.requireFile(operation.file());
+    Inode.File file = namespace.lookup.requireFile(operation.file());
     Optional<ChunkEntry> last = lastChunk(file).map(chunks::get);
     boolean open =
         namespace.writers().openings(operation.file()).stream()
@@ -397,11 +399,12 @@ final class FileApplier {
   /** Validates, then renames. No later step of the close can fail. */
   private void publish(
       Inode.File file, Publication publication, String user, long ordinal, long wallMillis) {
-    FilePath from = namespace.pathOf(file);
-    if (namespace.placeOf(file) != Place.VISIBLE || namespace.findOrNull(from) != file) {
+    FilePath from = namespace.lookup.pathOf(file);
+    if (namespace.lookup.placeOf(file) != Place.VISIBLE
+        || namespace.lookup.findOrNull(from) != file) {
       throw LeaseFsException.at(from.text(), ErrorCode.NOT_FOUND, "has been deleted");
     }
-    if (namespace.links().hasSeveralNames(file)) {
+    if (namespace.tree.links.hasSeveralNames(file)) {
       throw LeaseFsException.at(
           from.text(), ErrorCode.INVALID_ARGUMENT, "has hard links; close it, then rename it");
     }
@@ -419,15 +422,15 @@ final class FileApplier {
   }
 
   void checkNotDeleted(Inode.File file) {
-    if (namespace.placeOf(file) == Place.DELETING || namespace.isMarker(file)) {
+    if (namespace.lookup.placeOf(file) == Place.DELETING || namespace.lookup.isMarker(file)) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, "file " + new FileId(file.id) + ": has been deleted");
     }
   }
 
   Inode.File requireOpen(FileId id, SessionId session) {
-    Inode.File file = namespace.requireFile(id);
-    if (namespace.removals().isPartlyPurged(id)) {
+    Inode.File file = namespace.lookup.requireFile(id);
+    if (namespace.purges.isPartlyPurged(id)) {
       checkNotDeleted(file);
     }
     long token = -1;
@@ -448,7 +451,9 @@ final class FileApplier {
     long floor = namespace.writers().fenceFloor(new FileId(file.id));
     if (token < floor) {
       throw LeaseFsException.at(
-          namespace.pathOf(file).text(), ErrorCode.FENCED, "token " + token + " is below " + floor);
+          namespace.lookup.pathOf(file).text(),
+          ErrorCode.FENCED,
+          "token " + token + " is below " + floor);
     }
   }
 
@@ -468,22 +473,22 @@ final class FileApplier {
   }
 
   Value purge(PurgeFiles operation) {
-    long purged = chunks.releaseDetached(Removals.STEP);
-    purged += namespace.shared.sweepBeforePurge(operation.files().size());
+    long purged = chunks.releaseDetached(Trash.STEP);
+    purged += namespace.histories.sweepBeforePurge(operation.files().size());
     for (FileId id : operation.files()) {
-      Inode inode = namespace.findEntry(id);
-      if (inode == null || namespace.placeOf(inode) != Place.DELETING) {
+      Inode inode = namespace.lookup.findEntry(id);
+      if (inode == null || namespace.lookup.placeOf(inode) != Place.DELETING) {
         continue;
       }
       boolean free =
           switch (inode) {
             case Inode.File file ->
-                !namespace.links().isLinked(file) && mayPurge(namespace, chunks, file);
+                !namespace.tree.links.isLinked(file) && mayPurge(namespace, chunks, file);
             case Inode.Link _ -> true;
             case Inode.Directory directory -> directory.children.size() == 0;
           };
       if (free) {
-        namespace.removals().purgeStep(inode);
+        namespace.purges.purgeStep(inode);
         purged++;
       }
     }
@@ -492,13 +497,11 @@ final class FileApplier {
 
   /** The first step of a purge checks all chunks, and each later step only its own. */
   static boolean mayPurge(Namespace namespace, ChunkTable chunks, Inode.File file) {
-    Removals removals = namespace.removals();
+    Purges purges = namespace.purges;
     return !namespace.objectLocks().isLocked(file)
         && isFree(
             chunks,
-            removals.isPartlyPurged(new FileId(file.id))
-                ? removals.nextToPurge(file)
-                : file.chunks);
+            purges.isPartlyPurged(new FileId(file.id)) ? purges.nextToPurge(file) : file.chunks);
   }
 
   /** Whether all these chunks are sealed, with no lease and no pending reconfiguration. */

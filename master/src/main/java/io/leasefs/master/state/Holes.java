@@ -40,7 +40,7 @@ final class Holes {
           case HoleChange.Extend(long length) -> extend(length);
           case HoleChange.Punch range -> punch(range, ordinal);
         };
-    namespace.markSparse(file);
+    namespace.inodes.markSparse(file);
     if (changed) {
       new ModificationTimes(namespace, chunks).contentChanged(file, wallMillis);
     }
@@ -74,7 +74,7 @@ final class Holes {
     if (length > ChunkHandle.MAX_HOLE_BYTES
         || kept + Math.ceilDiv(trailing + missing, file.chunkBytes()) > HoleChange.MAX_CHUNKS) {
       throw LeaseFsException.at(
-          namespace.pathOf(file).text(),
+          namespace.lookup.pathOf(file).text(),
           ErrorCode.RECORD_TOO_LARGE,
           length
               + " bytes is too large: a sparse file has at most "

@@ -82,7 +82,7 @@ final class LostLockFence {
   /** Whether a new session can replace this one. That holds for every session that overwrites. */
   private boolean canResume(SessionId session, List<FileId> files) {
     WriterTable writers = state.namespace.writers();
-    return state.namespace.removals().heldBy(session).isEmpty()
+    return state.namespace.holds.heldBy(session).isEmpty()
         && !writers.hasUnfinishedPuts(session)
         && files.stream()
             .flatMap(file -> writers.exclusiveOpening(file).stream())

@@ -106,7 +106,7 @@ public final class MetadataState extends StateView {
     sessions.reservations().onCopyEnded(chunks.effects()::changed);
     sessionApplier =
         new SessionApplier(sessions, history, identities, evicted, namespace, chunks, chunkApplier);
-    namespace.versions().takeOrdinalsFrom(() -> reserveOrdinals(1));
+    namespace.takeOrdinalsFrom(() -> reserveOrdinals(1));
     namespace.writers().onClose(sessionApplier::closed);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
     lostLocks = new LostLockFence(this, sessionApplier);
@@ -495,7 +495,7 @@ public final class MetadataState extends StateView {
     }
     if (namespace.has(Feature.DELETION_IN_STEPS)) {
       chunks.captureDetached(snapshot);
-      namespace.removals().capturePartlyPurged(snapshot);
+      namespace.purges.capturePartlyPurged(snapshot);
     }
     if (namespace.has(Feature.MIRRORS)) {
       mirrors().capture(snapshot);
@@ -565,7 +565,7 @@ public final class MetadataState extends StateView {
     }
     if (source.format() >= 12) {
       chunks.readDetached(source);
-      namespace.removals().readPartlyPurged(source);
+      namespace.purges.readPartlyPurged(source);
       state.mirrors().read(source);
     }
     if (source.format() >= 13) {

@@ -49,7 +49,7 @@ final class ModificationTimes {
 
   /** Applies a time that a user has chosen. */
   void set(Inode inode, long modifiedMillis) {
-    namespace.setExactTimes(inode, inode.exactTimes().withoutModified());
+    namespace.inodes.setExactTimes(inode, inode.exactTimes().withoutModified());
     namespace.edit(inode).modifiedMillis = modifiedMillis;
     FileId id = new FileId(inode.id);
     if (inode instanceof Inode.File file && openChunks(file) > 0) {
@@ -134,14 +134,14 @@ final class ModificationTimes {
   void reopened(FileId file) {
     mayBeWritten(file);
     if (namespace.writers().openings(file).isEmpty()
-        && openChunks(namespace.requireFile(file)) == 1) {
+        && openChunks(namespace.lookup.requireFile(file)) == 1) {
       namespace.writers().setFinalTime(file, true);
     }
   }
 
   /** An open chunk of the file has been sealed. */
   void sealed(FileId id, boolean hasData, long wallMillis) {
-    Inode.File file = namespace.requireFile(id);
+    Inode.File file = namespace.lookup.requireFile(id);
     if (namespace.writers().hasFinalTime(id)) {
       namespace.writers().setFinalTime(id, openChunks(file) > 0);
     } else if (hasData) {

@@ -60,7 +60,7 @@ public final class ObjectLockApplier {
   Inode setLegalHold(FilePath path, PathChange.SetLegalHold set, ChangeContext in) {
     if (!set.on() && set.version().isEmpty() && namespace.has(Feature.HOLDS_AFTER_RESTORE)) {
       accessOf(in).check(path, 0);
-      if (namespace.findOrNull(path) instanceof Inode.Directory bucket
+      if (namespace.lookup.findOrNull(path) instanceof Inode.Directory bucket
           && namespace.buckets().of(bucket).objectLock()) {
         return releaseBucket(path, bucket, accessOf(in));
       }
@@ -90,7 +90,7 @@ public final class ObjectLockApplier {
     PublishOptions options = to.options();
     boolean retained = false;
     if (!options.lock().isNone()) {
-      Inode.File file = namespace.requireRegularFile(from);
+      Inode.File file = namespace.lookup.requireRegularFile(from);
       checkOptions(to.target(), options, in.wallMillis());
       if (!accessOf(in).owns(file)) {
         accessOf(in).require(from, file, FileMode.WRITE);
@@ -112,7 +112,7 @@ public final class ObjectLockApplier {
     checkOptions(target, options, wallMillis);
     FileId id = new FileId(file.id);
     if (!options.lock().isNone() && namespace.writers().openings(id).size() > 1) {
-      namespace.writers().checkNoWriter(namespace.pathOf(file), id);
+      namespace.writers().checkNoWriter(namespace.lookup.pathOf(file), id);
     }
   }
 
@@ -190,6 +190,6 @@ public final class ObjectLockApplier {
   }
 
   private FileAccess accessOf(ChangeContext in) {
-    return new FileAccess(namespace, in.call().caller(), _ -> Optional.empty());
+    return namespace.access(in.call().caller(), _ -> Optional.empty());
   }
 }

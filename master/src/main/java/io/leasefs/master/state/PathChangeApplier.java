@@ -23,9 +23,11 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.EntryExchange;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
+import io.leasefs.master.state.namespace.IfExists;
 import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.InodeLookup;
+import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.Namespace.IfExists;
 import io.leasefs.master.state.namespace.Recoveries;
 import java.util.Optional;
 import java.util.function.Function;
@@ -64,7 +66,7 @@ final class PathChangeApplier {
   }
 
   Inode require(FilePath path, PathChange.RequirePermissions condition) {
-    Inode inode = namespace.require(path);
+    Inode inode = namespace.lookup.require(path);
     if (inode.attributes.mode() != condition.mode()
         || !inode.attributes.acl().equals(condition.acl())) {
       throw ErrorReason.CONDITION_FAILED.at(path.text());
@@ -73,7 +75,7 @@ final class PathChangeApplier {
   }
 
   private Inode require(FilePath path, FileId file, Optional<Long> contentVersion) {
-    Inode inode = namespace.require(path);
+    Inode inode = namespace.lookup.require(path);
     long version = reads.status(path, inode).details().contentVersion();
     if (inode.id != file.value()
         || !contentVersion.map(it -> it == version && it != FileDetails.UNSETTLED).orElse(true)) {
@@ -83,21 +85,21 @@ final class PathChangeApplier {
   }
 
   Inode requireUnused(FilePath path) {
-    Inode inode = namespace.require(path);
-    if (namespace.removals().isInUse(inode)) {
+    Inode inode = namespace.lookup.require(path);
+    if (namespace.isInUse(inode)) {
       throw ErrorReason.CONDITION_FAILED.at(path.text());
     }
     return entry(path, inode);
   }
 
   Inode mkdir(FilePath path, PathChange.Mkdir mkdir, ChangeContext in) {
-    if (mkdir.parents() && namespace.findOrNull(path) instanceof Inode.Directory existing) {
+    if (mkdir.parents() && namespace.lookup.findOrNull(path) instanceof Inode.Directory existing) {
       return existing;
     }
     if (path.equals(FilePath.PUT_ASIDE) && namespace.has(Feature.MIRRORS) && in.isSuperuser()) {
       return namespace.createPutAside(mkdir.mode(), in.user(), in.ids(namespace), in.wallMillis());
     }
-    Namespace.Slot slot = namespace.slotFor(path, mkdir.parents());
+    InodeLookup.Slot slot = namespace.lookup.slotFor(path, mkdir.parents());
     return namespace.createDirectory(
         slot, mkdir.mode(), in.user(), in.ids(namespace), in.wallMillis());
   }
@@ -124,35 +126,35 @@ final class PathChangeApplier {
           case REPLACE -> IfExists.TRASH;
           case OVERWRITE -> IfExists.DELETE;
         };
-    FilePath to = namespace.renameTarget(from, rename);
+    FilePath to = namespace.lookup.renameTarget(from, rename);
     return namespace.rename(from, to, ifExists, in.user(), in.trashOrdinal(), in.wallMillis());
   }
 
   /** Returns the moved entry. Nothing may fail after the move. */
   Inode whiteout(
       FilePath path, PathChange.Whiteout whiteout, ChangeContext in, Supplier<Inode> move) {
-    FilePath from = namespace.entryPath(path);
-    FilePath to = namespace.entryPath(whiteout.target());
-    Namespace.checkNotReserved(from.name());
-    if (namespace.entryOrNull(from) != null && namespace.entryOrNull(to) == null) {
+    FilePath from = namespace.lookup.entryPath(path);
+    FilePath to = namespace.lookup.entryPath(whiteout.target());
+    Names.checkNotReserved(from.name());
+    if (namespace.lookup.entryOrNull(from) != null && namespace.lookup.entryOrNull(to) == null) {
       // The move checks the directories that only the target is in. The source's own gain nothing.
       FilePath common = from.parent();
       while (!to.isWithin(common)) {
         common = common.parent();
       }
-      namespace.quotas().checkAdd(namespace.requireDirectory(common), 0, 1, null);
+      namespace.quotas().checkAdd(namespace.lookup.requireDirectory(common), 0, 1, null);
     }
     Inode moved = move.get();
     // A move onto another name of the same file changes nothing.
-    if (namespace.entryOrNull(from) == null) {
+    if (namespace.lookup.entryOrNull(from) == null) {
       var create =
           new SmallFiles.Create(
               from, false, WHITEOUT_REPLICATION, ChunkSpec.MIN_CAPACITY, Durability.REPLICATED, 0);
-      Namespace.Slot slot = namespace.slotFor(from, false);
+      InodeLookup.Slot slot = namespace.lookup.slotFor(from, false);
       Inode left =
           namespace.createFile(
               slot, create, in.session(), in.user(), in.ids(namespace), in.wallMillis());
-      namespace.setXattrs(left, SpecialFile.WHITEOUT.toXattrs());
+      namespace.inodes.setXattrs(left, SpecialFile.WHITEOUT.toXattrs());
       whiteout.owner().ifPresent(owner -> setOwner(from, owner, in));
     }
     return moved;
@@ -188,7 +190,7 @@ final class PathChangeApplier {
 
   /** Holding a deleted file gives no right to its name, so no session counts as the caller's. */
   FileAccess accessByName(ChangeContext in) {
-    return new FileAccess(namespace, in.call().caller(), _ -> Optional.empty());
+    return namespace.access(in.call().caller(), _ -> Optional.empty());
   }
 
   Inode copy(FilePath path, PathChange.CopyVersion copy, ChangeContext in) {
@@ -200,7 +202,7 @@ final class PathChangeApplier {
   }
 
   Inode setAttributes(FilePath path, PathChange.SetAttributes set, ChangeContext in) {
-    Inode inode = namespace.require(path);
+    Inode inode = namespace.lookup.require(path);
     if (set.replication().isPresent()) {
       FileApplier.checkReplication(set.replication().get(), FileApplier.MAX_REPLICATION);
       if (!(inode instanceof Inode.File file)) {
@@ -209,23 +211,23 @@ final class PathChangeApplier {
       }
       namespace.setReplication(file, set.replication().get());
     }
-    set.mode().ifPresent(mode -> namespace.setMode(inode, mode));
+    set.mode().ifPresent(mode -> namespace.inodes.setMode(inode, mode));
     set.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
     namespace.edit(inode).changedMillis = in.wallMillis();
     return entry(path, inode);
   }
 
   Inode setTimes(FilePath path, ExactTimes set, ChangeContext in) {
-    Inode inode = namespace.require(path);
+    Inode inode = namespace.lookup.require(path);
     set.modified().ifPresent(modified -> times.set(inode, modified.toEpochMilli()));
-    namespace.setExactTimes(inode, inode.exactTimes().with(set));
+    namespace.inodes.setExactTimes(inode, inode.exactTimes().with(set));
     namespace.edit(inode).changedMillis = in.wallMillis();
     return entry(path, inode);
   }
 
   Inode setOwner(FilePath path, PathChange.SetOwner set, ChangeContext in) {
-    Inode inode = namespace.require(path);
-    namespace.setOwner(
+    Inode inode = namespace.lookup.require(path);
+    namespace.inodes.setOwner(
         inode,
         set.owner().orElse(inode.attributes.owner()),
         set.group().orElse(inode.attributes.group()));
@@ -235,7 +237,7 @@ final class PathChangeApplier {
 
   Inode setAcl(FilePath path, PathChange.SetAcl set, ChangeContext in) {
     namespace.featureLevel().require(Feature.ACLS);
-    Inode inode = namespace.require(path);
+    Inode inode = namespace.lookup.require(path);
     if (inode.linkTarget().isPresent()) {
       throw LeaseFsException.at(
           path.text(), ErrorCode.INVALID_ARGUMENT, "a symbolic link has no ACL");
@@ -246,33 +248,33 @@ final class PathChangeApplier {
       throw LeaseFsException.at(
           path.text(), ErrorCode.NOT_A_DIRECTORY, "only a directory has a default ACL");
     }
-    namespace.setPermissions(inode, set.modeAfter(inode.attributes.mode(), old), acl);
+    namespace.inodes.setPermissions(inode, set.modeAfter(inode.attributes.mode(), old), acl);
     inode.changedMillis = in.wallMillis();
     return entry(path, inode);
   }
 
   Inode setFileDefaults(FilePath path, FileDefaults defaults, ChangeContext in) {
     namespace.featureLevel().require(Feature.FILE_DEFAULTS);
-    Inode.Directory directory = namespace.requireDirectory(path);
+    Inode.Directory directory = namespace.lookup.requireDirectory(path);
     // Below that level, all files that are not synced are replicated, and a directory cannot say
     // so.
     boolean storable =
         namespace.has(Feature.SYNC_ON_CLOSE) || defaults.durability() == Durability.SYNCED;
     FileDefaults stored =
         storable ? defaults : defaults.withDurability(FileDefaults.NONE.durability());
-    namespace.setFileDefaults(directory, stored.checked());
+    namespace.inodes.setFileDefaults(directory, stored.checked());
     directory.changedMillis = in.wallMillis();
     return directory;
   }
 
   Inode setQuota(FilePath path, Quota quota) {
-    Inode.Directory directory = namespace.requireDirectory(path);
-    namespace.setQuota(directory, quota);
+    Inode.Directory directory = namespace.lookup.requireDirectory(path);
+    namespace.tree.setQuota(directory, quota);
     return directory;
   }
 
   Inode setXattr(FilePath path, PathChange.SetXattr set, ChangeContext in) {
-    Inode inode = namespace.require(path);
+    Inode inode = namespace.lookup.require(path);
     boolean exists = inode.xattrs().names().contains(set.xattr().names().first());
     if (exists && !set.mayReplace()) {
       throw LeaseFsException.at(
@@ -291,7 +293,7 @@ final class PathChangeApplier {
   }
 
   Inode removeXattr(FilePath path, String name, long now) {
-    Inode inode = namespace.require(path);
+    Inode inode = namespace.lookup.require(path);
     if (!inode.xattrs().names().contains(name)) {
       throw ErrorReason.NO_SUCH_XATTR.at(path.text());
     }
@@ -299,27 +301,29 @@ final class PathChangeApplier {
   }
 
   private Inode store(Inode entry, Xattrs xattrs, long now) {
-    namespace.setXattrs(entry.named(), xattrs);
+    namespace.inodes.setXattrs(entry.named(), xattrs);
     entry.named().changedMillis = now;
     return entry;
   }
 
   /** The reply names a file with hard links as the request did. */
   private Inode entry(FilePath path, Inode inode) {
-    return namespace.links().hasSeveralNames(inode) ? namespace.requireEntry(path) : inode;
+    return namespace.tree.links.hasSeveralNames(inode)
+        ? namespace.lookup.requireEntry(path)
+        : inode;
   }
 
   Inode holdOpen(FilePath path, ChangeContext in) {
-    namespace.versions().checkHold(path, in.session(), in.wallMillis());
-    return namespace.removals().holdOpen(path, in.session());
+    namespace.holds.checkHold(path, in.session(), in.wallMillis());
+    return namespace.holds.holdOpen(path, in.session());
   }
 
   Inode hold(FilePath path, boolean held, ChangeContext in) {
-    Inode.File file = namespace.requireFile(path);
+    Inode.File file = namespace.lookup.requireFile(path);
     if (held) {
-      namespace.versions().checkHold(path, in.session(), in.wallMillis());
-      namespace.removals().hold(file, in.session());
-    } else if (!namespace.removals().release(file.id, in.session())) {
+      namespace.holds.checkHold(path, in.session(), in.wallMillis());
+      namespace.holds.hold(file, in.session());
+    } else if (!namespace.holds.release(file.id, in.session())) {
       // Also keeps the file's status from a caller who has only guessed its id.
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "is not held by this client");
     }
@@ -328,7 +332,7 @@ final class PathChangeApplier {
 
   /** Renames a file, and applies the options in the same step. */
   Inode publish(FilePath from, PathChange.Publish to, String user, long ordinal, long now) {
-    Inode.File file = namespace.requireFile(from);
+    Inode.File file = namespace.lookup.requireFile(from);
     IfExists ifExists = check(to.target(), to.replace(), to.options());
     Xattrs xattrs = added(from, file, to.options().xattrs(), user);
     Inode moved = namespace.rename(from, to.target(), ifExists, user, ordinal, now);
@@ -339,7 +343,7 @@ final class PathChangeApplier {
   IfExists check(FilePath target, boolean replace, PublishOptions options) {
     if (options.expected().isPresent()) {
       PublishOptions.Expected expected = options.expected().get();
-      var _ = namespace.requireFile(target);
+      var _ = namespace.lookup.requireFile(target);
       var _ = require(target, expected.file(), Optional.of(expected.contentVersion()));
     }
     return replace ? IfExists.removal(options.skipTrash(), options.expendable()) : IfExists.FAIL;

@@ -58,14 +58,14 @@ final class RestoreApplier {
       case AdoptReplicas o -> adopt(o, ordinal);
       case Operation.AdoptReplacement o -> replace(o, ordinal);
       case DisownReplicas o -> disown(o, ordinal);
-      case AcceptMixedFiles o -> accept(namespace.canonical(o.path()));
+      case AcceptMixedFiles o -> accept(namespace.lookup.canonical(o.path()));
     }
     return Done.DONE;
   }
 
   private void accept(FilePath top) {
     for (FileId file : restores.mixedAfter(new FileId(0), Integer.MAX_VALUE)) {
-      if (namespace.pathOf(namespace.requireFile(file)).isWithin(top)) {
+      if (namespace.lookup.pathOf(namespace.lookup.requireFile(file)).isWithin(top)) {
         restores.unmarkMixed(file);
       }
     }
@@ -83,7 +83,7 @@ final class RestoreApplier {
    * write or truncated away after the backup.
    */
   private void noteNewerContent(ChunkEntry chunk) {
-    if (namespace.requireFile(chunk.spec().file()).chunks.size() > 1) {
+    if (namespace.lookup.requireFile(chunk.spec().file()).chunks.size() > 1) {
       restores.markMixed(chunk.spec().file());
     }
   }
@@ -97,7 +97,7 @@ final class RestoreApplier {
         operation instanceof Concat concat && concat.sources().stream().anyMatch(this::isMixed);
     Value value = change.get();
     Optional<FileId> written =
-        operation.writtenFile().map(path -> new FileId(namespace.requireFile(path).id));
+        operation.writtenFile().map(path -> new FileId(namespace.lookup.requireFile(path).id));
     written.ifPresent(file -> restores.markWritten(file.value()));
     if (addsMixed) {
       written.ifPresent(restores::markMixed);
@@ -163,10 +163,10 @@ final class RestoreApplier {
   }
 
   private void contentChanged(ChunkEntry chunk, AdoptReplicas operation, long ordinal) {
-    Inode.File file = namespace.requireFile(chunk.spec().file());
+    Inode.File file = namespace.lookup.requireFile(chunk.spec().file());
     namespace.edit(file).setModified(operation.wallMillis());
     noteNewerContent(chunk);
-    namespace.newContentVersion(file, ordinal);
+    namespace.inodes.newContentVersion(file, ordinal);
   }
 
   /**
@@ -181,7 +181,7 @@ final class RestoreApplier {
     if (length < 0 || length > chunk.spec().capacityBytes()) {
       throw stale(chunk, "cannot have " + length + " bytes");
     }
-    Inode.File file = namespace.requireFile(chunk.spec().file());
+    Inode.File file = namespace.lookup.requireFile(chunk.spec().file());
     if (namespace.shared.isStoredCopy(file)) {
       throw stale(chunk, "its file is in a snapshot, which cannot have changed");
     }

@@ -280,7 +280,7 @@ final class SessionApplier {
     if (entry.client().isPresent()) {
       evicted.sessionEnding(ClientKey.of(entry.client().get()), session, ordinal);
       List<FileId> open = List.copyOf(namespace.writers().openFiles(session));
-      namespace.removals().endSession(session);
+      namespace.holds.endSession(session);
       open.forEach(file -> namespace.objectLocks().closed(file, wallMillis));
       history.end(entry.client().get(), ordinal, wallMillis);
     }

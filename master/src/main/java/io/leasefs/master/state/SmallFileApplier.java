@@ -88,7 +88,7 @@ final class SmallFileApplier {
         new Reserved(
             session,
             ordinals.applyAsLong(count),
-            namespace.reserveIds(count, ordinal),
+            namespace.inodes.reserveIds(count, ordinal),
             count,
             operation.placements());
     sessions.reservations().add(reservation);
@@ -111,7 +111,7 @@ final class SmallFileApplier {
 
   Inode.File close(Close close, ChangeContext in) {
     SessionId session = in.session();
-    Inode.File file = namespace.requireFile(close.file());
+    Inode.File file = namespace.lookup.requireFile(close.file());
     Reserved reservation = null;
     if (close.content().isPresent()) {
       checkOnlyWriter(file, new Opening(session, close.openNumber(), 0, close.exclusive()));
@@ -148,9 +148,10 @@ final class SmallFileApplier {
   /** The content counts where the file is after the close. */
   private void checkQuota(Inode.File file, long bytes, Optional<Publication> publication) {
     if (publication.isPresent()
-        && namespace.findOrNull(namespace.canonical(publication.get().target()).parent())
+        && namespace.lookup.findOrNull(
+                namespace.lookup.canonical(publication.get().target()).parent())
             instanceof Inode.Directory target) {
-      Inode replaced = namespace.findOrNull(publication.get().target());
+      Inode replaced = namespace.lookup.findOrNull(publication.get().target());
       namespace.quotas().checkMove(file, bytes, target, replaced);
     } else {
       namespace.quotas().checkGrowth(file, bytes);
@@ -184,7 +185,7 @@ final class SmallFileApplier {
     }
     namespace.edit(file).modifiedMillis = put.modifiedMillis().orElse(in.wallMillis());
     if (!put.options().xattrs().isEmpty()) {
-      namespace.setXattrs(file, namespace.privileged.admitted(put.options().xattrs()));
+      namespace.inodes.setXattrs(file, namespace.privileged.admitted(put.options().xattrs()));
     }
     fileApplier.locks.published(file, put.options(), in.wallMillis());
     return file;
@@ -211,8 +212,8 @@ final class SmallFileApplier {
   }
 
   Inode.File rewrite(Delegating.Rewrite rewrite, ChangeContext in) {
-    Inode.File file = namespace.requireRegularFile(FilePath.ofId(rewrite.file()));
-    namespace.versions().checkWritable(file, in.session());
+    Inode.File file = namespace.lookup.requireRegularFile(FilePath.ofId(rewrite.file()));
+    namespace.holds.checkWritable(file, in.session());
     if (file.chunks.size() > 1
         || namespace.writers().fenceFloor(rewrite.file()) > 0
         || !namespace.writers().openings(rewrite.file()).isEmpty()) {
@@ -229,7 +230,7 @@ final class SmallFileApplier {
         .ifPresent(content -> checkQuota(file, content.lengthBytes(), Optional.empty()));
     namespace.references().truncate(file, 0, in.ordinal());
     reservation.ifPresent(reserved -> attach(file, rewrite.content().orElseThrow(), reserved));
-    namespace.newContentVersion(file, in.trashOrdinal());
+    namespace.inodes.newContentVersion(file, in.trashOrdinal());
     namespace.privileged.beforeWrite(file, in.call().caller());
     namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
     file.changedMillis = in.wallMillis();
@@ -284,7 +285,7 @@ final class SmallFileApplier {
             .filter(found -> found.session().equals(session))
             .orElseThrow(() -> stale(chunk, "its reservation has ended"));
     if (chunks.find(chunk) != null
-        || namespace.find(new FileId(fileId(reservation, content))) != null) {
+        || namespace.lookup.find(new FileId(fileId(reservation, content))) != null) {
       throw invalid("chunk " + chunk + ": is already committed");
     }
     if (reservation.placements().size() < Math.min(MIN_REPLICAS, replication)) {

@@ -12,8 +12,8 @@ import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.SnapshotTable;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -56,8 +56,8 @@ final class SnapshotNameGuard {
       FilePath target = rename.target();
       boolean into =
           rename.mode() == PathChange.Rename.Mode.INTO_DIRECTORY
-              && namespace.findOrNull(target) instanceof Inode.Directory;
-      checkArrival(path, into ? target.child(namespace.canonical(path).name()) : target);
+              && namespace.lookup.findOrNull(target) instanceof Inode.Directory;
+      checkArrival(path, into ? target.child(namespace.lookup.canonical(path).name()) : target);
     }
   }
 
@@ -73,13 +73,13 @@ final class SnapshotNameGuard {
 
   /** The change may also create the missing parents. */
   private void checkNew(FilePath requested) {
-    FilePath path = namespace.canonical(requested);
+    FilePath path = namespace.lookup.canonical(requested);
     if (!path.text().contains(SnapshotApi.DIRECTORY_NAME)) {
       return;
     }
     Optional<FilePath> source = sourceAbove(path);
     for (FilePath at = path; source.isPresent() && !at.equals(source.get()); at = at.parent()) {
-      if (at.name().equals(SnapshotApi.DIRECTORY_NAME) && namespace.findOrNull(at) == null) {
+      if (at.name().equals(SnapshotApi.DIRECTORY_NAME) && namespace.lookup.findOrNull(at) == null) {
         throw refusal(requested);
       }
     }
@@ -88,10 +88,10 @@ final class SnapshotNameGuard {
   /** Only a tree from outside is searched, so renames within the source stay cheap. */
   private void checkArrival(FilePath from, FilePath to) {
     checkNew(to);
-    Optional<FilePath> source = sourceAbove(namespace.canonical(to));
+    Optional<FilePath> source = sourceAbove(namespace.lookup.canonical(to));
     if (source.isPresent()
-        && !namespace.canonical(from).isWithin(source.get())
-        && namespace.findOrNull(from) instanceof Inode.Directory top
+        && !namespace.lookup.canonical(from).isWithin(source.get())
+        && namespace.lookup.findOrNull(from) instanceof Inode.Directory top
         && containsTheName(top)) {
       throw refusal(to);
     }
@@ -109,7 +109,7 @@ final class SnapshotNameGuard {
     Deque<Inode.Directory> todo = new ArrayDeque<>(List.of(top));
     while (!todo.isEmpty()) {
       Inode.Directory directory = todo.removeLast();
-      Inode named = directory.children.get(SnapshotTable.NAME);
+      Inode named = directory.children.get(Names.SNAPSHOTS);
       if (named != null && !named.holdsSnapshots()) {
         return true;
       }

@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.namespace.ChunkUses;
+import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.QuotaFill;
 import java.util.Optional;
 
@@ -25,7 +26,7 @@ public final class SpaceReads {
   public FilePath requireListable(FilePath path, Optional<Identity> caller) {
     view.access(caller).checkListByName(path);
     if (view.exists(path)
-        && view.namespace.snapshots().isReadOnly(view.namespace.requireDirectory(path))) {
+        && view.namespace.snapshots().isReadOnly(view.namespace.lookup.requireDirectory(path))) {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.INVALID_ARGUMENT,
@@ -45,6 +46,7 @@ public final class SpaceReads {
 
   /** See {@link QuotaFill#after}. */
   public QuotaFill.Page quotasAfter(long id, int count) {
-    return QuotaFill.after(view.namespace, id, count);
+    Namespace namespace = view.namespace;
+    return QuotaFill.after(namespace.inodes, namespace.lookup, namespace.snapshots(), id, count);
   }
 }

@@ -94,7 +94,7 @@ final class SpareApplier {
       return Done.DONE;
     }
     sessions.spares().remove(spare);
-    Inode.File file = namespace.requireFile(operation.file());
+    Inode.File file = namespace.lookup.requireFile(operation.file());
     return new Added(chunkApplier.append(file, spare.chunk()), spare.chunk().index(), true);
   }
 
@@ -104,7 +104,7 @@ final class SpareApplier {
    */
   static boolean isAwaited(Namespace namespace, Spare spare) {
     FileId id = spare.chunk().spec().file();
-    return namespace.find(id) instanceof Inode.File file
+    return namespace.lookup.find(id) instanceof Inode.File file
         && file.chunks.size() == spare.chunk().index()
         && FileApplier.lastChunk(file).equals(Optional.of(spare.predecessor()))
         && namespace.writers().fenceFloor(id) == spare.fenceFloor()
@@ -117,7 +117,7 @@ final class SpareApplier {
 
   /** Returns false, having changed nothing, unless AddChunk could create the same chunk now. */
   private boolean trySealPredecessor(Spare spare, AttachSpare operation) {
-    Inode.File file = namespace.requireFile(operation.file());
+    Inode.File file = namespace.lookup.requireFile(operation.file());
     Optional<ChunkSeal> seal = Optional.of(operation.predecessorSeal());
     try {
       files.checkNotDeleted(file);

@@ -323,7 +323,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The chunks that a truncation to this length could shorten or remove. */
   public List<ChunkHandle> chunksFrom(FileId id, long lengthBytes) {
-    return namespace.find(id) instanceof Inode.File file
+    return namespace.lookup.find(id) instanceof Inode.File file
         ? file.chunks.subList(
             Truncation.firstAffected(namespace.tree.index(file), lengthBytes), file.chunks.size())
         : List.of();
@@ -352,7 +352,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The chunks that must be sealed before the change can be applied. */
   public List<ChunkEntry> chunksInTheWay(FileId id, HoleChange change) {
-    return namespace.find(id) instanceof Inode.File file
+    return namespace.lookup.find(id) instanceof Inode.File file
         ? new Holes(namespace, chunks, file).inTheWay(change)
         : List.of();
   }
@@ -396,7 +396,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The id of the file or directory at this path. */
   public FileId lookUp(FilePath path) {
-    return new FileId(namespace.require(path).id);
+    return new FileId(namespace.lookup.require(path).id);
   }
 
   /** Whether a file or directory has this path. Never throws. */
@@ -440,7 +440,7 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   public FileStatus stat(FilePath path) {
-    return files.status(namespace.canonical(path), namespace.require(path));
+    return files.status(namespace.lookup.canonical(path), namespace.lookup.require(path));
   }
 
   /** The request with the settings that the file would get now. */
@@ -450,8 +450,8 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The status by id. A deleted file has the path that it had before deletion. */
   public Optional<FileStatus> stat(FileId file) {
-    return Optional.ofNullable(namespace.find(file))
-        .map(inode -> files.status(namespace.pathOf(inode), inode));
+    return Optional.ofNullable(namespace.lookup.find(file))
+        .map(inode -> files.status(namespace.lookup.pathOf(inode), inode));
   }
 
   /** A file, but not a directory, by id, even if it has been deleted. */
@@ -461,33 +461,33 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The path of a file or directory; empty unless it is visible. */
   public Optional<FilePath> path(FileId file) {
-    Inode inode = namespace.find(file);
-    return inode == null || namespace.placeOf(inode) != Place.VISIBLE
+    Inode inode = namespace.lookup.find(file);
+    return inode == null || namespace.lookup.placeOf(inode) != Place.VISIBLE
         ? Optional.empty()
-        : Optional.of(namespace.pathOf(inode));
+        : Optional.of(namespace.lookup.pathOf(inode));
   }
 
   /** All visible names of a file or directory. */
   public List<FilePath> paths(FileId file) {
-    Inode inode = namespace.find(file);
+    Inode inode = namespace.lookup.find(file);
     return inode == null
         ? List.of()
-        : namespace.links().visibleEntries(inode).stream().map(namespace::pathOf).toList();
+        : namespace.lookup.visibleEntries(inode).stream().map(namespace.lookup::pathOf).toList();
   }
 
   /** Whether a mount may have this deleted file open, and be about to hold it. */
   public boolean mayBeOpen(FileId file) {
-    return !cacheSessions.isEmpty() && namespace.recentDeletions().contains(file);
+    return !cacheSessions.isEmpty() && namespace.deleted.recent.contains(file);
   }
 
   /** The offset of a chunk in its file: the sum of the logged lengths before it. */
   public long fileOffset(FileId file, int index) {
-    return files.offset(namespace.requireFile(file), index);
+    return namespace.tree.offset(namespace.lookup.requireFile(file), index);
   }
 
   /** The index after the adjacent holes that begin here, as far as one handle can describe them. */
   public int endOfHoles(FileId file, int index) {
-    return namespace.tree.index(namespace.requireFile(file)).endOfHoles(index);
+    return namespace.tree.index(namespace.lookup.requireFile(file)).endOfHoles(index);
   }
 
   /** The children whose names sort after {@code after} as unsigned UTF-8; for a file, the file. */
@@ -496,7 +496,7 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   public Usage usage(FilePath path) {
-    return namespace.usage(namespace.requireEntry(path));
+    return namespace.usage(namespace.lookup.requireEntry(path));
   }
 
   /** Like {@link #usage}, and lists the open chunks, whose appended bytes the totals leave out. */
@@ -509,7 +509,7 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   public QuotaUsage quota(FilePath directory) {
-    return namespace.quotas().usage(namespace.requireDirectory(directory));
+    return namespace.quotas().usage(namespace.lookup.requireDirectory(directory));
   }
 
   /** Present if a quota keeps writers from reopening this chunk in order to extend it. */
@@ -519,7 +519,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The result must not be kept beyond the read. */
   public Evictions evictions() {
-    return new Evictions(namespace);
+    return namespace.evictions();
   }
 
   public FeatureLevel featureLevel() {
@@ -528,7 +528,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** What a caller may do. The result must not be kept beyond the read. */
   public FileAccess access(Optional<Identity> caller) {
-    return new FileAccess(namespace, caller, identities()::owner);
+    return namespace.access(caller, identities()::owner);
   }
 
   /** Files that this session has open for writing. */
@@ -562,12 +562,12 @@ public abstract sealed class StateView permits MetadataState {
 
   public Versions.Page versions(Versions.Query query, Optional<Identity> caller) {
     // Holding a deleted file gives no right to its names.
-    FileAccess access = new FileAccess(namespace, caller, _ -> Optional.empty());
+    FileAccess access = namespace.access(caller, _ -> Optional.empty());
     return new VersionReads(namespace, files, access).page(query);
   }
 
   public KeyVersions.Page keyVersions(KeyVersions.Query query, Optional<Identity> caller) {
-    FileAccess access = new FileAccess(namespace, caller, _ -> Optional.empty());
+    FileAccess access = namespace.access(caller, _ -> Optional.empty());
     return new KeyVersionReads(namespace, files, access).page(query);
   }
 
@@ -633,24 +633,21 @@ public abstract sealed class StateView permits MetadataState {
 
   /** As above, without the files that the leader still needs. */
   public List<FileId> purgeable(int limit, Predicate<FileId> kept) {
-    return namespace
-        .removals()
-        .purgeable(
-            limit,
-            file ->
-                !kept.test(new FileId(file.id)) && FileApplier.mayPurge(namespace, chunks, file));
+    return namespace.purges.purgeable(
+        limit,
+        file -> !kept.test(new FileId(file.id)) && FileApplier.mayPurge(namespace, chunks, file));
   }
 
   /** The chunks and holes that the next purge of an inode takes from it. */
   public List<ChunkHandle> nextToPurge(FileId id) {
-    return namespace.find(id) instanceof Inode.File file
-        ? namespace.removals().nextToPurge(file)
+    return namespace.lookup.find(id) instanceof Inode.File file
+        ? namespace.purges.nextToPurge(file)
         : List.of();
   }
 
   /** Whether a deleted file has lost some of its chunks, so that it must not be read any more. */
   public boolean isPartlyPurged(FileId file) {
-    return namespace.removals().isPartlyPurged(file);
+    return namespace.purges.isPartlyPurged(file);
   }
 
   /** Whether a large truncation or hole has left chunks for later purges to free. */
@@ -660,7 +657,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Whether a purge has work besides its files: detached chunks, or deleted snapshots. */
   public boolean hasLeftovers() {
-    return hasDetachedChunks() || namespace.shared.hasUnusedVersions();
+    return hasDetachedChunks() || namespace.histories.hasUnusedVersions();
   }
 
   /** Snapshots and copies. The result must not be kept beyond the read. */
@@ -700,7 +697,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */
   public List<ChunkHandle> deletedChunksInUse(int limit) {
-    return namespace.removals().deletedAmong(chunks.filesInUse()).stream()
+    return namespace.purges.deletedAmong(chunks.filesInUse()).stream()
         .flatMap(file -> chunks.inUse(file).stream())
         .filter(chunk -> !Truncation.isQuiescent(chunks.get(chunk)))
         .sorted()
@@ -710,6 +707,6 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Replaces the id at the start of a path by the current path of that inode, if it has one. */
   public FilePath canonical(FilePath path) {
-    return namespace.canonical(path);
+    return namespace.lookup.canonical(path);
   }
 }

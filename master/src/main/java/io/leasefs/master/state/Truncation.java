@@ -71,7 +71,7 @@ public final class Truncation {
     }
     if (length < 0 || length > end) {
       throw LeaseFsException.at(
-          namespace.pathOf(file).text(),
+          namespace.lookup.pathOf(file).text(),
           ErrorCode.INVALID_ARGUMENT,
           "cannot truncate to " + length + " bytes: the file has " + end);
     }

@@ -15,7 +15,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.leader.World.FakeServer;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.state.namespace.Removals;
+import io.leasefs.master.state.namespace.Trash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -107,7 +107,7 @@ class ManyFilesTest {
     RequestId request = world.request();
     assertThat(world.get(world.client.emptyTrash(request, 0))).isEqualTo(FILES);
     assertThat(world.state.result(request).orElseThrow().valueOrThrow())
-        .isEqualTo(new OperationResult.Counted(FILES - Removals.STEP));
+        .isEqualTo(new OperationResult.Counted(FILES - Trash.STEP));
     assertThat(world.state.trashCount()).isZero();
   }
 

@@ -29,8 +29,7 @@ import io.leasefs.common.model.Versioning.State;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.state.namespace.Evictions;
-import io.leasefs.master.state.namespace.Removals;
+import io.leasefs.master.state.namespace.Trash;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -136,7 +135,7 @@ class BucketVersionsTest {
     ok(put("/b/k", 5), admin.change("/b/k", UNLINK), put("/other", 1), admin.delete("/other"));
     assertThat(trash()).containsExactly("/other");
     assertThat(admin.state.trashCount()).isEqualTo(1);
-    assertThat(new Evictions(admin.state.namespace).count()).isZero();
+    assertThat(admin.state.namespace.evictions().count()).isZero();
     Versions.Store store = history(admin, Versions.Listing.TRASH, "/b/k").getFirst().store();
     assertThat(admin.change("/b/k", new PathChange.PurgeEntry(store.entry())))
         .isEqualTo("INVALID_ARGUMENT");
@@ -204,7 +203,7 @@ class BucketVersionsTest {
     ok(put("/s/k", 4), admin.change("/s/k", MARK), admin.change("/s/k", MARK));
     assertThat(chain("/s/k")).isEqualTo("- 2");
     assertThat(ids("/s/k").getFirst()).isEqualTo(VersionId.NULL);
-    assertThat(new Evictions(admin.state.namespace).expendableBytes()).isEqualTo(1 + 3 + 4);
+    assertThat(admin.state.namespace.evictions().expendableBytes()).isEqualTo(1 + 3 + 4);
     ok(purge("/s/k", VersionId.NULL));
     assertThat(admin.stat("/s/k").lengthBytes()).isEqualTo(2);
   }
@@ -326,10 +325,10 @@ class BucketVersionsTest {
     assertThat(List.of(chain("/b/d/e/k"), chain("/b/d/l"))).containsExactly("- 1", "- 2");
     assertThat(trash()).containsExactly("/b/d", "/b/d/e");
 
-    putMany("/b/large/", Removals.STEP);
+    putMany("/b/large/", Trash.STEP);
     assertThat(reason("/b/large", REMOVE_TREE)).isEqualTo("TREE_TOO_LARGE");
     ok(admin.delete("/b/large/0"), admin.delete("/b/large"));
-    assertThat(admin.state.oldVersionCount()).isEqualTo(4 + 2 * Removals.STEP);
+    assertThat(admin.state.oldVersionCount()).isEqualTo(4 + 2 * Trash.STEP);
   }
 
   @Test
@@ -613,7 +612,7 @@ class BucketVersionsTest {
     assertThat(pages.toString()).doesNotContain("secret").contains("/b/z");
     // A common prefix is skipped, and a listing of current files has nothing to skip.
     assertThat(pages(admin, all("", "/"), 1_000)).hasSize(1);
-    assertThat(admin.state.namespace.requireDirectory(path("/b")).children).isEmpty();
+    assertThat(admin.state.namespace.lookup.requireDirectory(path("/b")).children).isEmpty();
   }
 
   private void putMany(String prefix, int count) {

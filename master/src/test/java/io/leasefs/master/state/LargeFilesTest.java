@@ -12,7 +12,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.Removals;
+import io.leasefs.master.state.namespace.Trash;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -117,8 +117,8 @@ class LargeFilesTest {
     }
     inSteps.purgeAll();
     assertThat(inSteps.chunks()).hasSize(2).isEqualTo(atOnce.chunks());
-    assertThat(inSteps.mostFreed).isEqualTo(Removals.STEP);
-    assertThat(atOnce.mostFreed).isGreaterThan(Removals.STEP);
+    assertThat(inSteps.mostFreed).isEqualTo(Trash.STEP);
+    assertThat(atOnce.mostFreed).isGreaterThan(Trash.STEP);
   }
 
   @Test

@@ -15,7 +15,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.Evictions;
+import io.leasefs.master.state.namespace.Trash;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
@@ -109,7 +109,7 @@ public final class QuotaRules implements Checks.LogObserver {
     }
     for (Trashed entry : trash) {
       long created = view.stat(entry.id()).orElseThrow().createdMillis();
-      shortLived.put(entry, Evictions.isShortLived(created, entry.deletedMillis()));
+      shortLived.put(entry, Trash.isShortLived(created, entry.deletedMillis()));
     }
     if (!view.exists(QuotaWorkload.ROOT)) {
       return;

@@ -84,8 +84,9 @@ public final class MirrorApplier {
   }
 
   private MirrorEntry pair(Operation.ChangeMirror operation, MirrorStep.Pair pair, long ordinal) {
-    Inode.Directory directory = namespace.requireDirectory(operation.transition().directory());
-    FilePath path = namespace.pathOf(directory);
+    Inode.Directory directory =
+        namespace.lookup.requireDirectory(operation.transition().directory());
+    FilePath path = namespace.lookup.pathOf(directory);
     if (namespace.snapshots().isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
@@ -159,7 +160,7 @@ public final class MirrorApplier {
     for (FileEntry.Opening opening : namespace.writers().openings(id)) {
       namespace.writers().close(id, opening.session(), opening.openNumber());
     }
-    Inode.File file = namespace.requireFile(id);
+    Inode.File file = namespace.lookup.requireFile(id);
     ChunkEntry last =
         file.chunks.isEmpty() || file.chunks.getLast().isHole()
             ? null

@@ -126,7 +126,7 @@ public final class MirrorGuard {
   }
 
   private void checkNoOverlap(FilePath bucket) {
-    FilePath path = namespace.canonical(bucket);
+    FilePath path = namespace.lookup.canonical(bucket);
     for (MirrorEntry mirror : mirrors.all()) {
       if (mirror.directory().isWithin(path) || path.isWithin(mirror.directory())) {
         throw LeaseFsException.at(
@@ -151,7 +151,7 @@ public final class MirrorGuard {
     if (copy.kind().isSnapshot()) {
       checkNewSnapshot(copy.target(), copy.call());
     } else if (copy.kind() == Operation.CopyTree.Kind.RESTORE
-        && mirrors.find(namespace.canonical(copy.target())).isEmpty()) {
+        && mirrors.find(namespace.lookup.canonical(copy.target())).isEmpty()) {
       checkNoneWithin(copy.target());
     }
   }
@@ -177,13 +177,13 @@ public final class MirrorGuard {
   }
 
   private Optional<MirrorEntry> pinning(FilePath snapshot) {
-    FilePath path = namespace.canonical(snapshot);
+    FilePath path = namespace.lookup.canonical(snapshot);
     return mirrors.find(path.parent().parent()).filter(mirror -> mirror.pins(path.name()));
   }
 
   private void checkNoneWithin(FilePath path) {
     for (MirrorEntry mirror : mirrors.all()) {
-      if (mirror.directory().isWithin(namespace.canonical(path))) {
+      if (mirror.directory().isWithin(namespace.lookup.canonical(path))) {
         throw LeaseFsException.at(
             path.text(),
             ErrorCode.FILE_IN_USE,
@@ -232,7 +232,7 @@ public final class MirrorGuard {
     return switch (touch) {
       case Touch.OfPath named ->
           LeaseFsException.at(
-              namespace.canonical(named.path()).text(),
+              namespace.lookup.canonical(named.path()).text(),
               ErrorCode.PERMISSION,
               reason,
               "is read-only, because " + why);

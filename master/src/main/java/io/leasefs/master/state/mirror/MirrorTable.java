@@ -49,9 +49,9 @@ public final class MirrorTable {
 
   /** The mirrors whose directories the caller may list, and can find from the root. */
   public List<MirrorEntry> visibleTo(FileAccess access) {
-    Inode top = namespace.requireDirectory(FilePath.ROOT);
+    Inode top = namespace.lookup.requireDirectory(FilePath.ROOT);
     return entries.stream()
-        .filter(one -> access.mayFind(top, namespace.known(one.pairing().inode().value())))
+        .filter(one -> access.mayFind(top, namespace.lookup.known(one.pairing().inode().value())))
         .toList();
   }
 
@@ -75,11 +75,11 @@ public final class MirrorTable {
 
   /** Whether the file has a name in the mirrored directory. */
   public boolean contains(MirrorEntry mirror, FileId file) {
-    return contains(mirror, namespace.find(file));
+    return contains(mirror, namespace.lookup.find(file));
   }
 
   private boolean contains(MirrorEntry mirror, @Nullable Inode inode) {
-    Inode top = namespace.find(mirror.pairing().inode());
+    Inode top = namespace.lookup.find(mirror.pairing().inode());
     return inode != null && top != null && namespace.tree.links.isWithin(inode, top);
   }
 
@@ -104,7 +104,7 @@ public final class MirrorTable {
   }
 
   private boolean isWithin(FilePath path, MirrorEntry mirror) {
-    FilePath canonical = namespace.canonical(path);
+    FilePath canonical = namespace.lookup.canonical(path);
     return canonical.anchor().isEmpty() && canonical.isWithin(mirror.directory());
   }
 

@@ -8,6 +8,7 @@ import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.InodeTree;
+import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.function.IntPredicate;
 
@@ -46,17 +47,17 @@ final class PathHeadroom {
       FilePath target = rename.target();
       boolean into =
           rename.mode() == PathChange.Rename.Mode.INTO_DIRECTORY
-              && namespace.findOrNull(target) instanceof Inode.Directory;
-      checkMove(path, into ? target.child(namespace.canonical(path).name()) : target);
+              && namespace.lookup.findOrNull(target) instanceof Inode.Directory;
+      checkMove(path, into ? target.child(namespace.lookup.canonical(path).name()) : target);
     }
   }
 
   /** A tree takes its own schedules along. */
   private void checkMove(FilePath from, FilePath to) {
     checkArrival(from, to);
-    if (guardsSchedules() && namespace.findOrNull(from) instanceof Inode.Directory top) {
-      int toBytes = bytes(namespace.canonical(to));
-      if (toBytes > bytes(namespace.canonical(from))
+    if (guardsSchedules() && namespace.lookup.findOrNull(from) instanceof Inode.Directory top) {
+      int toBytes = bytes(namespace.lookup.canonical(to));
+      if (toBytes > bytes(namespace.lookup.canonical(from))
           && !fits(
               toBytes + SCHEDULE_BYTES, needed -> InodeTree.pathsFit(top, needed, Inode::isListed))
           && namespace.schedules().isSetWithin(top)) {
@@ -70,13 +71,13 @@ final class PathHeadroom {
     checkTree(
         to,
         bytes ->
-            !(namespace.findOrNull(from) instanceof Inode.Directory top)
+            !(namespace.lookup.findOrNull(from) instanceof Inode.Directory top)
                 || InodeTree.pathsFit(top, bytes, Inode::isListed));
   }
 
   private void checkTree(FilePath requested, IntPredicate entriesFit) {
     for (MirrorEntry mirror : mirrors.all()) {
-      FilePath path = namespace.canonical(requested);
+      FilePath path = namespace.lookup.canonical(requested);
       if (mirror.role() == Role.SOURCE && path.isWithin(mirror.directory())) {
         int longerOnStandby =
             bytes(mirror.pairing().peer().directory()) - bytes(mirror.directory());
@@ -87,7 +88,7 @@ final class PathHeadroom {
       }
     }
     if (guardsSchedules()) {
-      FilePath path = namespace.canonical(requested);
+      FilePath path = namespace.lookup.canonical(requested);
       if (!fits(bytes(path) + SCHEDULE_BYTES, entriesFit)
           && !namespace.schedules().above(path).isEmpty()) {
         throw tooLong(requested, "is below a snapshot schedule", SCHEDULE_BYTES);
@@ -111,6 +112,6 @@ final class PathHeadroom {
   }
 
   private static int bytes(FilePath path) {
-    return Namespace.bytes(path.text()).length;
+    return Names.bytes(path.text()).length;
   }
 }

@@ -26,11 +26,20 @@ public final class BucketTable {
   private static final List<String> STAGING =
       List.of(FilePath.HIDDEN_PREFIX, FilePath.S3_STAGING_PREFIX);
 
-  private final Namespace namespace;
   private final NavigableMap<Long, Versioning> rows = new TreeMap<>();
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final SharedSnapshots shared;
+  private final Trash trash;
+  private final LoggedLevel level;
 
-  BucketTable(Namespace namespace) {
-    this.namespace = namespace;
+  BucketTable(
+      InodeLookup lookup, InodeTree tree, SharedSnapshots shared, Trash trash, LoggedLevel level) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.shared = shared;
+    this.trash = trash;
+    this.level = level;
   }
 
   public boolean isEmpty() {
@@ -46,15 +55,15 @@ public final class BucketTable {
     if (isEmpty()) {
       return null;
     }
-    if (namespace.tree.links.isLinked(entry) && !namespace.shared.contains(entry)) {
-      return namespace.tree.links.entries(entry).stream()
+    if (tree.links.isLinked(entry) && !shared.contains(entry)) {
+      return tree.links.entries(entry).stream()
           .map(this::bucketOf)
           .filter(Objects::nonNull)
           .findFirst()
           .orElse(null);
     }
     if (entry.parent == null) {
-      Trash.Entry old = namespace.trash().ofInode(entry.id);
+      Trash.Entry old = trash.ofInode(entry.id);
       return old != null && old.isKept() ? bucketOf(old.path()) : null;
     }
     for (Inode at = entry; at.parent != null; at = at.parent) {
@@ -73,7 +82,7 @@ public final class BucketTable {
     if (isEmpty()) {
       return null;
     }
-    FilePath path = namespace.canonical(requested);
+    FilePath path = lookup.canonical(requested);
     List<String> names = path.names();
     return names.size() < 2 || names.stream().skip(1).anyMatch(BucketTable::isStaging)
         ? null
@@ -82,7 +91,7 @@ public final class BucketTable {
 
   /** Whether the path is a versioned bucket, or is above or below one. */
   public boolean overlaps(FilePath requested) {
-    FilePath path = namespace.canonical(requested);
+    FilePath path = lookup.canonical(requested);
     return !isEmpty() && (path.isRoot() || top(path) != null);
   }
 
@@ -100,7 +109,7 @@ public final class BucketTable {
 
   private Inode.@Nullable Directory top(FilePath path) {
     return path.anchor().isEmpty()
-            && namespace.root().children.get(Namespace.bytes(path.names().getFirst()))
+            && lookup.root().children.get(Names.bytes(path.names().getFirst()))
                 instanceof Inode.Directory top
             && isBucket(top)
         ? top
@@ -124,9 +133,9 @@ public final class BucketTable {
 
   /** Returns the bucket. A rejection has changed nothing. */
   public Inode set(FilePath path, PathChange.SetVersioning change, long wallMillis) {
-    namespace.featureLevel().require(Feature.OBJECT_VERSIONS);
-    Inode.Directory bucket = namespace.requireDirectory(path);
-    if (bucket.parent != namespace.root() || isOutside(bucket)) {
+    level.get().require(Feature.OBJECT_VERSIONS);
+    Inode.Directory bucket = lookup.requireDirectory(path);
+    if (bucket.parent != lookup.root() || isOutside(bucket)) {
       throw notABucket(path);
     }
     Versioning old = of(bucket);
@@ -146,7 +155,7 @@ public final class BucketTable {
     }
     if (!next.isOff()) {
       rows.put(bucket.id, next);
-      namespace.edit(bucket).changedMillis = wallMillis;
+      tree.inodes.edit(bucket).changedMillis = wallMillis;
     }
     return bucket;
   }
@@ -179,13 +188,13 @@ public final class BucketTable {
   void invariant() {
     int kept = 0;
     for (long id : rows.keySet()) {
-      Inode.Directory bucket = InodeCodec.directory(namespace.inodes, id);
-      if (bucket.parent != namespace.root()) {
+      Inode.Directory bucket = InodeCodec.directory(tree.inodes, id);
+      if (bucket.parent != lookup.root()) {
         throw new IllegalStateException("bucket " + id + " is not a top-level directory");
       }
-      kept += namespace.trash().kept.countIn(bucket);
+      kept += trash.kept.countIn(bucket);
     }
-    if (kept != namespace.trash().kept.size()) {
+    if (kept != trash.kept.size()) {
       throw new IllegalStateException("an old version is not in a versioned bucket");
     }
   }

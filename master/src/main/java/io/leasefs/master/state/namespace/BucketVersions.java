@@ -9,13 +9,9 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
-import io.leasefs.master.state.namespace.FileEntry.Place;
-import io.leasefs.master.state.namespace.Namespace.IfExists;
 import io.leasefs.master.state.namespace.Trash.Kept;
 import io.leasefs.master.state.namespace.VersionedKey.Version;
 import java.util.List;
@@ -39,33 +35,46 @@ public final class BucketVersions {
     MOVED
   }
 
-  /** A mount holds a file about a second after it has opened it. Logged entries depend on this. */
-  private static final long LATE_HOLD_MILLIS = 60_000;
-
   private static final InodeAttributes MARKER =
       InodeAttributes.ofFile(0444, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
-
-  private final Namespace namespace;
-  private final BucketTable buckets;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
   private final Trash trash;
-  private LongSupplier ordinals =
-      () -> {
-        throw new IllegalStateException("no source of ordinals");
-      };
+  private final DeletedInodes deleted;
+  private final ArrivalTimes arrivals;
+  private final DirectorySettings settings;
+  private final BucketTable buckets;
+  private final ObjectLocks objectLocks;
+  private final ObjectLockGuard lockGuard;
+  private final Quotas quotas;
+  private final TrashMoves moves;
+  private final LongSupplier ordinals;
 
-  BucketVersions(Namespace namespace) {
-    this.namespace = namespace;
-    this.buckets = namespace.buckets();
-    this.trash = namespace.trash();
-  }
-
-  /** One change can make many trash entries, and each needs a new ordinal. */
-  public void takeOrdinalsFrom(LongSupplier source) {
-    ordinals = source;
-  }
-
-  long newOrdinal() {
-    return ordinals.getAsLong();
+  BucketVersions(
+      InodeLookup lookup,
+      InodeTree tree,
+      Trash trash,
+      DeletedInodes deleted,
+      ArrivalTimes arrivals,
+      DirectorySettings settings,
+      BucketTable buckets,
+      ObjectLocks objectLocks,
+      ObjectLockGuard lockGuard,
+      Quotas quotas,
+      TrashMoves moves,
+      LongSupplier ordinals) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.trash = trash;
+    this.deleted = deleted;
+    this.arrivals = arrivals;
+    this.settings = settings;
+    this.buckets = buckets;
+    this.objectLocks = objectLocks;
+    this.lockGuard = lockGuard;
+    this.quotas = quotas;
+    this.moves = moves;
+    this.ordinals = ordinals;
   }
 
   // ---------------------------------------------------------------- arriving
@@ -74,12 +83,12 @@ public final class BucketVersions {
    * Must be called for each entry that has got a name, unless it is an old version that returns.
    */
   public void placed(Inode entry, Arrival arrival, long wallMillis) {
-    namespace.arrivals.record(entry, wallMillis);
+    arrivals.record(entry, wallMillis);
     Inode.Directory bucket = entry.isRegularFile() ? buckets.bucketOf(entry) : null;
     if (bucket == null) {
       return;
     }
-    VersionedKey key = new VersionedKey(namespace, namespace.pathOf(entry));
+    VersionedKey key = key(lookup.pathOf(entry));
     dropOldName(key, entry);
     if (isEnabled(bucket)) {
       name(entry.named());
@@ -87,7 +96,7 @@ public final class BucketVersions {
       displaceNullVersion(key.path, wallMillis);
     }
     if (arrival == Arrival.WHOLE) {
-      namespace.objectLocks().placed(entry, wallMillis);
+      objectLocks.placed(entry, wallMillis);
     }
   }
 
@@ -99,7 +108,7 @@ public final class BucketVersions {
 
   private void name(Inode file) {
     if (!file.attributes.named()) {
-      namespace.edit(file).attributes = namespace.inodes.share(file.attributes.withNamed(true));
+      tree.inodes.edit(file).attributes = tree.inodes.share(file.attributes.withNamed(true));
     }
   }
 
@@ -107,14 +116,14 @@ public final class BucketVersions {
   private void dropOldName(VersionedKey key, Inode entry) {
     Trash.Entry old = key.entryOf(entry.named());
     if (old != null) {
-      namespace.removals().discard(old);
+      deleted.discard(old);
     }
   }
 
   private void displaceNullVersion(FilePath key, long wallMillis) {
     Trash.Entry old = trash.kept.nullVersion(key);
     if (old != null && old.isMarker()) {
-      namespace.removals().discard(old);
+      deleted.discard(old);
     } else if (old != null) {
       replace(
           old,
@@ -127,15 +136,15 @@ public final class BucketVersions {
       trash.remove(old);
     }
     trash.add(entry);
-    namespace.removals().recharge(namespace.known(entry.inode()));
+    deleted.recharge(lookup.known(entry.inode()));
   }
 
   /** Returns an action that brings back the null version that a new file at this path displaces. */
   Runnable undoAt(FilePath path) {
-    Trash.Entry old = trash.kept.nullVersion(namespace.canonical(path));
+    Trash.Entry old = trash.kept.nullVersion(lookup.canonical(path));
     return () -> {
       if (old != null) {
-        namespace.removals().pendingDeletion.remove(namespace.known(old.inode()));
+        deleted.pendingDeletion.remove(lookup.known(old.inode()));
         replace(trash.ofInode(old.inode()), old);
       }
     };
@@ -156,7 +165,7 @@ public final class BucketVersions {
     if (source != null && source != target) {
       throw mustCopy(moved, from, "cannot be moved out of its versioned bucket");
     }
-    namespace.lockGuard.checkMove(moved, from);
+    lockGuard.checkMove(moved, from);
     if (target != null
         && buckets.of(target).objectLock()
         && moved instanceof Inode.Directory directory
@@ -188,7 +197,8 @@ public final class BucketVersions {
         Traverser.forTree(one ->
             Iterables.filter(
                 ((Inode.Directory) one).subdirectories(), below -> !below.holdsSnapshots()));
-    return Iterables.any(directories.depthFirstPreOrder(top), namespace.removals()::isInUse);
+    return Iterables.any(
+        directories.depthFirstPreOrder(top), one -> settings.isSetOn((Inode.Directory) one));
   }
 
   /** Also checks that the bucket has room for all the entries that a rename adds. */
@@ -210,7 +220,7 @@ public final class BucketVersions {
   void renamed(Inode entry, FilePath from, String user, long wallMillis) {
     Inode.Directory bucket = buckets.bucketOf(from);
     if (bucket != null && hasOldVersions(entry, from)) {
-      VersionedKey key = new VersionedKey(namespace, from);
+      VersionedKey key = key(from);
       leaving(key, entry);
       var _ = addMarker(bucket, key, user, wallMillis);
     }
@@ -219,10 +229,10 @@ public final class BucketVersions {
 
   void exchanged(Inode one, FilePath from, Inode other, FilePath to, long wallMillis) {
     if (hasOldVersions(one, from)) {
-      leaving(new VersionedKey(namespace, from), one);
+      leaving(key(from), one);
     }
     if (hasOldVersions(other, to)) {
-      leaving(new VersionedKey(namespace, to), other);
+      leaving(key(to), other);
     }
     placed(one, Arrival.MOVED, wallMillis);
     placed(other, Arrival.MOVED, wallMillis);
@@ -240,7 +250,7 @@ public final class BucketVersions {
       checkEmpty(entry, path);
     }
     Inode.Directory bucket = buckets.bucketOf(entry);
-    if (bucket == null || namespace.usage(entry).files() == 0) {
+    if (bucket == null || tree.usage(entry).files() == 0) {
       return false;
     }
     if (entry instanceof Inode.Directory) {
@@ -258,19 +268,17 @@ public final class BucketVersions {
   public void checkReplace(Inode entry, boolean byRegularFile) {
     Inode.Directory bucket = entry.isRegularFile() ? buckets.bucketOf(entry) : null;
     if (bucket != null) {
-      checkRemove(bucket, entry, namespace.pathOf(entry), byRegularFile);
+      checkRemove(bucket, entry, lookup.pathOf(entry), byRegularFile);
     }
   }
 
   private void checkRemove(Inode.Directory bucket, Inode entry, FilePath path, boolean replaced) {
     checkRoom(bucket, growth(bucket, entry, path, replaced));
-    namespace
-        .removals()
-        .checkRetention(entry, keeps(bucket, entry) ? IfExists.TRASH : IfExists.TRASH_EXPENDABLE);
+    moves.checkRetention(entry, keeps(bucket, entry) ? IfExists.TRASH : IfExists.TRASH_EXPENDABLE);
   }
 
   private void checkRoom(Inode.Directory bucket, long added) {
-    namespace.quotas().checkVersions(bucket, trash.kept.countIn(bucket), added);
+    quotas.checkVersions(bucket, trash.kept.countIn(bucket), added);
   }
 
   /** How many more old versions and markers the bucket has after a removal, at most. */
@@ -301,21 +309,19 @@ public final class BucketVersions {
       boolean replaced,
       String user,
       long wallMillis) {
-    VersionedKey key = new VersionedKey(namespace, path);
+    VersionedKey key = key(path);
     leaving(key, entry);
-    namespace.arrivals.keep(entry);
+    arrivals.keep(entry);
     Kept kept =
         keeps(bucket, entry)
             ? new Kept(false, entry.named().attributes.named(), key.directory.attributes)
             : null;
-    namespace
-        .removals()
-        .moveToTrash(
-            entry,
-            new Trash.Entry(
-                ordinals.getAsLong(), entry.id, path, wallMillis, user, kept == null, kept));
+    moves.moveToTrash(
+        entry,
+        new Trash.Entry(
+            ordinals.getAsLong(), entry.id, path, wallMillis, user, kept == null, kept));
     if (kept == null) {
-      namespace.recentDeletions().add(entry);
+      deleted.recent.add(entry);
     }
     return replaced ? entry : addMarker(bucket, key, user, wallMillis);
   }
@@ -325,7 +331,7 @@ public final class BucketVersions {
     dropOldName(key, entry);
     Trash.Entry old = trash.kept.nullVersion(key.path);
     if (old != null && !entry.named().attributes.named()) {
-      name(namespace.known(old.inode()).named());
+      name(lookup.known(old.inode()).named());
       replace(old, old.asNamed());
     }
   }
@@ -339,12 +345,12 @@ public final class BucketVersions {
     InodeAttributes directory = key.directory.attributes;
     Inode marker =
         new Inode.File(
-            namespace.reserveIds(1, ordinal),
-            Namespace.bytes(key.path.name()),
-            namespace.inodes.share(MARKER.withOwner(user, directory.group()).withNamed(named)),
+            tree.inodes.reserveIds(1, ordinal),
+            Names.bytes(key.path.name()),
+            tree.inodes.share(MARKER.withOwner(user, directory.group()).withNamed(named)),
             wallMillis);
-    namespace.inodes.add(marker);
-    namespace.formerAncestors.add(marker, key.directory);
+    tree.inodes.add(marker);
+    deleted.formerAncestors.add(marker, key.directory);
     trash.add(
         new Trash.Entry(
             ordinal,
@@ -354,7 +360,7 @@ public final class BucketVersions {
             user,
             false,
             new Kept(true, named, directory)));
-    namespace.removals().charge(marker, key.directory);
+    deleted.charge(marker, key.directory);
     return marker;
   }
 
@@ -367,25 +373,23 @@ public final class BucketVersions {
     boolean keepsAny = false;
     for (Inode entry : entries) {
       if (hasVersions(entry)) {
-        added += growth(bucket, entry, namespace.pathOf(entry), false);
+        added += growth(bucket, entry, lookup.pathOf(entry), false);
         keepsAny |= keeps(bucket, entry);
       }
     }
     checkRoom(bucket, added);
     if (keepsAny) {
-      namespace.quotas().checkRetain(top);
+      quotas.checkRetain(top);
     }
     for (Inode entry : entries.reversed()) {
-      FilePath at = namespace.pathOf(entry);
+      FilePath at = lookup.pathOf(entry);
       if (hasVersions(entry)) {
         var _ = removeFile(bucket, entry, at, false, user, wallMillis);
       } else if (entry.isListed()) {
-        namespace
-            .removals()
-            .moveToTrash(
-                entry, new Trash.Entry(ordinals.getAsLong(), entry.id, at, wallMillis, user, true));
+        moves.moveToTrash(
+            entry, new Trash.Entry(ordinals.getAsLong(), entry.id, at, wallMillis, user, true));
       } else {
-        namespace.removals().deletePermanently(entry, wallMillis);
+        moves.deletePermanently(entry, wallMillis);
       }
     }
   }
@@ -401,23 +405,23 @@ public final class BucketVersions {
             inode instanceof Inode.Directory directory && !BucketTable.isOutside(inode)
                 ? directory.children
                 : List.<Inode>of());
-    return ImmutableList.copyOf(Iterables.limit(walk.depthFirstPreOrder(top), Removals.STEP + 1));
+    return ImmutableList.copyOf(Iterables.limit(walk.depthFirstPreOrder(top), Trash.STEP + 1));
   }
 
   private static void checkOneStep(List<Inode> entries, FilePath path) {
-    if (entries.size() > Removals.STEP) {
+    if (entries.size() > Trash.STEP) {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.NOT_EMPTY,
           ErrorReason.TREE_TOO_LARGE,
           "in a versioned bucket, at most "
-              + Removals.STEP
+              + Trash.STEP
               + " entries are deleted at once; delete it in parts");
     }
   }
 
   private void checkEmpty(Inode bucket, FilePath path) {
-    List<Inode> entries = namespace.usage(bucket).files() == 0 ? List.of() : firstEntries(bucket);
+    List<Inode> entries = tree.usage(bucket).files() == 0 ? List.of() : firstEntries(bucket);
     if (trash.kept.countIn(bucket) > 0 || entries.stream().anyMatch(BucketVersions::hasVersions)) {
       throw LeaseFsException.at(
           path.text(),
@@ -431,12 +435,16 @@ public final class BucketVersions {
 
   // ---------------------------------------------------------------- old versions
 
+  VersionedKey key(FilePath path) {
+    return new VersionedKey(lookup, tree, trash, path);
+  }
+
   /**
    * The entry of a version that is not a marker, or else of the live file, if the caller sees it.
    */
   public Inode requireVersion(FilePath path, Optional<VersionId> id, FileAccess access) {
     access.check(path, 0);
-    Version version = new VersionedKey(namespace, namespace.entryPath(path)).find(id, access);
+    Version version = key(lookup.entryPath(path)).find(id, access);
     if (version == null || version.isMarker()) {
       throw id.isEmpty() ? ErrorReason.NO_SUCH_PATH.at(path.text()) : noSuchVersion(path, id.get());
     }
@@ -448,31 +456,6 @@ public final class BucketVersions {
         path.text(), ErrorCode.NOT_FOUND, ErrorReason.NO_SUCH_VERSION, "has no version " + id);
   }
 
-  /** Only a client that has had a file open since it was live may write to its old version. */
-  public void checkWritable(Inode.File file, SessionId session) {
-    FileId id = new FileId(file.id);
-    if (namespace.placeOf(file) == Place.TRASH
-        && buckets.bucketOf(file) != null
-        && !namespace.removals().holders(id).contains(session)
-        && namespace.writers().openings(id).stream()
-            .noneMatch(one -> one.session().equals(session))) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, "file " + id + ": is an old version, which cannot be written");
-    }
-  }
-
-  /** A holder may write, so an old version gets a new holder only just after its removal. */
-  public void checkHold(FilePath path, SessionId session, long wallMillis) {
-    if (!buckets.isEmpty()
-        && namespace.findOrNull(path) instanceof Inode.File file
-        && !namespace.removals().holders(file).contains(session)) {
-      Trash.Entry old = trash.ofInode(namespace.links().mainEntry(file).id);
-      if (old != null && old.isKept() && wallMillis - old.deletedMillis() > LATE_HOLD_MILLIS) {
-        throw ErrorReason.NO_SUCH_PATH.at(path.text());
-      }
-    }
-  }
-
   /** Checks the caller's permissions too. Returns the new marker, or the deleted version. */
   public Inode delete(
       FilePath requested,
@@ -481,7 +464,7 @@ public final class BucketVersions {
       String user,
       long wallMillis) {
     access.check(requested, 0);
-    FilePath path = namespace.entryPath(requested);
+    FilePath path = lookup.entryPath(requested);
     Inode.Directory bucket = buckets.bucketOf(path);
     if (bucket == null) {
       throw LeaseFsException.at(
@@ -490,10 +473,10 @@ public final class BucketVersions {
           ErrorReason.VERSIONING_STATE,
           "is not in a versioned bucket");
     }
-    VersionedKey key = new VersionedKey(namespace, path);
+    VersionedKey key = key(path);
     Version version = change.version().isEmpty() ? null : key.find(change.version(), access);
     if (!access.isUnrestricted()) {
-      new OperationPermissions(namespace, access)
+      new OperationPermissions(access)
           .checkDeleteVersion(
               path,
               key.directory,
@@ -513,9 +496,9 @@ public final class BucketVersions {
       return promote(Objects.requireNonNull(version.old()), wallMillis);
     }
     Inode.File file = (Inode.File) version.entry().named();
-    namespace.lockGuard.checkDeletable(path, file, change.bypassGovernance() ? access : null);
+    lockGuard.checkDeletable(path, file, change.bypassGovernance() ? access : null);
     deletePermanently(key, version, wallMillis);
-    namespace.objectLocks().deleted(file);
+    objectLocks.deleted(file);
     return version.entry();
   }
 
@@ -544,15 +527,15 @@ public final class BucketVersions {
   private void deletePermanently(VersionedKey key, Version version, long wallMillis) {
     Trash.Entry old = version.old();
     if (old == null) {
-      namespace.removals().checkRetention(version.entry(), IfExists.DELETE);
+      moves.checkRetention(version.entry(), IfExists.DELETE);
       leaving(key, version.entry());
-      namespace.removals().deletePermanently(version.entry(), wallMillis);
+      moves.deletePermanently(version.entry(), wallMillis);
     } else {
       Trash.Entry below = version.latest() ? key.newestBelow(old.ordinal()) : null;
       if (below != null && !below.isMarker() && lacksDirectory(key)) {
         throw ErrorReason.NO_PARENT.at(key.path.text());
       }
-      namespace.removals().discard(old);
+      deleted.discard(old);
     }
     Trash.Entry next = version.latest() ? key.newestBelow(Long.MAX_VALUE) : null;
     if (next != null && !next.isMarker()) {
@@ -567,14 +550,12 @@ public final class BucketVersions {
   /** Whether the next directory on the way to the key could be created. */
   private boolean lacksDirectory(VersionedKey key) {
     List<String> names = key.path.names();
-    int depth = namespace.pathOf(key.directory).names().size();
+    int depth = lookup.pathOf(key.directory).names().size();
     return depth < names.size() - 1
-        && key.directory.children.get(Namespace.bytes(names.get(depth))) == null;
+        && key.directory.children.get(Names.bytes(names.get(depth))) == null;
   }
 
   private Inode promote(Trash.Entry old, long wallMillis) {
-    return namespace
-        .removals()
-        .putBack(old, namespace.slotFor(old.path(), false).existing(), wallMillis);
+    return moves.takeBack(old, lookup.slotFor(old.path(), false).existing(), wallMillis);
   }
 }

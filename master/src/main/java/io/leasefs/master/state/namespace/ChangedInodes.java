@@ -38,11 +38,11 @@ final class ChangedInodes {
   /** Like {@link Inode.Directory#pathBytesBelow}, without the paths in the tree's own snapshots. */
   int pathBytesBelow;
 
-  private final Namespace namespace;
   private final SnapshotHistory history;
+  private final InodeTree tree;
 
-  ChangedInodes(Namespace namespace, SnapshotHistory history) {
-    this.namespace = namespace;
+  ChangedInodes(InodeTree tree, SnapshotHistory history) {
+    this.tree = tree;
     this.history = history;
   }
 
@@ -94,11 +94,11 @@ final class ChangedInodes {
       InodeVersion old = history.open(origin);
       List<Inode> names = namesInTree(origin);
       if (names.isEmpty()) {
-        work += old == null ? 1 : size(namespace.usage(old.copy));
+        work += old == null ? 1 : size(tree.usage(old.copy));
       } else if (old instanceof InodeVersion.OfDirectory) {
         work++;
       } else {
-        work += names.size() - 1 + size(namespace.usage(names.getFirst()));
+        work += names.size() - 1 + size(tree.usage(names.getFirst()));
         work += old == null ? 0 : old.recountWork();
       }
       if (work > limit) {
@@ -137,7 +137,7 @@ final class ChangedInodes {
   /** Brings the open versions closer to the live tree. Returns the work done, 0 if none is left. */
   long copy(long limit, long ordinal) {
     unchangedSince = Math.min(unchangedSince, ordinal);
-    UnlistedEntries.Totals unlisted = namespace.tree.unlisted.totals(namespace.tree);
+    UnlistedEntries.Totals unlisted = tree.unlisted.totals(tree);
     long work = 0;
     while (work < limit && !isEmpty()) {
       work += marked.isEmpty() ? scanOneEntry() : renew(marked.removeFirst(), unlisted, ordinal);
@@ -157,8 +157,7 @@ final class ChangedInodes {
       }
       return 0;
     }
-    Inode next =
-        InodeCodec.directory(namespace.inodes, directory).children.nextListed(scan.getValue());
+    Inode next = InodeCodec.directory(tree.inodes, directory).children.nextListed(scan.getValue());
     if (next == null) {
       return 0;
     }
@@ -216,9 +215,9 @@ final class ChangedInodes {
 
   private Inode addVersion(List<Inode> names, UnlistedEntries.Totals unlisted, long ordinal) {
     Inode live = names.getFirst().named();
-    Inode copy = live.duplicate(namespace.reserveIds(1, ordinal), live.createdMillis);
+    Inode copy = live.duplicate(tree.inodes.reserveIds(1, ordinal), live.createdMillis);
     copy.name = names.getFirst().name;
-    namespace.inodes.add(copy);
+    tree.inodes.add(copy);
     List<InodeVersion> versions = new ArrayList<>();
     if (live instanceof Inode.Directory directory && copy instanceof Inode.Directory totals) {
       var version =
@@ -229,7 +228,7 @@ final class ChangedInodes {
       totals.pathBytesBelow = directory.pathBytesBelow;
       versions.add(version);
     } else {
-      namespace.references().share((Inode.File) copy);
+      tree.shareChunks((Inode.File) copy);
       for (Inode entry : names) {
         versions.add(
             new InodeVersion(history, copy, live.id, parentOf(entry), entry.name, ordinal));
@@ -243,8 +242,8 @@ final class ChangedInodes {
   // ---------------------------------------------------------------- the live tree
 
   List<Inode> liveEntries(long origin) {
-    Inode live = namespace.inodes.get(origin);
-    return live == null ? List.of() : namespace.tree.links.entries(live);
+    Inode live = tree.inodes.get(origin);
+    return live == null ? List.of() : tree.links.entries(live);
   }
 
   List<Inode> namesInTree(long origin) {

@@ -41,7 +41,7 @@ public final class ChecksumReads {
 
   private Optional<Inode.File> find(Checksums.Seen seen) {
     if (seen.contentVersion() == FileDetails.UNSETTLED
-        || !(namespace.find(seen.file()) instanceof Inode.File file)
+        || !(namespace.lookup.find(seen.file()) instanceof Inode.File file)
         || file.chunks.size() > Checksums.MAX_CHUNKS
         || !access.mayRead(seen.file())) {
       return Optional.empty();

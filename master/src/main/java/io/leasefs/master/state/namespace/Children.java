@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * large directory costs little more than four bytes per child and an insertion moves at most one
  * block.
  */
-public sealed class Children implements Iterable<Inode> permits SnapshotView.Entries {
+public class Children implements Iterable<Inode> {
   private static final int MAX_BLOCK = 256;
 
   private static final class Block {

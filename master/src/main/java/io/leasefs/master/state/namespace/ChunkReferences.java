@@ -5,14 +5,12 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.format.StateSnapshot;
-import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.chunk.RestoreTable;
+import io.leasefs.master.state.namespace.RetainedChunks.Retained;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -26,30 +24,32 @@ import java.util.stream.Stream;
  * without a path refers to it, and the leader delays purging that file.
  */
 public final class ChunkReferences {
-  /**
-   * Where a retained chunk used to be.
-   *
-   * @param holder the deleted file that refers to it
-   * @param written whether that file wrote the chunk, so that it may hold its writers' results
-   * @param since the ordinal at which the chunk left the file
-   */
-  public record Retained(
-      FileId holder,
-      ChunkHandle chunk,
-      ChunkReference from,
-      long offset,
-      boolean written,
-      long since) {}
-
-  /** By the id of the deleted file that refers to the chunk. */
-  private final NavigableMap<Long, Retained> retained = new TreeMap<>();
-
-  private final Namespace namespace;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
   private final ChunkTable chunks;
+  private final SharedSnapshots shared;
+  private final DeletedInodes deleted;
+  private final RetainedChunks retainedChunks;
+  private final WriterTable writers;
+  private final RestoreTable restores;
 
-  ChunkReferences(Namespace namespace, ChunkTable chunks) {
-    this.namespace = namespace;
+  ChunkReferences(
+      InodeLookup lookup,
+      InodeTree tree,
+      ChunkTable chunks,
+      SharedSnapshots shared,
+      DeletedInodes deleted,
+      RetainedChunks retainedChunks,
+      WriterTable writers,
+      RestoreTable restores) {
+    this.lookup = lookup;
+    this.tree = tree;
     this.chunks = chunks;
+    this.shared = shared;
+    this.deleted = deleted;
+    this.retainedChunks = retainedChunks;
+    this.writers = writers;
+    this.restores = restores;
   }
 
   /** Every position of the chunk, its owner's first. */
@@ -62,25 +62,22 @@ public final class ChunkReferences {
 
   /** The id by which chunks refer to a file. Snapshots that share a file have one such id. */
   public FileId storedId(FileId id) {
-    return namespace.find(id) instanceof Inode.File file
-        ? new FileId(namespace.shared.stored(file).id)
-        : id;
+    return lookup.find(id) instanceof Inode.File file ? new FileId(shared.stored(file).id) : id;
   }
 
   /** Whether a file is from the backup, and neither a write nor a snapshot has taken it since. */
   public boolean isAsRestored(FileId file) {
-    Inode inode = namespace.find(file);
-    InodeVersion version = inode == null ? null : namespace.shared.ofCopy(inode);
+    Inode inode = lookup.find(file);
+    InodeVersion version = inode == null ? null : shared.ofCopy(inode);
     SnapshotView newest = version == null ? null : version.history.newestBefore(version.to);
-    return namespace.restores().isUnwritten(file)
-        && (newest == null || namespace.restores().isOld(newest.ordinal));
+    return restores.isUnwritten(file) && (newest == null || restores.isOld(newest.ordinal));
   }
 
   /** The files whose permissions give access to the chunk. */
   public Stream<FileId> files(ChunkEntry entry) {
     return of(entry).stream()
         .map(ChunkReference::file)
-        .map(file -> retention(file).map(kept -> kept.from.file()).orElse(file));
+        .map(file -> retention(file).map(kept -> kept.from().file()).orElse(file));
   }
 
   /** Where the chunk was written, if it has been retained since. */
@@ -95,14 +92,14 @@ public final class ChunkReferences {
 
   /** Present if the file exists only to retain a chunk. */
   public Optional<Retained> retention(FileId file) {
-    return Optional.ofNullable(retained.get(file.value()));
+    return retainedChunks.of(file);
   }
 
   /** Whether a writer that may have sent frames to the chunk still has its file open. */
   public boolean hasWriter(Retained kept) {
-    return kept.written
-        && namespace.writers().openings(kept.from.file()).stream()
-            .anyMatch(opening -> opening.openNumber() < kept.since);
+    return kept.written()
+        && writers.openings(kept.from().file()).stream()
+            .anyMatch(opening -> opening.openNumber() < kept.since());
   }
 
   /** Whether a file needs its own copy of the chunk in order to change it. */
@@ -130,10 +127,10 @@ public final class ChunkReferences {
   }
 
   private int rank(FileId id) {
-    if (!(namespace.find(id) instanceof Inode.File file)) {
+    if (!(lookup.find(id) instanceof Inode.File file)) {
       return 0;
     }
-    return switch (namespace.placeOf(file)) {
+    return switch (lookup.placeOf(file)) {
       case VISIBLE -> 2 * file.replication() + 1;
       case TRASH -> 2 * file.replication();
       case DELETING -> 0;
@@ -142,32 +139,24 @@ public final class ChunkReferences {
 
   // ---------------------------------------------------------------- changes
 
-  /** Adds the references of a file that has just been given the chunks of another. */
-  public void share(Inode.File file) {
-    namespace.tree.indexes.beginCounting(file);
-    for (int i = 0; i < file.chunks.size(); i++) {
-      chunks.share(file.chunks.get(i), position(file, i));
-    }
-  }
-
   /** Removes the chunks from this index on, from a file that has no writer to consider. */
   public void removeFrom(Inode.File file, int index) {
     for (int i = index; i < file.chunks.size(); i++) {
-      chunks.release(file.chunks.get(i), position(file, i));
+      chunks.release(file.chunks.get(i), file.position(i));
     }
-    namespace.tree.setChunks(file, file.chunks.first(index));
+    tree.setChunks(file, file.chunks.first(index));
   }
 
   /** Like {@link #removeFrom}, but retains the shared chunks that the file wrote. */
   public void truncate(Inode.File file, int index, long ordinal) {
     int count = file.chunks.size();
-    FileIndex offsets = namespace.tree.index(file);
+    FileIndex offsets = tree.index(file);
     for (int i = index; i < count; i++) {
       if (chunks.isShared(file.chunks.get(i)) && wrote(file, i)) {
         retain(file, i, offsets.offset(i), ordinal);
       }
     }
-    if (!namespace.removals().takesSteps(count - index)) {
+    if (!deleted.takesSteps(count - index)) {
       removeFrom(file, index);
       return;
     }
@@ -180,17 +169,17 @@ public final class ChunkReferences {
       if (chunks.canDetach(chunk)) {
         detached.add(chunk.value());
       } else {
-        chunks.release(chunk, position(file, i));
+        chunks.release(chunk, file.position(i));
       }
     }
     chunks.detach(detached.build().toArray());
-    namespace.tree.setChunksAndRecount(file, file.chunks.first(index), index, count);
+    tree.setChunksAndRecount(file, file.chunks.first(index), index, count);
   }
 
   /** Whether an index that a writer has seen may belong to another chunk by now. */
   public boolean reusesIndexes(FileId id) {
-    return namespace.writers().wasTruncated(id)
-        || (namespace.find(id) instanceof Inode.File file && file.attributes.sparse());
+    return writers.wasTruncated(id)
+        || (lookup.find(id) instanceof Inode.File file && file.attributes.sparse());
   }
 
   /** Appends holes of at most one chunk each. */
@@ -199,7 +188,7 @@ public final class ChunkReferences {
     long size = file.chunkBytes();
     long[] holes = new long[(int) Math.ceilDiv(bytes, size)];
     Arrays.setAll(holes, i -> ChunkHandle.hole(Math.min(size, bytes - i * size)).value());
-    namespace.tree.setChunksAndRecount(file, file.chunks.plus(holes), index, index + holes.length);
+    tree.setChunksAndRecount(file, file.chunks.plus(holes), index, index + holes.length);
   }
 
   /** Replaces chunks that are not empty, and retains them as {@link #truncate} does. */
@@ -210,8 +199,8 @@ public final class ChunkReferences {
     int from = ascending.getFirst();
     int to = ascending.getLast() + 1;
     long[] handles = IntStream.range(from, to).mapToLong(file.chunks::value).toArray();
-    FileIndex index = namespace.tree.index(file);
-    boolean inSteps = namespace.removals().takesSteps(ascending.size());
+    FileIndex index = tree.index(file);
+    boolean inSteps = deleted.takesSteps(ascending.size());
     LongStream.Builder detached = LongStream.builder();
     for (int i : ascending) {
       ChunkHandle chunk = file.chunks.get(i);
@@ -224,105 +213,62 @@ public final class ChunkReferences {
       if (chunks.isShared(chunk) && wrote(file, i)) {
         retain(file, i, index.offset(i), ordinal);
       }
-      chunks.release(chunk, position(file, i));
-      chunks.share(hole, position(file, i));
+      chunks.release(chunk, file.position(i));
+      chunks.share(hole, file.position(i));
     }
     if (inSteps) {
       chunks.detach(detached.build().toArray());
-      namespace.tree.setChunksAndRecount(file, file.chunks.with(from, handles), from, to);
+      tree.setChunksAndRecount(file, file.chunks.with(from, handles), from, to);
     } else {
-      namespace.tree.setChunks(file, file.chunks.with(from, handles));
+      tree.setChunks(file, file.chunks.with(from, handles));
     }
   }
 
   /** Puts a copy in the place of one chunk, which is retained. */
   public void replaceRetaining(ChunkEntry copy, long ordinal) {
-    Inode.File file = namespace.requireFile(copy.spec().file());
+    Inode.File file = lookup.requireFile(copy.spec().file());
     if (!file.chunks.get(copy.index()).isHole()) {
-      retain(
-          file, copy.index(), new FileReads(namespace, chunks).offset(file, copy.index()), ordinal);
+      retain(file, copy.index(), tree.offset(file, copy.index()), ordinal);
     }
     replace(copy.owner(), copy);
     // A writer's seal of the old chunk must not be taken for a seal of the copy.
-    namespace.writers().markTruncated(copy.spec().file());
+    writers.markTruncated(copy.spec().file());
   }
 
   /** Puts another chunk at a position. It is added to the table if that is its owner's. */
   public void replace(ChunkReference position, ChunkEntry other) {
-    Inode.File file = namespace.requireFile(position.file());
+    Inode.File file = lookup.requireFile(position.file());
     chunks.release(file.chunks.get(position.index()), position);
     if (position.equals(other.owner())) {
       chunks.put(other);
     } else {
       chunks.share(other.handle(), position);
     }
-    namespace.tree.setChunks(file, file.chunks.with(position.index(), other.handle().value()));
+    tree.setChunks(file, file.chunks.with(position.index(), other.handle().value()));
   }
 
   private boolean wrote(Inode.File file, int index) {
     ChunkEntry entry = chunks.get(file.chunks.get(index));
-    return entry.owner().equals(position(file, index)) && !entry.sealedForEver();
+    return entry.owner().equals(file.position(index)) && !entry.sealedForEver();
   }
 
   private void retain(Inode.File file, int index, long offset, long ordinal) {
     ChunkHandle chunk = file.chunks.get(index);
     Inode.File holder =
         new Inode.File(
-            namespace.reserveIds(1, ordinal), file.name, file.attributes, file.createdMillis);
+            tree.inodes.reserveIds(1, ordinal), file.name, file.attributes, file.createdMillis);
     holder.chunks = ChunkList.empty().plus(chunk.value());
-    namespace.inodes.add(holder);
-    namespace.removals().discard(holder);
-    retained.put(
-        holder.id,
+    tree.inodes.add(holder);
+    deleted.discard(holder);
+    retainedChunks.add(
         new Retained(
             new FileId(holder.id),
             chunk,
-            position(file, index),
+            file.position(index),
             offset,
             wrote(file, index),
             ordinal));
-    share(holder);
-    namespace
-        .removals()
-        .charge(holder, namespace.tree.retained.above(namespace.links().mainEntry(file)));
-  }
-
-  static ChunkReference position(Inode.File file, int index) {
-    return new ChunkReference(new FileId(file.id), index);
-  }
-
-  void forget(long file) {
-    retained.remove(file);
-  }
-
-  // ---------------------------------------------------------------- checkpoint
-
-  void capture(StateSnapshot snapshot) {
-    snapshot.addList(
-        new ArrayList<>(retained.values()),
-        (sink, kept) -> {
-          sink.number(kept.holder.value());
-          sink.number(kept.chunk.value());
-          sink.number(kept.from.file().value());
-          sink.number(kept.from.index());
-          sink.number(kept.offset);
-          sink.flag(kept.written);
-          sink.number(kept.since);
-        });
-  }
-
-  void read(StateSource source) {
-    for (long left = source.number(); left > 0; left--) {
-      long holder = source.number();
-      retained.put(
-          holder,
-          new Retained(
-              new FileId(holder),
-              new ChunkHandle(source.number()),
-              new ChunkReference(new FileId(source.number()), (int) source.number()),
-              source.number(),
-              source.flag(),
-              source.number()));
-    }
+    tree.shareChunks(holder);
+    deleted.charge(holder, tree.retained.above(lookup.mainEntry(file)));
   }
 }

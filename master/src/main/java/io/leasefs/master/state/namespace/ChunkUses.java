@@ -55,7 +55,7 @@ public final class ChunkUses {
   }
 
   private Set<Use> ofFile(FileId id) {
-    Inode file = namespace.known(id.value());
+    Inode file = namespace.lookup.known(id.value());
     List<Inode> names = namespace.tree.links.entries(file);
     InodeVersion version = namespace.shared.ofCopy(file);
     if (version != null) {
@@ -69,7 +69,7 @@ public final class ChunkUses {
         uses.add(use(kind, name));
       }
     }
-    if (!namespace.removals().holders(file).isEmpty()
+    if (!namespace.deleted.holders(file).isEmpty()
         && uses.stream().allMatch(use -> use.kind == Kind.TRASH)) {
       uses.add(use(Kind.OPEN, names.getFirst()));
     }
@@ -84,7 +84,7 @@ public final class ChunkUses {
         return Kind.SNAPSHOT;
       }
     }
-    if (top == namespace.root()) {
+    if (top == namespace.lookup.root()) {
       return Kind.FILE;
     }
     return namespace.trash().ofInode(top.id) == null ? null : Kind.TRASH;
@@ -104,7 +104,7 @@ public final class ChunkUses {
     List<String> path = new ArrayList<>();
     // The caller may list this many of the names, counted from the file upwards.
     int listable = Integer.MAX_VALUE;
-    for (Inode at = name; at != namespace.root(); ) {
+    for (Inode at = name; at != namespace.lookup.root(); ) {
       Trash.Entry deletion = at.parent == null ? namespace.trash().ofInode(at.id) : null;
       if (deletion != null) {
         if (!access.isUnrestricted() && !access.is(deletion.user())) {

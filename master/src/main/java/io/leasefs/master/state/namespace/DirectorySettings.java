@@ -1,20 +1,35 @@
 package io.leasefs.master.state.namespace;
 
+import io.leasefs.common.model.Quota;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** Keeps the quotas, erasure policies and schedules of the directories that a restore replaces. */
+/** Treats a directory's quota, erasure policy and snapshot schedule as one set of settings. */
 public final class DirectorySettings {
   private record Twins(Inode.Directory former, Inode.Directory restored) {}
 
-  private DirectorySettings() {}
+  private final InodeTree tree;
+  private final ScheduleTable schedules;
+  private final ErasurePolicies erasurePolicies;
+
+  DirectorySettings(InodeTree tree, ScheduleTable schedules, ErasurePolicies erasurePolicies) {
+    this.tree = tree;
+    this.schedules = schedules;
+    this.erasurePolicies = erasurePolicies;
+  }
+
+  public boolean isSetOn(Inode.Directory directory) {
+    return !directory.quota.equals(Quota.NONE)
+        || erasurePolicies.isSetOn(directory)
+        || schedules.isSetOn(directory);
+  }
 
   /**
    * Passes the settings of each directory below {@code former} to the one at the same place below
    * {@code restored}. None of them may have snapshots or a locked schedule. This visits no files.
    */
-  public static void passOn(Namespace namespace, Inode.Directory former, Inode.Directory restored) {
+  public void passOn(Inode.Directory former, Inode.Directory restored) {
     Deque<Twins> todo = new ArrayDeque<>(List.of(new Twins(former, restored)));
     while (!todo.isEmpty()) {
       Twins parents = todo.removeLast();
@@ -22,18 +37,18 @@ public final class DirectorySettings {
         if (parents.restored.children.get(old.name) instanceof Inode.Directory next
             && !next.holdsSnapshots()) {
           Twins twins = new Twins((Inode.Directory) old, next);
-          passOn(namespace, twins);
+          passOn(twins);
           todo.add(twins);
         }
       }
     }
   }
 
-  private static void passOn(Namespace namespace, Twins twins) {
+  private void passOn(Twins twins) {
     if (!twins.restored.quota.equals(twins.former.quota)) {
-      namespace.setQuota(twins.restored, twins.former.quota);
+      tree.setQuota(twins.restored, twins.former.quota);
     }
-    namespace.erasurePolicies().move(twins.former, twins.restored);
-    namespace.schedules().move(twins.former, twins.restored);
+    erasurePolicies.move(twins.former, twins.restored);
+    schedules.move(twins.former, twins.restored);
   }
 }

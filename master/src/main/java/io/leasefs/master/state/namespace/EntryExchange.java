@@ -12,10 +12,10 @@ public final class EntryExchange {
   /** Returns the entry that is at the first path afterwards. */
   public static Inode apply(
       Namespace namespace, FilePath path, FilePath otherPath, long wallMillis) {
-    FilePath here = namespace.entryPath(path);
-    FilePath there = namespace.entryPath(otherPath);
-    Inode one = namespace.requireEntry(here);
-    Inode other = namespace.requireEntry(there);
+    FilePath here = namespace.lookup.entryPath(path);
+    FilePath there = namespace.lookup.entryPath(otherPath);
+    Inode one = namespace.lookup.requireEntry(here);
+    Inode other = namespace.lookup.requireEntry(there);
     if (one.named() == other.named()) {
       return one;
     }
@@ -38,9 +38,9 @@ public final class EntryExchange {
   }
 
   private static void checkMove(Namespace namespace, Inode moved, Inode replaced, FilePath to) {
-    Namespace.checkNotReserved(to.name());
+    Names.checkNotReserved(to.name());
     if (moved instanceof Inode.Directory directory
-        && !InodeTree.pathsFit(directory, Namespace.bytes(to.text()).length)) {
+        && !InodeTree.pathsFit(directory, Names.bytes(to.text()).length)) {
       throw InodeTree.tooLong(to);
     }
     namespace.writers().checkReplace(to, replaced.named().id, moved.named().id);
@@ -49,8 +49,8 @@ public final class EntryExchange {
 
   private static void place(
       Namespace namespace, Inode entry, Inode.Directory parent, FilePath path, long wallMillis) {
-    namespace.edit(entry).name = Namespace.bytes(path.name());
+    namespace.edit(entry).name = Names.bytes(path.name());
     namespace.edit(entry.named()).changedMillis = wallMillis;
-    namespace.attach(parent, entry, wallMillis);
+    namespace.tree.attach(parent, entry, wallMillis);
   }
 }

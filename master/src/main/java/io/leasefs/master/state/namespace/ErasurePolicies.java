@@ -25,16 +25,32 @@ public final class ErasurePolicies {
   private static final int MAX_POLICIES = 1_024;
 
   private final SortedMap<Long, ErasurePolicy> byDirectory = new TreeMap<>();
-  private final Namespace namespace;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final SharedSnapshots shared;
+  private final WriterTable writers;
+  private final SnapshotTable snapshots;
+  private final ChunkReferences references;
 
-  ErasurePolicies(Namespace namespace) {
-    this.namespace = namespace;
+  ErasurePolicies(
+      InodeLookup lookup,
+      InodeTree tree,
+      SharedSnapshots shared,
+      WriterTable writers,
+      SnapshotTable snapshots,
+      ChunkReferences references) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.shared = shared;
+    this.writers = writers;
+    this.snapshots = snapshots;
+    this.references = references;
   }
 
   /** Sets or removes a policy. A rejection has changed nothing. */
   public void set(FilePath path, Optional<ErasurePolicy> policy) {
-    Inode.Directory directory = namespace.requireDirectory(path);
-    if (namespace.snapshots().isReadOnly(directory)) {
+    Inode.Directory directory = lookup.requireDirectory(path);
+    if (snapshots.isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
     if (policy.isEmpty()) {
@@ -72,9 +88,9 @@ public final class ErasurePolicies {
   public List<Erasure.DirectoryPolicy> list() {
     List<Erasure.DirectoryPolicy> all = new ArrayList<>();
     byDirectory.forEach((id, policy) -> {
-      Inode directory = namespace.known(id);
-      if (namespace.placeOf(directory) == Place.VISIBLE) {
-        all.add(new Erasure.DirectoryPolicy(namespace.pathOf(directory), policy));
+      Inode directory = lookup.known(id);
+      if (lookup.placeOf(directory) == Place.VISIBLE) {
+        all.add(new Erasure.DirectoryPolicy(lookup.pathOf(directory), policy));
       }
     });
     all.sort(Comparator.comparing(one -> one.directory().text()));
@@ -93,8 +109,8 @@ public final class ErasurePolicies {
   /** Whether the chunk's owner is closed, and has been unchanged for as long as the policy asks. */
   public boolean isCold(ChunkEntry chunk, ErasurePolicy policy, long wallMillis) {
     FileId owner = chunk.spec().file();
-    long age = Math.max(0, wallMillis - namespace.known(owner.value()).changedMillis);
-    return age >= policy.afterMillis() && namespace.writers().openings(owner).isEmpty();
+    long age = Math.max(0, wallMillis - lookup.known(owner.value()).changedMillis);
+    return age >= policy.afterMillis() && writers.openings(owner).isEmpty();
   }
 
   /**
@@ -103,23 +119,23 @@ public final class ErasurePolicies {
    */
   public boolean allow(ChunkEntry chunk, ErasureScheme scheme) {
     Stream<ErasurePolicy> policies =
-        names(chunk).allMatch(namespace.snapshots()::isReadOnly)
+        names(chunk).allMatch(snapshots::isReadOnly)
             ? byDirectory.values().stream()
             : names(chunk).flatMap(name -> above(name).stream());
     return policies.anyMatch(policy -> policy.scheme().equals(scheme));
   }
 
   private Stream<Inode> names(ChunkEntry chunk) {
-    return namespace.references().of(chunk).stream()
-        .map(reference -> namespace.known(reference.file().value()))
+    return references.of(chunk).stream()
+        .map(reference -> lookup.known(reference.file().value()))
         .flatMap(this::names);
   }
 
   /** The snapshots that share a copy are all below the same policies, so one name is enough. */
   private Stream<Inode> names(Inode file) {
-    return namespace.shared.isStoredCopy(file) && namespace.placeOf(file) == Place.VISIBLE
-        ? Stream.of(namespace.links().mainEntry(file))
-        : namespace.links().visibleEntries(file).stream();
+    return shared.isStoredCopy(file) && lookup.placeOf(file) == Place.VISIBLE
+        ? Stream.of(lookup.mainEntry(file))
+        : lookup.visibleEntries(file).stream();
   }
 
   private Optional<ErasurePolicy> above(Inode entry) {
@@ -146,7 +162,7 @@ public final class ErasurePolicies {
   void read(StateSource source) {
     for (long left = source.format() >= 9 ? source.number() : 0; left > 0; left--) {
       byDirectory.put(
-          InodeCodec.directory(namespace.inodes, source.number()).id,
+          InodeCodec.directory(tree.inodes, source.number()).id,
           new ErasurePolicy(ErasureScheme.parse(source.text()), source.number(), source.number()));
     }
   }

@@ -17,25 +17,29 @@ final class EvictionTable {
   private static final long HOUR_MILLIS = 3_600_000;
   private static final int MAX_HOURS = 1_000;
 
-  private final Namespace namespace;
-
   /** By the hour of the removal. */
   private final NavigableMap<Long, Evictions.Total> hours = new TreeMap<>();
 
   /** The last such removal at any depth below each directory, until the directory is purged. */
   private final NavigableMap<Long, Long> lastBelow = new TreeMap<>();
 
-  EvictionTable(Namespace namespace) {
-    this.namespace = namespace;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final LoggedLevel level;
+
+  EvictionTable(InodeLookup lookup, InodeTree tree, LoggedLevel level) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.level = level;
   }
 
   /** Call before the entry leaves the trash. */
   void add(Trash.Entry entry) {
-    if (!namespace.has(Feature.UNDOABLE_REMOVAL)) {
+    if (!level.has(Feature.UNDOABLE_REMOVAL)) {
       return;
     }
-    RetainedTable retained = namespace.tree.retained;
-    Inode inode = namespace.known(entry.inode());
+    RetainedTable retained = tree.retained;
+    Inode inode = lookup.known(entry.inode());
     Inode origin = retained.above(inode);
     // Programs such as git remove temporary names all the time. Only a removed tree misses one.
     if (!(inode instanceof Inode.Link link && isVisible(link.file))) {
@@ -49,7 +53,7 @@ final class EvictionTable {
   }
 
   private boolean isVisible(Inode inode) {
-    return namespace.placeOf(inode) == Place.VISIBLE;
+    return lookup.placeOf(inode) == Place.VISIBLE;
   }
 
   private void count(Evictions.Total more) {
@@ -76,7 +80,7 @@ final class EvictionTable {
   }
 
   void capture(StateSnapshot snapshot) {
-    if (!namespace.has(Feature.UNDOABLE_REMOVAL)) {
+    if (!level.has(Feature.UNDOABLE_REMOVAL)) {
       return;
     }
     snapshot.addList(

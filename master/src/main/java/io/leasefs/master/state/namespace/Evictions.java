@@ -31,19 +31,16 @@ public final class Evictions {
     }
   }
 
-  private static final long SHORT_LIFE_MILLIS = 10 * 60_000;
-
-  private final Namespace namespace;
   private final RetainedTable retained;
+  private final InodeLookup lookup;
+  private final Trash trash;
+  private final EvictionTable evicted;
 
-  public Evictions(Namespace namespace) {
-    this.namespace = namespace;
-    this.retained = namespace.tree.retained;
-  }
-
-  /** Whether a file was deleted so soon after its creation that it was probably temporary. */
-  public static boolean isShortLived(long createdMillis, long deletedMillis) {
-    return deletedMillis - createdMillis < SHORT_LIFE_MILLIS;
+  Evictions(InodeLookup lookup, RetainedTable retained, Trash trash, EvictionTable evicted) {
+    this.lookup = lookup;
+    this.trash = trash;
+    this.evicted = evicted;
+    this.retained = retained;
   }
 
   /** The number of expendable versions. */
@@ -53,17 +50,17 @@ public final class Evictions {
 
   /** The versions that were removed after this time, and have been evicted. */
   public Total evictedOfRemovalsAfter(long wallMillis) {
-    return namespace.evicted.removedAfter(wallMillis);
+    return evicted.removedAfter(wallMillis);
   }
 
   /** The total length of the expendable versions. */
   public long expendableBytes() {
-    return RetainedTable.bytes(namespace.root(), Kind.EXPENDABLE);
+    return RetainedTable.bytes(lookup.root(), Kind.EXPENDABLE);
   }
 
   /** Whether files that have been deleted permanently still take space. */
   public boolean isPurging() {
-    return RetainedTable.bytes(namespace.root(), Kind.PURGING) > 0;
+    return RetainedTable.bytes(lookup.root(), Kind.PURGING) > 0;
   }
 
   /** The versions by which the cluster has more than this many. */
@@ -80,16 +77,16 @@ public final class Evictions {
   public Page temporaryNames(long after, long wallMillis, int limit) {
     List<Long> chosen = new ArrayList<>();
     long last = after;
-    Inode.Directory root = namespace.root();
+    Inode.Directory root = lookup.root();
     Charge start = new Charge(root, root, Kind.EXPENDABLE, after + 1, true, 0);
     for (Charge charge : Iterables.limit(retained.evictable().tailSet(start), limit)) {
-      Trash.Entry entry = Objects.requireNonNull(namespace.trash().withOrdinal(charge.ordinal()));
-      if (!charge.shortLived() || wallMillis - entry.deletedMillis() < SHORT_LIFE_MILLIS) {
+      Trash.Entry entry = Objects.requireNonNull(trash.withOrdinal(charge.ordinal()));
+      if (!charge.shortLived() || wallMillis - entry.deletedMillis() < Trash.SHORT_LIFE_MILLIS) {
         break;
       }
       last = charge.ordinal();
       if (charge.root() instanceof Inode.Link link
-          && namespace.placeOf(link.file) == FileEntry.Place.VISIBLE) {
+          && lookup.placeOf(link.file) == FileEntry.Place.VISIBLE) {
         chosen.add(last);
       }
     }

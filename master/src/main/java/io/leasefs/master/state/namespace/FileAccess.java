@@ -33,17 +33,44 @@ import org.jspecify.annotations.Nullable;
 public final class FileAccess {
   public static final int LIST = FileMode.READ | FileMode.EXECUTE;
 
-  private final Namespace namespace;
   private final Function<SessionId, Optional<String>> sessionOwners;
   private final boolean unrestricted;
   private final String user;
   private final List<String> groups;
+  final InodeLookup lookup;
+  final InodeTree tree;
+  private final SharedSnapshots shared;
+  final Trash trash;
+  final DeletedInodes deleted;
+  private final WriterTable writers;
+  private final SnapshotTable snapshots;
+  private final SnapshotLocks snapshotLocks;
+  private final PrivilegedXattrs privileged;
+  final LoggedLevel level;
 
-  public FileAccess(
-      Namespace namespace,
+  FileAccess(
+      InodeLookup lookup,
+      InodeTree tree,
+      SharedSnapshots shared,
+      Trash trash,
+      DeletedInodes deleted,
+      WriterTable writers,
+      SnapshotTable snapshots,
+      SnapshotLocks snapshotLocks,
+      PrivilegedXattrs privileged,
+      LoggedLevel level,
       Optional<Identity> caller,
       Function<SessionId, Optional<String>> sessionOwners) {
-    this.namespace = namespace;
+    this.lookup = lookup;
+    this.tree = tree;
+    this.shared = shared;
+    this.trash = trash;
+    this.deleted = deleted;
+    this.writers = writers;
+    this.snapshots = snapshots;
+    this.snapshotLocks = snapshotLocks;
+    this.privileged = privileged;
+    this.level = level;
     this.sessionOwners = sessionOwners;
     this.unrestricted = caller.map(Identity::isSuperuser).orElse(true);
     this.user = caller.map(Identity::name).orElse("");
@@ -72,7 +99,7 @@ public final class FileAccess {
   /** Like {@link #checkList}, for a reply in which the directory has its full path. */
   public void checkListByName(FilePath path) {
     checkList(path);
-    FilePath canonical = namespace.canonical(path);
+    FilePath canonical = lookup.canonical(path);
     if (!unrestricted && !knownNames(List.of(path), false).shown(canonical).equals(canonical)) {
       throw denied(path, "must name this directory by its path");
     }
@@ -93,7 +120,7 @@ public final class FileAccess {
 
   /** See {@link KnownNames}. */
   public KnownNames knownNames(List<FilePath> requested, boolean opened) {
-    return new KnownNames(namespace, this, requested, opened);
+    return new KnownNames(this, requested, opened);
   }
 
   /** Totals are shown only to a caller who could add them up from listings. */
@@ -116,37 +143,36 @@ public final class FileAccess {
   /** Fails as a recursive delete of the path would, and changes nothing. */
   public void checkDelete(FilePath path) {
     if (!unrestricted) {
-      new OperationPermissions(namespace, this).checkDelete(path, true);
+      new OperationPermissions(this).checkDelete(path, true);
     }
-    namespace.snapshotLocks().checkNoneWithin(namespace.require(path));
-    namespace.snapshots().checkNoneWithin(namespace.require(path), path, namespace::pathOf);
+    snapshotLocks.checkNoneWithin(lookup.require(path));
+    snapshots.checkNoneWithin(lookup.require(path), path, lookup::pathOf);
   }
 
   /** Whether the caller may read the file where it is now. */
   public boolean mayRead(FileId file) {
-    return unrestricted || mayAccess(namespace.find(file), FileMode.READ);
+    return unrestricted || mayAccess(lookup.find(file), FileMode.READ);
   }
 
   /** Checksums tell much about the content. An owner could change the mode and read it. */
   public boolean maySeeChecksums(FileId file) {
-    if (unrestricted || !namespace.has(Feature.WITHHELD_CHECKSUMS)) {
+    if (unrestricted || !level.has(Feature.WITHHELD_CHECKSUMS)) {
       return true;
     }
-    Inode inode = namespace.find(file);
+    Inode inode = lookup.find(file);
     return inode != null && (owns(inode) || mayRead(file));
   }
 
   /** Whether the caller has the file open for writing. Its mode was checked when it was opened. */
   public boolean mayWrite(FileId file) {
     return unrestricted
-        || namespace.writers().openings(file).stream()
-            .anyMatch(opening -> isCallers(opening.session()));
+        || writers.openings(file).stream().anyMatch(opening -> isCallers(opening.session()));
   }
 
   public boolean maySetTimes(FilePath path) {
     try {
       if (!unrestricted) {
-        new OperationPermissions(namespace, this).checkSetTimes(path);
+        new OperationPermissions(this).checkSetTimes(path);
       }
       return true;
     } catch (LeaseFsException denied) {
@@ -163,13 +189,13 @@ public final class FileAccess {
    * The type of a special file needs no such permission.
    */
   public FileStatus withXattrs(FileStatus status) {
-    Inode inode = namespace.find(status.id());
+    Inode inode = lookup.find(status.id());
     if (inode == null || inode.xattrs().isEmpty()) {
       return status;
     }
     if (permits(inode, FileMode.READ)) {
       return status.withDetails(
-          status.details().withXattrs(namespace.privileged.visible(inode, unrestricted)));
+          status.details().withXattrs(privileged.visible(inode, unrestricted)));
     }
     if (status.isDirectory()) {
       return status.withDetails(status.details().withHiddenXattrs());
@@ -186,14 +212,14 @@ public final class FileAccess {
 
   /** Whether the caller has the file open or could open it, as the owner can after a chmod. */
   public boolean mayOpenForWrite(FileId file) {
-    Inode inode = namespace.find(file);
+    Inode inode = lookup.find(file);
     return mayWrite(file) || (inode != null && mayAccess(inode, owns(inode) ? 0 : FileMode.WRITE));
   }
 
   /** Like {@link #mayOpenForWrite}, but false for a file in a snapshot. */
   public boolean mayRewrite(FileId file) {
-    Inode inode = namespace.find(file);
-    return inode != null && !namespace.snapshots().isReadOnly(inode) && mayOpenForWrite(file);
+    Inode inode = lookup.find(file);
+    return inode != null && !snapshots.isReadOnly(inode) && mayOpenForWrite(file);
   }
 
   public void checkOpenForWrite(FileId file) {
@@ -214,8 +240,8 @@ public final class FileAccess {
    * them in, but the id leads to the newest.
    */
   private boolean isInternal(FileId id) {
-    Inode inode = unrestricted ? null : namespace.inodes.get(id.value());
-    return inode != null && namespace.shared.isStoredCopy(inode);
+    Inode inode = unrestricted ? null : tree.inodes.get(id.value());
+    return inode != null && shared.isStoredCopy(inode);
   }
 
   /**
@@ -226,18 +252,18 @@ public final class FileAccess {
 
   /** Follows a path as far as it exists, requiring search permission on the way. */
   Resolved resolve(FilePath path) {
-    Inode anchor = path.anchor().map(namespace::find).orElse(null);
+    Inode anchor = path.anchor().map(lookup::find).orElse(null);
     if (anchor != null && (isInternal(new FileId(anchor.id)) || !mayAccess(anchor, 0))) {
       throw denied(new FileId(anchor.id));
     }
-    if (anchor != null && namespace.links().hasSeveralNames(anchor)) {
+    if (anchor != null && tree.links.hasSeveralNames(anchor)) {
       // Any of its names will do, and no change of an entry accepts such a path.
-      return new Resolved(path.parent().isRoot() ? anchor : null, namespace.root());
+      return new Resolved(path.parent().isRoot() ? anchor : null, lookup.root());
     }
-    FilePath canonical = namespace.canonical(path);
-    Inode.Directory directory = namespace.root();
+    FilePath canonical = lookup.canonical(path);
+    Inode.Directory directory = lookup.root();
     if (canonical.anchor().isPresent()) {
-      return new Resolved(namespace.findOrNull(canonical), directory);
+      return new Resolved(lookup.findOrNull(canonical), directory);
     }
     Inode inode = directory;
     for (String name : canonical.names()) {
@@ -246,7 +272,7 @@ public final class FileAccess {
       }
       directory = next;
       require(path, directory, FileMode.EXECUTE);
-      inode = directory.children.get(Namespace.bytes(name));
+      inode = directory.children.get(Names.bytes(name));
     }
     return new Resolved(inode == null ? null : inode.named(), directory);
   }
@@ -259,7 +285,7 @@ public final class FileAccess {
     if (inode == null || !permits(inode, bits)) {
       return false;
     }
-    for (Inode entry : namespace.tree.links.entries(inode)) {
+    for (Inode entry : tree.links.entries(inode)) {
       if (mayReach(entry, inode)) {
         return true;
       }
@@ -270,22 +296,22 @@ public final class FileAccess {
   /** Whether the caller reaches one entry. If that is deleted, owning {@code inode} counts. */
   boolean mayReach(Inode entry, Inode inode) {
     Inode top = topIfSearchable(entry);
-    if (top == null || top == namespace.root()) {
+    if (top == null || top == lookup.root()) {
       return top != null;
     }
-    Trash.Entry deletion = namespace.trash().ofInode(top.id);
+    Trash.Entry deletion = trash.ofInode(top.id);
     if (deletion != null && deletion.isKept() && maySee(deletion)) {
       return true;
     }
-    boolean held = namespace.removals().holders(inode).stream().anyMatch(this::isCallers);
+    boolean held = deleted.holders(inode).stream().anyMatch(this::isCallers);
     if (deletion != null && deletion.isKept() && !held) {
       return false;
     }
     boolean deletedOrHeld = held || (deletion != null && deletion.user().equals(user));
-    if (!namespace.has(Feature.REVISED_RULES)) {
+    if (!level.has(Feature.REVISED_RULES)) {
       return deletedOrHeld || owns(inode);
     }
-    FormerAncestors.Entry former = namespace.formerAncestors.of(top);
+    FormerAncestors.Entry former = deleted.formerAncestors.of(top);
     return former == null ? deletedOrHeld : (deletedOrHeld || owns(inode)) && maySearch(former);
   }
 
@@ -297,8 +323,8 @@ public final class FileAccess {
     if (unrestricted) {
       return true;
     }
-    FormerAncestors.Entry former = namespace.formerAncestors.of(namespace.known(old.inode()));
-    Inode directory = former == null ? null : namespace.find(new FileId(former.parent()));
+    FormerAncestors.Entry former = deleted.formerAncestors.of(lookup.known(old.inode()));
+    Inode directory = former == null ? null : lookup.find(new FileId(former.parent()));
     int depth = old.path().names().size() - 1;
     return former != null
         && permits(old.requireKept().directory(), LIST)
@@ -315,7 +341,7 @@ public final class FileAccess {
     if (unrestricted) {
       return true;
     }
-    FormerAncestors.Entry former = namespace.formerAncestors.of(namespace.known(removed.inode()));
+    FormerAncestors.Entry former = deleted.formerAncestors.of(lookup.known(removed.inode()));
     return mayListAlong(removed.path(), fromDepth, toDepth)
         && (former == null
             || former.between(fromDepth, toDepth).stream().allMatch(then -> permits(then, LIST)));
@@ -327,12 +353,12 @@ public final class FileAccess {
    */
   private boolean mayListAlong(FilePath path, int fromDepth, int toDepth) {
     List<String> names = unrestricted ? List.of() : path.names();
-    Inode at = namespace.root();
+    Inode at = lookup.root();
     for (int depth = 0; depth < names.size() && at instanceof Inode.Directory; depth++) {
       if (!permits(at, depth >= fromDepth && depth <= toDepth ? LIST : FileMode.EXECUTE)) {
         return false;
       }
-      at = TrashAccess.child(at, names.get(depth));
+      at = Inode.listedChild(at, names.get(depth));
     }
     return true;
   }
@@ -358,7 +384,7 @@ public final class FileAccess {
       if (!former.restricted().stream().allMatch(then -> permits(then, FileMode.EXECUTE))) {
         return false;
       }
-      Inode parent = namespace.find(new FileId(former.parent()));
+      Inode parent = lookup.find(new FileId(former.parent()));
       if (parent == null) {
         return true;
       }
@@ -366,7 +392,7 @@ public final class FileAccess {
       if (top == null) {
         return false;
       }
-      former = namespace.formerAncestors.of(top);
+      former = deleted.formerAncestors.of(top);
     }
     return true;
   }
@@ -425,7 +451,7 @@ public final class FileAccess {
 
   public void require(FilePath requested, Inode inode, int bits) {
     if (!permits(inode, bits)) {
-      boolean atRoot = inode == namespace.root() && bits == FileMode.WRITE;
+      boolean atRoot = inode == lookup.root() && bits == FileMode.WRITE;
       throw denied(
           requested,
           atRoot ? ErrorReason.ROOT_NOT_WRITABLE : ErrorReason.UNSPECIFIED,
@@ -436,7 +462,7 @@ public final class FileAccess {
   public String describe(Inode inode) {
     return "%s (%s %s:%s)"
         .formatted(
-            namespace.pathOf(inode),
+            lookup.pathOf(inode),
             FileMode.format(inode.modeBits())
                 + (inode.attributes.acl().access().isEmpty() ? "" : "+"),
             FileStatus.displayName(inode.attributes.owner()),
@@ -454,8 +480,8 @@ public final class FileAccess {
 
   /** Ids can be guessed, so this error does not reveal the path. */
   LeaseFsException denied(FileId file) {
-    Inode inode = namespace.find(file);
-    return inode == null || namespace.placeOf(inode) != Place.VISIBLE
+    Inode inode = lookup.find(file);
+    return inode == null || lookup.placeOf(inode) != Place.VISIBLE
         ? new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no such file")
         : new LeaseFsException(
             ErrorCode.PERMISSION, "file " + file + ": permission denied for " + user);

@@ -86,14 +86,14 @@ final class FileIndexTable {
         0,
         file.chunks.size(),
         i ->
-            chunks.isOwner(file.chunks.get(i), ChunkReferences.position(file, i))
+            chunks.isOwner(file.chunks.get(i), file.position(i))
                 ? chunks.usage(file.chunks.get(i))
                 : ChunkTable.usage(source.length(i), 0));
     return index;
   }
 
   private Usage usageAt(Inode.File file, int index) {
-    return chunks.usage(file.chunks.get(index), ChunkReferences.position(file, index));
+    return chunks.usage(file.chunks.get(index), file.position(index));
   }
 
   private static boolean isLarge(Inode.File file) {

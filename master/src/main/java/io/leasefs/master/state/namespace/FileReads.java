@@ -25,6 +25,7 @@ import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -79,7 +80,7 @@ public final class FileReads {
               inode.modifiedMillis,
               inode.createdMillis,
               0,
-              namespace.visibleChildren(directory),
+              visibleChildren(directory),
               inode.attributes.owner(),
               inode.attributes.group(),
               false,
@@ -88,7 +89,7 @@ public final class FileReads {
                   0,
                   Optional.empty(),
                   Xattrs.NONE,
-                  2 + directory.subdirectoryCount() - (SnapshotTable.of(directory) == null ? 0 : 1),
+                  2 + directory.subdirectoryCount() - (directory.snapshotHolder() == null ? 0 : 1),
                   inode.exactTimes(),
                   OptionalLong.empty(),
                   false,
@@ -123,7 +124,7 @@ public final class FileReads {
                 contentVersion(file, length),
                 inode.linkTarget(),
                 Xattrs.NONE,
-                namespace.links().count(file),
+                namespace.lookup.linkCount(file),
                 inode.exactTimes(),
                 file.attributes.sparse()
                     ? OptionalLong.of(index.holeBytes())
@@ -170,7 +171,7 @@ public final class FileReads {
 
   public @Nullable Inode find(FilePath path) {
     try {
-      return namespace.findOrNull(path);
+      return namespace.lookup.findOrNull(path);
     } catch (LeaseFsException notADirectory) {
       return null;
     }
@@ -183,9 +184,9 @@ public final class FileReads {
           case Inode.Directory _ -> true;
           case Inode.Link _ -> false;
           // A change through one name would not revoke the leases on the others.
-          case Inode.File file when namespace.links().hasSeveralNames(file) -> false;
+          case Inode.File file when namespace.tree.links.hasSeveralNames(file) -> false;
           case Inode.File file ->
-              !Namespace.startsHidden(file.name)
+              !Names.startsHidden(file.name)
                   && namespace.writers().openings(new FileId(file.id)).isEmpty()
                   && chunks.inUse(new FileId(file.id)).stream()
                       .noneMatch(chunk ->
@@ -204,7 +205,7 @@ public final class FileReads {
     }
     Inode root = find(delegation);
     boolean belowRoot = true;
-    for (Inode at = namespace.links().mainEntry(inode); at != null; at = at.parent) {
+    for (Inode at = namespace.lookup.mainEntry(inode); at != null; at = at.parent) {
       belowRoot &= !at.equals(root);
       if (at instanceof Inode.Directory above
           && (above.holdsSnapshots || (belowRoot && !above.quota.equals(Quota.NONE)))) {
@@ -213,7 +214,7 @@ public final class FileReads {
     }
     return switch (inode) {
       case Inode.Directory directory ->
-          namespace.unreservedChildren(directory) == namespace.visibleChildren(directory);
+          namespace.lookup.unreservedChildren(directory) == visibleChildren(directory);
       case Inode.File _, Inode.Link _ -> namespace.writers().fenceFloor(new FileId(inode.id)) == 0;
     };
   }
@@ -224,7 +225,7 @@ public final class FileReads {
       if (namespace.quotas().isLimited(directory)) {
         conditions.add(Delegating.Condition.UNDER_QUOTA);
       }
-      if (SnapshotTable.of(directory) != null) {
+      if (directory.snapshotHolder() != null) {
         conditions.add(Delegating.Condition.HAS_SNAPSHOTS);
       }
     }
@@ -240,12 +241,8 @@ public final class FileReads {
         && namespace.snapshots().staged == null;
   }
 
-  public long offset(Inode.File file, int index) {
-    return index == 0 ? 0 : namespace.tree.index(file).offset(index);
-  }
-
   public Optional<ChunkEntry> chunkAt(FileId id, long offset) {
-    if (!(namespace.find(id) instanceof Inode.File file) || file.chunks.isEmpty()) {
+    if (!(namespace.lookup.find(id) instanceof Inode.File file) || file.chunks.isEmpty()) {
       return Optional.empty();
     }
     int index = file.chunks.size() == 1 ? 0 : namespace.tree.index(file).indexAt(offset);
@@ -262,13 +259,13 @@ public final class FileReads {
   }
 
   public Optional<FileEntry> file(FileId id) {
-    if (!(namespace.find(id) instanceof Inode.File file)) {
+    if (!(namespace.lookup.find(id) instanceof Inode.File file)) {
       return Optional.empty();
     }
     return Optional.of(
         new FileEntry(
             id,
-            namespace.placeOf(file),
+            namespace.lookup.placeOf(file),
             file.replication(),
             file.chunkBytes(),
             file.durability(),
@@ -278,13 +275,13 @@ public final class FileReads {
   }
 
   public List<FileStatus> list(FilePath requested, String after, int limit) {
-    FilePath path = namespace.canonical(requested);
-    Inode inode = namespace.require(path);
+    FilePath path = namespace.lookup.canonical(requested);
+    Inode inode = namespace.lookup.require(path);
     return switch (inode) {
       case Inode.File _, Inode.Link _ -> after.isEmpty() ? List.of(status(path, inode)) : List.of();
       case Inode.Directory directory -> {
         List<FileStatus> found = new ArrayList<>();
-        for (Inode child : namespace.list(directory, after, limit)) {
+        for (Inode child : namespace.lookup.list(directory, after, limit)) {
           found.add(status(path.child(child.nameText()), child));
         }
         yield found;
@@ -294,7 +291,7 @@ public final class FileReads {
 
   /** The totals of a path, with the open chunks whose replicas know the rest. */
   public Usage usageWithOpenChunks(FilePath path) {
-    Inode top = namespace.requireEntry(path);
+    Inode top = namespace.lookup.requireEntry(path);
     Usage totals = namespace.usage(top);
     List<OpenChunk> open = new ArrayList<>();
     long bytes = 0;
@@ -303,13 +300,13 @@ public final class FileReads {
         continue;
       }
       ChunkEntry chunk = chunks.get(handle);
-      Inode.File file = namespace.requireFile(chunk.spec().file());
+      Inode.File file = namespace.lookup.requireFile(chunk.spec().file());
       for (Inode entry : namespace.tree.links.entries(file)) {
-        if (!entry.isWithin(top) || Namespace.startsHidden(entry.name)) {
+        if (!entry.isWithin(top) || Names.startsHidden(entry.name)) {
           continue;
         }
-        FilePath filePath = namespace.pathOf(entry);
-        bytes += OPEN_CHUNK_BYTES + Namespace.bytes(filePath.text()).length;
+        FilePath filePath = namespace.lookup.pathOf(entry);
+        bytes += OPEN_CHUNK_BYTES + Names.bytes(filePath.text()).length;
         if (bytes > OPEN_CHUNKS_BYTES) {
           break;
         }
@@ -317,7 +314,7 @@ public final class FileReads {
             new OpenChunk(
                 filePath,
                 chunk.spec().file(),
-                offset(file, file.chunks.size()),
+                namespace.tree.offset(file, file.chunks.size()),
                 namespace.tree.links.isFirst(entry) ? chunk.active().members().size() : 0));
       }
       if (bytes > OPEN_CHUNKS_BYTES) {
@@ -367,7 +364,7 @@ public final class FileReads {
       if (bytes > maxBytes) {
         return new TrashPage(found, entry.ordinal() + 1);
       }
-      Inode inode = namespace.known(entry.inode()).named();
+      Inode inode = namespace.lookup.known(entry.inode()).named();
       boolean directory = inode instanceof Inode.Directory;
       long length = namespace.usage(inode).lengthBytes();
       found.add(
@@ -380,5 +377,21 @@ public final class FileReads {
               inode.linkTarget().isPresent()));
     }
     return new TrashPage(found, 0);
+  }
+
+  /** Children that a listing shows. */
+  private int visibleChildren(Inode.Directory directory) {
+    int count = namespace.lookup.unreservedChildren(directory);
+    if (namespace.writers().hasUnfinishedPuts()) {
+      // Their names have a common prefix, so they are adjacent.
+      for (Iterator<Inode> rest = directory.children.from(Names.HIDDEN); rest.hasNext(); ) {
+        Inode child = rest.next();
+        if (!Names.startsHidden(child.name)) {
+          break;
+        }
+        count -= namespace.writers().isUnfinishedPut(child.id) ? 1 : 0;
+      }
+    }
+    return count;
   }
 }

@@ -73,7 +73,8 @@ public final class FormerAncestors {
   /** Whether anybody may search the directory but not list it. */
   private static boolean hidesNames(InodeAttributes directory) {
     return directory.acl().accessOr(directory.mode()).stream()
-        .anyMatch(entry -> (entry.permissions() & FileAccess.LIST) == FileMode.EXECUTE);
+        .anyMatch(entry ->
+            (entry.permissions() & (FileMode.READ | FileMode.EXECUTE)) == FileMode.EXECUTE);
   }
 
   private void put(long inode, long parent, List<InodeAttributes> restricted) {

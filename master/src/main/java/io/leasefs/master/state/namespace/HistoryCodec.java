@@ -36,13 +36,14 @@ final class HistoryCodec {
     shared.histories.values().forEach(history -> new HistoryCodec(history).capture(snapshot));
   }
 
-  static void readAll(Namespace namespace, StateSource source) {
-    namespace.shared.ids.issued = source.number();
+  static void readAll(
+      SharedSnapshots shared, SnapshotHistories histories, InodeTable inodes, StateSource source) {
+    shared.ids.issued = source.number();
     SharedValues values = new SharedValues();
     for (long left = source.number(); left > 0; left--) {
-      var history = new SnapshotHistory(namespace, source.number(), source.number());
-      new HistoryCodec(history).read(source, namespace, values);
-      namespace.shared.load(history);
+      var history = histories.newHistory(source.number(), source.number());
+      new HistoryCodec(history).read(source, inodes, values);
+      histories.load(history);
     }
   }
 
@@ -57,11 +58,11 @@ final class HistoryCodec {
     snapshot.add(this::writeTables);
   }
 
-  private void read(StateSource source, Namespace namespace, SharedValues values) {
+  private void read(StateSource source, InodeTable inodes, SharedValues values) {
     long slots = source.number();
     List<List<InodeVersion>> linked = new ArrayList<>();
     for (int slot = 0; slot < slots; slot++) {
-      List<InodeVersion> names = readSlot(source, namespace, values, slot, slots);
+      List<InodeVersion> names = readSlot(source, inodes, values, slot, slots);
       if (names.size() == 1) {
         history.add(names);
       } else if (names.size() > 1) {
@@ -73,7 +74,7 @@ final class HistoryCodec {
     for (long left = source.number(); left > 0; left--) {
       history.changes.marked.add(source.number());
     }
-    readTables(source, namespace.inodes);
+    readTables(source, inodes);
   }
 
   /** All names of a file are written in the slot of its first. */
@@ -105,7 +106,7 @@ final class HistoryCodec {
   }
 
   private List<InodeVersion> readSlot(
-      StateSource source, Namespace namespace, SharedValues values, int slot, long slots) {
+      StateSource source, InodeTable inodes, SharedValues values, int slot, long slots) {
     long count = source.number();
     if (count == 0) {
       return List.of();
@@ -115,7 +116,7 @@ final class HistoryCodec {
     parent += source.number();
     from += source.number();
     long duration = source.number();
-    Inode stored = namespace.known(copy);
+    Inode stored = inodes.known(copy);
     List<InodeVersion> names = new ArrayList<>();
     if (stored instanceof Inode.Directory) {
       var version =
@@ -129,7 +130,7 @@ final class HistoryCodec {
     names.getFirst().slot = slot;
     while (names.size() < count) {
       long directory = source.number();
-      byte[] name = sharedName(namespace, values, directory, source.bytes());
+      byte[] name = sharedName(inodes, values, directory, source.bytes());
       var link = new InodeVersion(history, stored, origin, directory, name, from);
       link.slot = (int) source.number();
       if (link.slot <= slot || link.slot >= slots) {
@@ -146,11 +147,9 @@ final class HistoryCodec {
 
   /** As in a running master, versions share a name with each other and with the live link. */
   private static byte[] sharedName(
-      Namespace namespace, SharedValues values, long directory, byte[] name) {
+      InodeTable inodes, SharedValues values, long directory, byte[] name) {
     Inode entry =
-        namespace.inodes.get(directory) instanceof Inode.Directory live
-            ? live.children.get(name)
-            : null;
+        inodes.get(directory) instanceof Inode.Directory live ? live.children.get(name) : null;
     return entry != null ? entry.name : values.names.share(name);
   }
 

@@ -14,12 +14,14 @@ import java.util.function.Consumer;
  * no change is marked, and so everywhere just after a snapshot.
  */
 final class HistoryInvariants {
-  private final Namespace namespace;
   private final SnapshotHistory history;
   private final ChangedInodes changes;
+  private final InodeTree tree;
+  private final SharedSnapshots shared;
 
-  HistoryInvariants(Namespace namespace, SnapshotHistory history) {
-    this.namespace = namespace;
+  HistoryInvariants(InodeTree tree, SharedSnapshots shared, SnapshotHistory history) {
+    this.tree = tree;
+    this.shared = shared;
     this.history = history;
     this.changes = history.changes;
   }
@@ -50,20 +52,20 @@ final class HistoryInvariants {
   private void checkVersion(InodeVersion version, Consumer<Inode.File> visitor) {
     long id = version.origin;
     require(
-        namespace.shared.ofCopy(namespace.known(version.copy.id)) == version
+        shared.ofCopy(tree.inodes.known(version.copy.id)) == version
             && history.version(id, version.from) == version,
         "is not indexed",
         id);
     require(!history.isUnused(version) || !history.unswept.isEmpty(), "is never removed", id);
     if (version.copy instanceof Inode.File file) {
       visitor.accept(file);
-      require(namespace.tree.indexes.isCorrect(file), "has a wrong index of chunks", id);
+      require(tree.indexes.isCorrect(file), "has a wrong index of chunks", id);
     } else if (history.isInSnapshot(version)) {
       SnapshotView newest = Objects.requireNonNull(history.newestBefore(version.to));
       checkTotals((Inode.Directory) newest.entry(version), id);
     }
     if (version.isOpen() && !history.isRetired() && !changes.marked.contains(id)) {
-      checkUnchanged(version, namespace.known(id));
+      checkUnchanged(version, tree.inodes.known(id));
     }
   }
 
@@ -72,7 +74,7 @@ final class HistoryInvariants {
     int entries = 0;
     int subdirectories = 0;
     for (Inode child : directory.children) {
-      total = ChunkTable.sum(total, namespace.usage(child), 1);
+      total = ChunkTable.sum(total, tree.usage(child), 1);
       entries++;
       subdirectories += child instanceof Inode.Directory ? 1 : 0;
     }
@@ -100,7 +102,7 @@ final class HistoryInvariants {
       Inode entry =
           name.parent == InodeVersion.NO_PARENT
               ? live
-              : InodeCodec.directory(namespace.inodes, name.parent).children.get(name.name);
+              : InodeCodec.directory(tree.inodes, name.parent).children.get(name.name);
       require(entry != null && entry.named() == live, "has moved without a mark", live.id);
     }
     require(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
 
 /**
  * The files that client sessions keep usable after their deletion, as POSIX does for open files.
@@ -101,9 +102,9 @@ final class HoldTable {
     }
   }
 
-  void invariant(Namespace namespace) {
+  void invariant(LongFunction<Inode> inodes) {
     if (!holders.keySet().containsAll(unlinked)
-        || !holders.keySet().stream().allMatch(id -> namespace.known(id) instanceof Inode.File)) {
+        || !holders.keySet().stream().allMatch(id -> inodes.apply(id) instanceof Inode.File)) {
       throw new IllegalStateException(
           "holds " + holders + " do not match the files; unlinked: " + unlinked);
     }

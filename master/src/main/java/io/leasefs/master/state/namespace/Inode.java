@@ -7,6 +7,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.master.state.chunk.ChunkReference;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file, directory or hard link in memory. There are millions, so an inode holds no path and no
- * map; what few files have is in {@link WriterTable}. Call {@link Namespace#edit} before changing
+ * map; what few files have is in {@link WriterTable}. Call {@link InodeTable#edit} before changing
  * any field, and replace arrays instead of writing into them: a checkpoint may be in progress, and
  * the next snapshot copies only what was edited.
  */
@@ -135,7 +136,14 @@ public abstract sealed class Inode {
 
   /** Whether listings and copies include this entry. */
   public boolean isListed() {
-    return !holdsSnapshots() && !Namespace.startsHidden(name);
+    return !holdsSnapshots() && !Names.startsHidden(name);
+  }
+
+  /** Null unless the parent is a directory that lists an entry with this name. */
+  static @Nullable Inode listedChild(@Nullable Inode parent, String name) {
+    Inode child =
+        parent instanceof Directory directory ? directory.children.get(Names.bytes(name)) : null;
+    return child != null && child.isListed() ? child : null;
   }
 
   /** Holds children, ordered by name as unsigned bytes. */
@@ -206,6 +214,13 @@ public abstract sealed class Inode {
       subdirectories = directories;
     }
 
+    /** The directory that holds the snapshots of this one, if it has any. */
+    public @Nullable Directory snapshotHolder() {
+      return children.get(Names.SNAPSHOTS) instanceof Directory holder && holder.holdsSnapshots
+          ? holder
+          : null;
+    }
+
     int subdirectoryCount() {
       return subdirectories == null ? 0 : subdirectories.size();
     }
@@ -222,6 +237,10 @@ public abstract sealed class Inode {
 
     File(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
       super(id, name, attributes, wallMillis);
+    }
+
+    ChunkReference position(int index) {
+      return new ChunkReference(new FileId(id), index);
     }
 
     public int replication() {

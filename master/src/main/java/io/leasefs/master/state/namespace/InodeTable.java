@@ -1,6 +1,11 @@
 package io.leasefs.master.state.namespace;
 
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileDefaults;
+import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import java.util.ArrayList;
@@ -36,6 +41,9 @@ public final class InodeTable {
   private final NavigableSet<Long> limited = new TreeSet<>();
 
   private long size;
+
+  /** The index of the last id that was reserved. */
+  long lastIndex;
 
   /** The slot of the last access, because ids come in runs. Readers may race to replace it. */
   private @Nullable Slot recent;
@@ -87,6 +95,15 @@ public final class InodeTable {
   @Nullable Inode get(long id) {
     Page page = pageOf(id);
     return page.has(id) ? page.inodes[page.position(id)] : null;
+  }
+
+  /** Like {@link #get}, for an id that another table refers to. */
+  Inode known(long id) {
+    Inode inode = get(id);
+    if (inode == null) {
+      throw new IllegalStateException("unknown inode " + id);
+    }
+    return inode;
   }
 
   /** The lowest id above this one of a directory that may have a quota. */
@@ -168,6 +185,53 @@ public final class InodeTable {
     }
     limited.remove(id);
     size--;
+  }
+
+  /** Allocates consecutive inode ids in the ordinal's generation and returns the first. */
+  public long reserveIds(int count, long ordinal) {
+    long first = Ordinal.of(Ordinal.generation(ordinal), lastIndex + 1);
+    lastIndex += count;
+    return first;
+  }
+
+  public void setMode(Inode inode, int mode) {
+    edit(inode).attributes = share(inode.attributes.withMode(mode));
+  }
+
+  public void setPermissions(Inode inode, int mode, Acl acl) {
+    edit(inode).attributes = share(inode.attributes.withPermissions(mode, acl));
+  }
+
+  public void setFileDefaults(Inode.Directory directory, FileDefaults defaults) {
+    edit(directory).attributes = share(directory.attributes.withFileDefaults(defaults));
+  }
+
+  public void setOwner(Inode inode, String owner, String group) {
+    edit(inode).attributes = share(inode.attributes.withOwner(owner, group));
+  }
+
+  public void setXattrs(Inode inode, Xattrs xattrs) {
+    InodeExtras old = Objects.requireNonNullElse(inode.extras, InodeExtras.EMPTY);
+    edit(inode).extras = old.withXattrs(xattrs);
+  }
+
+  public void setExactTimes(Inode inode, ExactTimes times) {
+    InodeExtras old = Objects.requireNonNullElse(inode.extras, InodeExtras.EMPTY);
+    if (!old.times().equals(times)) {
+      edit(inode).extras = old.withTimes(times);
+    }
+  }
+
+  /** The file's content may be about to change. */
+  public void newContentVersion(Inode.File file, long ordinal) {
+    if (file.extras != null && file.extras.contentVersion() != InodeExtras.DERIVED) {
+      edit(file).extras =
+          new InodeExtras(ordinal, file.linkTarget(), file.xattrs(), file.exactTimes());
+    }
+  }
+
+  public void markSparse(Inode.File file) {
+    edit(file).attributes = share(file.attributes.asSparse());
   }
 
   /** The instance to store in an inode for these attributes. */

@@ -6,6 +6,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import java.util.ArrayDeque;
@@ -13,6 +14,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +26,11 @@ public final class InodeTree {
   public final LinkTable links;
   final UnlistedEntries unlisted = new UnlistedEntries();
   final FileIndexTable indexes;
-  private final InodeTable inodes;
+  public final InodeTable inodes;
   private final ChunkTable chunks;
-  private final SharedSnapshots shared;
+  private final SharedEntries shared;
 
-  InodeTree(InodeTable inodes, ChunkTable chunks, SharedSnapshots shared) {
+  InodeTree(InodeTable inodes, ChunkTable chunks, SharedEntries shared) {
     this.shared = shared;
     this.links = new LinkTable(shared);
     this.inodes = inodes;
@@ -45,10 +47,22 @@ public final class InodeTree {
     return indexes.of(shared.stored(file));
   }
 
+  public long offset(Inode.File file, int index) {
+    return index == 0 ? 0 : index(file).offset(index);
+  }
+
   /** Replaces a file's list of chunks, after the chunk table has been changed to match. */
   public void setChunks(Inode.File file, ChunkList list) {
     inodes.edit(file).chunks = list;
     indexes.listChanged(file);
+  }
+
+  /** Adds the references of a file that has just been given the chunks of another. */
+  public void shareChunks(Inode.File file) {
+    indexes.beginCounting(file);
+    for (int i = 0; i < file.chunks.size(); i++) {
+      chunks.share(file.chunks.get(i), file.position(i));
+    }
   }
 
   /**
@@ -60,6 +74,21 @@ public final class InodeTree {
     inodes.edit(file).chunks = list;
     indexes.recount(file, from, to);
     fileChanged(new FileId(file.id), ChunkTable.sum(usage(file), before, -1));
+  }
+
+  public void attach(Inode.Directory parent, Inode child, long wallMillis) {
+    link(parent, child);
+    inodes.edit(parent).setModified(wallMillis);
+  }
+
+  /** Returns the former parent. */
+  Inode.Directory detach(Inode child, long wallMillis) {
+    Inode.Directory parent = unlink(child);
+    if (child instanceof Inode.Link link) {
+      inodes.edit(link.file).changedMillis = wallMillis;
+    }
+    inodes.edit(parent).setModified(wallMillis);
+    return parent;
   }
 
   public void link(Inode.Directory parent, Inode child) {
@@ -112,6 +141,22 @@ public final class InodeTree {
     }
   }
 
+  /** Returns a new link, which has no parent yet, to a file that has a name. */
+  Inode.Link addName(Inode.File file, byte[] name, long ordinal) {
+    if (!links.isLinked(file)) {
+      Inode.Directory parent = unlink(file);
+      link(parent, newLink(file, file.name, ordinal));
+    }
+    return newLink(file, name, ordinal);
+  }
+
+  private Inode.Link newLink(Inode.File file, byte[] name, long ordinal) {
+    Inode.Link link = new Inode.Link(inodes.reserveIds(1, ordinal), name, file);
+    inodes.add(link);
+    links.add(link);
+    return link;
+  }
+
   /** Forgets a link that has no parent. The next name takes over the file's replicas. */
   void forget(Inode.Link link) {
     boolean first = links.isFirst(link);
@@ -121,6 +166,12 @@ public final class InodeTree {
       addToAncestors(
           links.entries(link.file).getFirst(), ChunkTable.sum(all, withoutReplicas(all), -1), 1);
     }
+  }
+
+  public void setQuota(Inode.Directory directory, Quota quota) {
+    inodes.edit(directory).quota = quota;
+    inodes.indexQuota(directory);
+    retained.checkLimit(directory);
   }
 
   static Usage withoutReplicas(Usage usage) {
@@ -143,9 +194,9 @@ public final class InodeTree {
 
   /** The length of the chunks that a subtree owns. Skips the directories that own none. */
   long ownedBytes(Inode top) {
-    SnapshotView snapshot = shared.snapshotOf(top.id);
-    if (snapshot != null) {
-      return snapshot.ownedBytes;
+    OptionalLong ofSnapshot = shared.ownedBytes(top);
+    if (ofSnapshot.isPresent()) {
+      return ofSnapshot.getAsLong();
     }
     long total = 0;
     Deque<Inode> todo = new ArrayDeque<>(List.of(top));
@@ -237,10 +288,7 @@ public final class InodeTree {
 
   private void fileChanged(FileId id, Usage change) {
     Inode file = fileOfChunk(id);
-    InodeVersion version = shared.ofCopy(file);
-    if (version != null) {
-      version.history.count(
-          version, new SnapshotHistory.Owned(ownedLength(change), change.storedBytes()));
+    if (shared.countOwned(file, ownedLength(change), change.storedBytes())) {
       return;
     }
     for (Inode entry : links.entries(file)) {

@@ -58,12 +58,12 @@ public final class KeyVersionReads {
     FilePath path = TrashAccess.checkNamed(query.path());
     access.check(path, 0);
     if (query.find()) {
-      VersionedKey key = new VersionedKey(namespace, path);
+      VersionedKey key = namespace.versions().key(path);
       return Page.of(
           Optional.ofNullable(key.find(query.version(), access)).map(one -> describe(key, one)));
     }
-    Inode.Directory bucket = namespace.requireDirectory(path);
-    if (bucket.parent != namespace.root()) {
+    Inode.Directory bucket = namespace.lookup.requireDirectory(path);
+    if (bucket.parent != namespace.lookup.root()) {
       throw BucketTable.notABucket(path);
     }
     Optional<String> next = list(query, path + "/", checkListable(bucket, query));
@@ -79,7 +79,7 @@ public final class KeyVersionReads {
       if (!access.permits(at, last ? FileAccess.LIST : FileMode.EXECUTE)) {
         throw access.denied(query.path(), "may not list " + access.describe(at));
       }
-      at = last ? null : TrashAccess.child(at, names.get(i));
+      at = last ? null : Inode.listedChild(at, names.get(i));
     }
     return names.size();
   }
@@ -128,7 +128,7 @@ public final class KeyVersionReads {
       key =
           key != null && key.path.equals(entry.path())
               ? key
-              : new VersionedKey(namespace, entry.path());
+              : namespace.versions().key(entry.path());
       Position head = new Position(path, HEAD);
       if (shown.compareTo(head) < 0) {
         Version latest = key.find(Optional.empty(), access);
@@ -161,7 +161,7 @@ public final class KeyVersionReads {
     if (query.version().isEmpty() || first == null || !first.path().text().equals(path)) {
       return new Cursor(new Position(path, 0), 0);
     }
-    VersionedKey key = new VersionedKey(namespace, first.path());
+    VersionedKey key = namespace.versions().key(first.path());
     Version last = key.find(query.version(), access);
     if (last == null) {
       return new Cursor(new Position(path, placeOfDeleted(key, query.version().get(), first)), 0);
@@ -185,7 +185,7 @@ public final class KeyVersionReads {
     while (low < high) {
       long middle = high - (high - low) / 2;
       Trash.Entry old = key.newestBelow(middle);
-      if (old == null || namespace.known(old.inode()).named().id <= lastOlder) {
+      if (old == null || namespace.lookup.known(old.inode()).named().id <= lastOlder) {
         low = middle;
       } else {
         high = middle - 1;
@@ -227,7 +227,7 @@ public final class KeyVersionReads {
   /** A marker ceased to be the latest when its successor was created. */
   private long replacedMillis(VersionedKey key, Trash.Entry old) {
     Trash.Entry newer = old.isMarker() ? kept.newerThan(old) : null;
-    Inode successor = newer != null ? namespace.known(newer.inode()) : key.live;
+    Inode successor = newer != null ? namespace.lookup.known(newer.inode()) : key.live;
     return old.isMarker() && successor != null
         ? Math.max(old.deletedMillis(), successor.createdMillis)
         : old.deletedMillis();

@@ -26,8 +26,8 @@ public final class KnownNames {
   /** A path sorts after its ancestors. */
   private static final Comparator<String> LONGER_FIRST = Comparator.reverseOrder();
 
-  private final Namespace namespace;
   private final FileAccess access;
+  private final InodeLookup lookup;
   private final List<FilePath> requested;
   private final boolean opened;
 
@@ -38,9 +38,9 @@ public final class KnownNames {
    * @param opened whether the request is about a file that the caller has opened, so that a name
    *     which the caller can reach counts as known
    */
-  KnownNames(Namespace namespace, FileAccess access, List<FilePath> requested, boolean opened) {
-    this.namespace = namespace;
+  KnownNames(FileAccess access, List<FilePath> requested, boolean opened) {
     this.access = access;
+    this.lookup = access.lookup;
     this.requested = requested;
     this.opened = opened && requested.stream().noneMatch(path -> linkedFile(path).isPresent());
   }
@@ -67,12 +67,12 @@ public final class KnownNames {
     int rest = 0;
     int end = 0;
     boolean reachable = true;
-    Inode at = namespace.root();
+    Inode at = lookup.root();
     for (String name : path.names()) {
       if (!(at instanceof Inode.Directory directory)) {
         break;
       }
-      at = directory.children.get(Namespace.bytes(name));
+      at = directory.children.get(Names.bytes(name));
       end += 1 + name.length();
       reachable &= access.permits(directory, FileMode.EXECUTE);
       if (!reachable || !mayKnow(directory, at, text, end)) {
@@ -85,7 +85,7 @@ public final class KnownNames {
     }
     FilePath byId = FilePath.ofId(new FileId(unknown.id));
     String shown = byId.text() + text.substring(rest);
-    return Namespace.bytes(shown).length > FilePath.MAX_PATH_BYTES ? byId : new FilePath(shown);
+    return Names.bytes(shown).length > FilePath.MAX_PATH_BYTES ? byId : new FilePath(shown);
   }
 
   /**
@@ -119,8 +119,8 @@ public final class KnownNames {
     if (replacements == null) {
       replacements = new TreeMap<>(LONGER_FIRST);
       for (FilePath one : requested) {
-        Optional<Inode> target = linkedFile(one).or(() -> one.anchor().map(namespace::find));
-        FilePath own = target.map(namespace::pathOf).orElse(FilePath.ROOT);
+        Optional<Inode> target = linkedFile(one).or(() -> one.anchor().map(lookup::find));
+        FilePath own = target.map(lookup::pathOf).orElse(FilePath.ROOT);
         FilePath path = own;
         for (int i = 0; i < 2 && !shown(path).equals(path); i++) {
           boolean isLink = one.anchor().isEmpty() && path.equals(own);
@@ -135,15 +135,15 @@ public final class KnownNames {
   private Optional<Inode> linkedFile(FilePath path) {
     Optional<Inode> found =
         path.anchor().isPresent()
-            ? path.anchor().map(namespace::find)
+            ? path.anchor().map(lookup::find)
             : Tolerated.get(
-                () -> namespace.require(path), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
-    return found.filter(namespace.links()::hasSeveralNames);
+                () -> lookup.require(path), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
+    return found.filter(access.tree.links::hasSeveralNames);
   }
 
   private boolean isVisible(FileId id) {
-    Inode inode = namespace.find(id);
-    return inode != null && namespace.placeOf(inode) == FileEntry.Place.VISIBLE;
+    Inode inode = lookup.find(id);
+    return inode != null && lookup.placeOf(inode) == FileEntry.Place.VISIBLE;
   }
 
   private static String replace(String message, String path, String shown) {

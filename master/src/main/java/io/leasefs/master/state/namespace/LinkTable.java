@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LinkTable {
   private final Map<Long, List<Inode>> byFile = new TreeMap<>();
-  private final SharedSnapshots shared;
+  private final SharedEntries shared;
 
-  LinkTable(SharedSnapshots shared) {
+  LinkTable(SharedEntries shared) {
     this.shared = shared;
   }
 
-  boolean isLinked(Inode inode) {
+  public boolean isLinked(Inode inode) {
     return inode.parent == null && links(inode) != null;
   }
 
@@ -32,6 +32,11 @@ public final class LinkTable {
   private @Nullable List<Inode> links(Inode inode) {
     List<Inode> live = byFile.get(inode.id);
     return live != null ? live : shared.names(inode);
+  }
+
+  /** Whether the inode has several names, including deleted ones that are not yet purged. */
+  public boolean hasSeveralNames(Inode inode) {
+    return isLinked(inode) && entries(inode).size() > 1;
   }
 
   /** Whether the entry is the one under which its file's replicas are counted. */

@@ -30,14 +30,18 @@ public final class ObjectLockGuard {
   private static final Set<String> FIXED_XATTRS =
       Set.of("s3.object", SpecialFile.WHITEOUT.toXattrs().names().first());
 
-  private final Namespace namespace;
+  private final InodeLookup lookup;
+  private final BucketTable buckets;
+  private final ObjectLocks objectLocks;
 
-  ObjectLockGuard(Namespace namespace) {
-    this.namespace = namespace;
+  ObjectLockGuard(InodeLookup lookup, BucketTable buckets, ObjectLocks objectLocks) {
+    this.lookup = lookup;
+    this.buckets = buckets;
+    this.objectLocks = objectLocks;
   }
 
   public void check(Operation.FileOperation operation) {
-    if (namespace.buckets().isEmpty()) {
+    if (buckets.isEmpty()) {
       return;
     }
     switch (operation) {
@@ -61,7 +65,7 @@ public final class ObjectLockGuard {
   }
 
   public void check(SmallFiles.Change change) {
-    if (namespace.buckets().isEmpty()) {
+    if (buckets.isEmpty()) {
       return;
     }
     switch (change) {
@@ -112,14 +116,14 @@ public final class ObjectLockGuard {
 
   /** Throws if the path names a locked file. */
   public void checkUnlocked(FilePath path) {
-    if (namespace.findOrNull(path) instanceof Inode.File file && locks().isLocked(file)) {
+    if (lookup.findOrNull(path) instanceof Inode.File file && objectLocks.isLocked(file)) {
       throw locked(path, describe(file));
     }
   }
 
   /** Ids can be guessed, so this error reveals neither the path nor the lock. */
   private void checkUnlocked(FileId id) {
-    if (namespace.find(id) instanceof Inode.File file && locks().isLocked(file)) {
+    if (lookup.find(id) instanceof Inode.File file && objectLocks.isLocked(file)) {
       throw new LeaseFsException(
           ErrorCode.PERMISSION, ErrorReason.OBJECT_LOCKED, "file " + id + ": is locked");
     }
@@ -132,7 +136,7 @@ public final class ObjectLockGuard {
   }
 
   private void checkReplication(FilePath path, int replication) {
-    if (namespace.findOrNull(path) instanceof Inode.File file && replication < file.replication()) {
+    if (lookup.findOrNull(path) instanceof Inode.File file && replication < file.replication()) {
       checkUnlocked(path);
     }
   }
@@ -140,19 +144,19 @@ public final class ObjectLockGuard {
   /** A locked version stays at its key. */
   void checkMove(Inode moved, FilePath from) {
     if (moved.named() instanceof Inode.File file
-        && locks().isLocked(file)
-        && namespace.buckets().bucketOf(moved) != null) {
+        && objectLocks.isLocked(file)
+        && buckets.bucketOf(moved) != null) {
       throw mustCopy(from, "is locked and cannot be renamed; copy it and delete the original");
     }
   }
 
   /** Throws if a clone or a trash entry would bring files that miss a default retention. */
   public void checkArrival(Inode top, FilePath path) {
-    Inode.Directory bucket = namespace.buckets().bucketOf(path);
+    Inode.Directory bucket = buckets.bucketOf(path);
     if (top instanceof Inode.Directory directory
         && directory.children.size() > 0
         && bucket != null
-        && namespace.buckets().of(bucket).defaultRetention().isPresent()) {
+        && buckets.of(bucket).defaultRetention().isPresent()) {
       throw mustCopy(path, "its bucket has a default retention; copy the files one by one");
     }
   }
@@ -163,7 +167,7 @@ public final class ObjectLockGuard {
    * @param bypass the caller, if it asks to bypass a GOVERNANCE retention
    */
   void checkDeletable(FilePath path, Inode.File file, @Nullable FileAccess bypass) {
-    if (locks().isHeld(file) || locks().heldBucketOf(file).isPresent()) {
+    if (objectLocks.isHeld(file) || objectLocks.heldBucketOf(file).isPresent()) {
       throw locked(path, describe(file));
     }
     checkRetentionMayEnd(path, file, bypass);
@@ -171,7 +175,7 @@ public final class ObjectLockGuard {
 
   /** Whether a file's retention would become shorter or easier to end. */
   public boolean weakens(Inode.File file, Optional<Retention> next) {
-    Retention old = locks().retention(file).orElse(null);
+    Retention old = objectLocks.retention(file).orElse(null);
     return old != null
         && (next.isEmpty()
             || next.get().until().isBefore(old.until())
@@ -180,13 +184,13 @@ public final class ObjectLockGuard {
 
   /** Linking a file into one's own bucket must not give the right to bypass its retention. */
   public void checkRetentionMayEnd(FilePath path, Inode.File file, @Nullable FileAccess bypass) {
-    if (locks().leftMillis(file) == 0) {
+    if (objectLocks.leftMillis(file) == 0) {
       return;
     }
-    if (bypass == null || locks().leftMillis(file, RetentionMode.COMPLIANCE) > 0) {
+    if (bypass == null || objectLocks.leftMillis(file, RetentionMode.COMPLIANCE) > 0) {
       throw locked(path, describeRetention(file));
     }
-    if (!bypass.isUnrestricted() && !locks().bucketsOf(file).stream().allMatch(bypass::owns)) {
+    if (!bypass.isUnrestricted() && !objectLocks.bucketsOf(file).stream().allMatch(bypass::owns)) {
       throw locked(
           path,
           describeRetention(file)
@@ -195,26 +199,22 @@ public final class ObjectLockGuard {
   }
 
   private String describe(Inode.File file) {
-    if (locks().isHeld(file)) {
+    if (objectLocks.isHeld(file)) {
       return "a legal hold";
     }
-    return locks().heldBucketOf(file).isPresent()
+    return objectLocks.heldBucketOf(file).isPresent()
         ? "the hold that the restore of a backup has put on its bucket; set the locks that are newer"
             + " than the backup again, and then run 'leasefs retention release' on the bucket"
         : describeRetention(file);
   }
 
   private String describeRetention(Inode.File file) {
-    long compliance = locks().leftMillis(file, RetentionMode.COMPLIANCE);
-    long left = compliance > 0 ? compliance : locks().leftMillis(file);
+    long compliance = objectLocks.leftMillis(file, RetentionMode.COMPLIANCE);
+    long left = compliance > 0 ? compliance : objectLocks.leftMillis(file);
     return "a %s retention for another %s"
         .formatted(
             compliance > 0 ? "compliance" : "governance",
             DurationText.printRoundedUp(Duration.ofMillis(left)));
-  }
-
-  private ObjectLocks locks() {
-    return namespace.objectLocks();
   }
 
   private static LeaseFsException locked(FilePath path, String by) {

@@ -10,6 +10,7 @@ import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.RetentionMode;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /**
  * The retentions and legal holds of files. {@link ObjectLockGuard} enforces them.
@@ -49,12 +51,33 @@ public final class ObjectLocks {
 
   private final LockDeadlines governance;
   private final LockDeadlines compliance;
-  private final Namespace namespace;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
   private final ChunkTable chunks;
+  private final WriterTable writers;
+  private final RestoreTable restores;
+  private final BucketTable buckets;
+  private final LoggedLevel level;
+  private final LongSupplier ordinals;
 
-  ObjectLocks(Namespace namespace, ChunkTable chunks, LockClock clock) {
-    this.namespace = namespace;
+  ObjectLocks(
+      InodeLookup lookup,
+      InodeTree tree,
+      ChunkTable chunks,
+      WriterTable writers,
+      RestoreTable restores,
+      BucketTable buckets,
+      LoggedLevel level,
+      LongSupplier ordinals,
+      LockClock clock) {
+    this.lookup = lookup;
+    this.tree = tree;
     this.chunks = chunks;
+    this.writers = writers;
+    this.restores = restores;
+    this.buckets = buckets;
+    this.level = level;
+    this.ordinals = ordinals;
     governance = clock.newDeadlines(ENDS_PER_READING);
     compliance = clock.newDeadlines(ENDS_PER_READING);
   }
@@ -82,7 +105,7 @@ public final class ObjectLocks {
 
   /** The bucket whose hold covers this file since a restore. */
   Optional<Inode.Directory> heldBucketOf(Inode.File file) {
-    return heldBuckets.isEmpty() || !namespace.restores().isOld(file.id)
+    return heldBuckets.isEmpty() || !restores.isOld(file.id)
         ? Optional.empty()
         : bucketsOf(file).stream().filter(bucket -> heldBuckets.contains(bucket.id)).findFirst();
   }
@@ -109,10 +132,10 @@ public final class ObjectLocks {
 
   /** The buckets with object lock in which a file has a live name or an old version. */
   List<Inode.Directory> bucketsOf(Inode.File file) {
-    return namespace.tree.links.entries(file).stream()
-        .map(namespace.buckets()::bucketOf)
+    return tree.links.entries(file).stream()
+        .map(buckets::bucketOf)
         .filter(Objects::nonNull)
-        .filter(bucket -> namespace.buckets().of(bucket).objectLock())
+        .filter(bucket -> buckets.of(bucket).objectLock())
         .toList();
   }
 
@@ -133,7 +156,7 @@ public final class ObjectLocks {
   /** Adds a retention. A deadline that is later stays. */
   public void retain(Inode.File file, Retention retention, long millis) {
     retentions.put(file.id, new Shown(file.id, retention.mode(), retention.until().toEpochMilli()));
-    deadlines(retention.mode()).lock(file.id, millis, namespace.versions().newOrdinal());
+    deadlines(retention.mode()).lock(file.id, millis, ordinals.getAsLong());
   }
 
   public void endRetention(Inode.File file) {
@@ -152,9 +175,9 @@ public final class ObjectLocks {
 
   /** Called when the cluster resumes without some of its log entries. */
   public void holdAllBuckets() {
-    if (namespace.has(Feature.HOLDS_AFTER_RESTORE)) {
+    if (level.has(Feature.HOLDS_AFTER_RESTORE)) {
       heldBuckets.clear();
-      heldBuckets.addAll(namespace.buckets().withObjectLock());
+      heldBuckets.addAll(buckets.withObjectLock());
     }
   }
 
@@ -164,7 +187,7 @@ public final class ObjectLocks {
 
   /** Called when a file has been placed whole. If it is still open, {@link #closed} follows. */
   public void placed(Inode entry, long wallMillis) {
-    Inode.Directory bucket = namespace.buckets().bucketOf(entry);
+    Inode.Directory bucket = buckets.bucketOf(entry);
     if (bucket != null && entry.named() instanceof Inode.File file) {
       applyDefault(file, bucket, wallMillis);
     }
@@ -177,20 +200,20 @@ public final class ObjectLocks {
    * @param wallMillis 0 if the entry has no time; the date then counts from the file's last change
    */
   public void closed(FileId id, long wallMillis) {
-    if (!namespace.buckets().isEmpty()
-        && namespace.find(id) instanceof Inode.File file
+    if (!buckets.isEmpty()
+        && lookup.find(id) instanceof Inode.File file
         && file.attributes.named()
-        && (namespace.usage(file).lengthBytes() > 0 || !unsettledChunks(file).isEmpty())) {
+        && (tree.usage(file).lengthBytes() > 0 || !unsettledChunks(file).isEmpty())) {
       bucketsOf(file).forEach(bucket -> applyDefault(file, bucket, wallMillis));
     }
   }
 
   private void applyDefault(Inode.File file, Inode.Directory bucket, long wallMillis) {
-    DefaultRetention wanted = namespace.buckets().of(bucket).defaultRetention().orElse(null);
+    DefaultRetention wanted = buckets.of(bucket).defaultRetention().orElse(null);
     if (wanted != null
         && file.linkTarget().isEmpty()
         && leftMillis(file) == 0
-        && namespace.writers().openings(new FileId(file.id)).isEmpty()) {
+        && writers.openings(new FileId(file.id)).isEmpty()) {
       long millis = wanted.duration().toMillis();
       Instant until =
           Instant.ofEpochMilli(
@@ -226,7 +249,7 @@ public final class ObjectLocks {
     snapshot.addList(new ArrayList<>(legalHolds), StateSink::number);
     governance.capture(snapshot);
     compliance.capture(snapshot);
-    if (namespace.has(Feature.HOLDS_AFTER_RESTORE)) {
+    if (level.has(Feature.HOLDS_AFTER_RESTORE)) {
       snapshot.addList(new ArrayList<>(heldBuckets), StateSink::number);
     }
   }
@@ -248,7 +271,7 @@ public final class ObjectLocks {
   }
 
   private Inode.File file(long id) {
-    if (namespace.known(id) instanceof Inode.File file) {
+    if (lookup.known(id) instanceof Inode.File file) {
       return file;
     }
     throw new IllegalStateException("inode " + id + " has a lock, but is not a file");
@@ -265,9 +288,9 @@ public final class ObjectLocks {
         Inode.File file = file(id);
         checkState(
             !hasOwnLock(file)
-                || (namespace.placeOf(file) != FileEntry.Place.DELETING
+                || (lookup.placeOf(file) != FileEntry.Place.DELETING
                     && !bucketsOf(file).isEmpty()
-                    && namespace.writers().openings(new FileId(id)).isEmpty()),
+                    && writers.openings(new FileId(id)).isEmpty()),
             "the locked file %s is open, deleted or outside its bucket",
             id);
       }

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * rules are therefore part of the meaning of logged operations.
  */
 public final class OperationPermissions {
-  private final Namespace namespace;
   private final FileAccess access;
+  private final InodeLookup lookup;
 
-  public OperationPermissions(Namespace namespace, FileAccess access) {
-    this.namespace = namespace;
+  public OperationPermissions(FileAccess access) {
     this.access = access;
+    this.lookup = access.lookup;
   }
 
   /** Requires search permission on the ancestors, and these {@link FileMode} bits on the path. */
@@ -62,7 +62,8 @@ public final class OperationPermissions {
   }
 
   public void checkXattrNames(FilePath path, Set<String> names) {
-    if (namespace.has(Feature.PRIVILEGED_XATTRS) && names.stream().anyMatch(Xattrs::isPrivileged)) {
+    if (access.level.has(Feature.PRIVILEGED_XATTRS)
+        && names.stream().anyMatch(Xattrs::isPrivileged)) {
       throw access.denied(
           path, "must be an administrator to change security.* or trusted.* attributes");
     }
@@ -129,7 +130,7 @@ public final class OperationPermissions {
   /** A deleted inode has no directory whose permissions could be checked, so it is not found. */
   private FileAccess.Resolved resolveEntry(FilePath path) {
     FileAccess.Resolved found = access.resolve(path);
-    var _ = namespace.entryPath(path);
+    var _ = lookup.entryPath(path);
     return found;
   }
 
@@ -145,20 +146,20 @@ public final class OperationPermissions {
   /** An unfinished put already has its final mode, which may be read-only. */
   public void checkOpen(FilePath path) {
     Inode inode = access.resolve(path).inode();
-    if (inode != null && !(Namespace.startsHidden(inode.name) && access.owns(inode))) {
+    if (inode != null && !(Names.startsHidden(inode.name) && access.owns(inode))) {
       access.require(path, inode, FileMode.WRITE);
     }
   }
 
   /** A close is accepted even after its session has expired, so the file need not be open. */
   public void checkClose(FileId id, boolean addsContent, Optional<Publication> publication) {
-    Inode file = namespace.requireFile(id);
+    Inode file = lookup.requireFile(id);
     if (!access.mayOpenForWrite(id) && (addsContent || !access.mayAccess(file, 0))) {
       throw access.denied(id);
     }
-    if (publication.isPresent() && namespace.placeOf(file) == Place.VISIBLE) {
+    if (publication.isPresent() && lookup.placeOf(file) == Place.VISIBLE) {
       Publication to = publication.get();
-      checkPublish(namespace.pathOf(file), to.target(), to.replace(), to.options());
+      checkPublish(lookup.pathOf(file), to.target(), to.replace(), to.options());
     }
   }
 
@@ -173,7 +174,7 @@ public final class OperationPermissions {
       access.check(rename.target(), 0);
     }
     checkRename(
-        from, namespace.renameTarget(from, rename), mode == Mode.REPLACE || mode == Mode.OVERWRITE);
+        from, lookup.renameTarget(from, rename), mode == Mode.REPLACE || mode == Mode.OVERWRITE);
   }
 
   public void checkConcat(Operation.Concat concat) {
@@ -213,8 +214,8 @@ public final class OperationPermissions {
     if (isStickyForCaller(directory)) {
       checkStickyEntry(key, version);
     }
-    Trash.Entry old = namespace.trash().ofInode(version.id);
-    FormerAncestors.Entry former = namespace.formerAncestors.of(version);
+    Trash.Entry old = access.trash.ofInode(version.id);
+    FormerAncestors.Entry former = access.deleted.formerAncestors.of(version);
     if (old != null && former != null && former.parent() != directory.id) {
       InodeAttributes then = old.requireKept().directory();
       boolean sticky = (then.mode() & FileMode.STICKY) != 0;

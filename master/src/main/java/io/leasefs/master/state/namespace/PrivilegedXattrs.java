@@ -17,20 +17,24 @@ import java.util.function.Predicate;
  * attributes. {@link OperationPermissions} keeps them from changing these.
  */
 public final class PrivilegedXattrs {
-  private final Namespace namespace;
+  private final InodeTree tree;
+  private final WriterTable writers;
+  private final LoggedLevel level;
 
-  PrivilegedXattrs(Namespace namespace) {
-    this.namespace = namespace;
+  PrivilegedXattrs(InodeTree tree, WriterTable writers, LoggedLevel level) {
+    this.tree = tree;
+    this.writers = writers;
+    this.level = level;
   }
 
   /** What is stored of the attributes in a change. At a lower level, anyone could approve them. */
   public Xattrs admitted(Xattrs added) {
-    return namespace.has(Feature.PRIVILEGED_XATTRS) ? added : added.withoutApprovals();
+    return level.has(Feature.PRIVILEGED_XATTRS) ? added : added.withoutApprovals();
   }
 
   /** The attributes that a caller with read permission sees. */
   public Xattrs visible(Inode inode, boolean superuser) {
-    return superuser || !namespace.has(Feature.PRIVILEGED_XATTRS)
+    return superuser || !level.has(Feature.PRIVILEGED_XATTRS)
         ? inode.xattrs()
         : inode.xattrs().filter(name -> !Xattrs.isSecret(name));
   }
@@ -43,7 +47,7 @@ public final class PrivilegedXattrs {
       String user,
       Function<SessionId, Optional<String>> sessionOwners) {
     if (admitted(added).isApproved(Xattrs.CAPABILITY)
-        && namespace.writers().openings(new FileId(inode.id)).stream()
+        && writers.openings(new FileId(inode.id)).stream()
             .anyMatch(one -> !sessionOwners.apply(one.session()).orElse(user).equals(user))) {
       throw LeaseFsException.at(
           path.text(),
@@ -65,9 +69,9 @@ public final class PrivilegedXattrs {
   private void remove(Inode inode, Optional<Identity> caller, Predicate<String> names) {
     if (!inode.xattrs().isEmpty()
         && !caller.map(Identity::isSuperuser).orElse(true)
-        && namespace.has(Feature.PRIVILEGED_XATTRS)
+        && level.has(Feature.PRIVILEGED_XATTRS)
         && inode.xattrs().names().stream().anyMatch(names)) {
-      namespace.setXattrs(inode, inode.xattrs().filter(names.negate()));
+      tree.inodes.setXattrs(inode, inode.xattrs().filter(names.negate()));
     }
   }
 }

@@ -19,18 +19,19 @@ public record QuotaFill(FileId directory, String limit, double ratio) {
   public record Page(List<QuotaFill> fills, OptionalLong next) {}
 
   /** Visits at most {@code count} directories with a quota, in the order of their ids. */
-  public static Page after(Namespace namespace, long afterId, int count) {
+  public static Page after(
+      InodeTable inodes, InodeLookup lookup, SnapshotTable snapshots, long afterId, int count) {
     List<QuotaFill> fills = new ArrayList<>();
     long last = afterId;
     for (int i = 0; i < count; i++) {
-      Long id = namespace.inodes.limitedAfter(last);
+      Long id = inodes.limitedAfter(last);
       if (id == null) {
         return new Page(fills, OptionalLong.empty());
       }
       last = id;
-      Inode.Directory directory = (Inode.Directory) namespace.known(id);
-      if (!namespace.snapshots().isReadOnly(directory)
-          && namespace.placeOf(directory) == FileEntry.Place.VISIBLE) {
+      Inode.Directory directory = (Inode.Directory) lookup.known(id);
+      if (!snapshots.isReadOnly(directory)
+          && lookup.placeOf(directory) == FileEntry.Place.VISIBLE) {
         addLimits(fills, directory);
       }
     }

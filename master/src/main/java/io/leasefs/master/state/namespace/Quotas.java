@@ -41,10 +41,7 @@ public final class Quotas {
   private static final String TO_FREE_VERSIONS =
       "; delete old versions or snapshots, empty the trash, or close deleted files";
 
-  private final Namespace namespace;
-  private final InodeTree tree;
   private final RetainedTable retained;
-  private final ChunkTable chunks;
   private final AllowanceTable allowances = new AllowanceTable();
   private boolean spendingAllowance;
   private boolean waived;
@@ -55,11 +52,27 @@ public final class Quotas {
   /** Null unless an entry is being applied, so that checks by readers change nothing. */
   private @Nullable List<ChunkHandle> toSeal;
 
-  Quotas(Namespace namespace, ChunkTable chunks) {
-    this.namespace = namespace;
-    this.tree = namespace.tree;
-    this.retained = tree.retained;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final ChunkTable chunks;
+  private final DeletedInodes deleted;
+  private final BucketTable buckets;
+  private final LoggedLevel level;
+
+  Quotas(
+      InodeLookup lookup,
+      InodeTree tree,
+      ChunkTable chunks,
+      DeletedInodes deleted,
+      BucketTable buckets,
+      LoggedLevel level) {
+    this.lookup = lookup;
+    this.tree = tree;
     this.chunks = chunks;
+    this.deleted = deleted;
+    this.buckets = buckets;
+    this.level = level;
+    this.retained = tree.retained;
   }
 
   public void beginEntry() {
@@ -144,10 +157,10 @@ public final class Quotas {
     if (!tree.links.isLinked(inode)) {
       return List.of(inode);
     }
-    Inode main = namespace.links().mainEntry(inode);
+    Inode main = lookup.mainEntry(inode);
     return tree.links.entries(inode).stream()
-        .filter(entry -> entry == main || namespace.placeOf(entry) != FileEntry.Place.DELETING)
-        .filter(entry -> entry == main || !namespace.removals().isExpendableName(entry))
+        .filter(entry -> entry == main || lookup.placeOf(entry) != FileEntry.Place.DELETING)
+        .filter(entry -> entry == main || !deleted.isExpendableName(entry))
         .toList();
   }
 
@@ -163,7 +176,7 @@ public final class Quotas {
 
   public void raiseAllowance(SessionId session, FilePath directory, Allowance atLeast) {
     List<Long> quotas =
-        limitsOf(namespace.requireDirectory(directory)).stream().map(at -> at.id).toList();
+        limitsOf(lookup.requireDirectory(directory)).stream().map(at -> at.id).toList();
     allowances.raise(session, directory, atLeast, quotas);
   }
 
@@ -172,7 +185,7 @@ public final class Quotas {
     Allowance own = allowances.find(session, directory).orElse(Allowance.NONE);
     long bytes = Long.MAX_VALUE;
     long files = Long.MAX_VALUE;
-    for (Inode.Directory at : limitsOf(namespace.requireDirectory(directory))) {
+    for (Inode.Directory at : limitsOf(lookup.requireDirectory(directory))) {
       Allowance all = allowed(at);
       bytes = Math.min(bytes, room(at.quota.maxBytes(), bytes(at) + all.bytes() - own.bytes(), 1));
       files =
@@ -206,8 +219,8 @@ public final class Quotas {
   /** No allowance covers retained bytes, because they depend on what other clients hold open. */
   boolean mayDelegate(Inode.Directory directory) {
     return limitsOf(directory).stream()
-        .allMatch(at ->
-            namespace.has(Feature.ALLOWANCES) && at.quota.maxRetainedBytes() == Quota.UNLIMITED);
+        .allMatch(
+            at -> level.has(Feature.ALLOWANCES) && at.quota.maxRetainedBytes() == Quota.UNLIMITED);
   }
 
   private Allowance allowed(Inode.Directory directory) {
@@ -222,7 +235,7 @@ public final class Quotas {
             || exceeds(
                 directory.quota.maxFiles(), inodes(directory) - 1 + reserved.files(), inodes))) {
       throw LeaseFsException.at(
-          namespace.pathOf(directory).text(),
+          lookup.pathOf(directory).text(),
           ErrorCode.BUSY,
           ErrorReason.WAITING_FOR_DELEGATION,
           "is close to its quota; waiting for mounts to report how much they have written");
@@ -324,7 +337,7 @@ public final class Quotas {
         directory.reservedBytes
             - settledBytes
             + (incoming == null ? 0 : tree.reservedBytes(incoming));
-    if (namespace.has(Feature.REVISED_RULES)
+    if (level.has(Feature.REVISED_RULES)
         && exceeds(quota.maxBytes(), bytes(directory), bytes)
         && (bytes(directory) + bytes - reserved <= quota.maxBytes())) {
       throw awaitSeals(
@@ -383,7 +396,7 @@ public final class Quotas {
       long atMost = RetainedTable.keptBytes(at) + RetainedTable.bytes(at, Kind.PURGING);
       if (exceeds(at.quota.maxRetainedBytes(), atMost, length)) {
         throw LeaseFsException.at(
-            namespace.pathOf(at).text(),
+            lookup.pathOf(at).text(),
             ErrorCode.BUSY,
             "its retained bytes are known once deleted files are purged");
       }
@@ -421,12 +434,12 @@ public final class Quotas {
       String between = unit.equals("bytes") ? ", counting unfinished writes, and at least " : ", ";
       String use = used + " of " + limit + " " + unit + " used" + between + added + " more needed";
       String toFree =
-          namespace.buckets().isBucket(directory) || namespace.buckets().bucketOf(directory) != null
+          buckets.isBucket(directory) || buckets.bucketOf(directory) != null
               ? TO_FREE_VERSIONS
               : TO_FREE_RETAINED;
       String note = unit.equals(RETAINED) ? toFree : reason.text();
       throw LeaseFsException.at(
-          namespace.pathOf(directory).text(),
+          lookup.pathOf(directory).text(),
           ErrorCode.QUOTA_EXCEEDED,
           reason,
           "quota exceeded: " + use + note);
@@ -442,7 +455,7 @@ public final class Quotas {
     if (toSeal != null && toSeal.isEmpty()) {
       List<ChunkHandle> found = new ArrayList<>();
       for (ChunkHandle chunk : Iterables.concat(chunks.unsealed(), chunks.changing())) {
-        Inode file = namespace.requireFile(chunks.get(chunk).spec().file());
+        Inode file = lookup.requireFile(chunks.get(chunk).spec().file());
         if (chunks.reservedBytes(chunk) > 0
             && subtrees.stream().anyMatch(top -> tree.links.isWithin(file, top))) {
           found.add(chunk);
@@ -454,7 +467,7 @@ public final class Quotas {
       toSeal = found;
     }
     return LeaseFsException.at(
-        namespace.pathOf(directory).text(),
+        lookup.pathOf(directory).text(),
         ErrorCode.BUSY,
         "is close to its quota; waiting for the sizes of the files that are being written");
   }

@@ -16,7 +16,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.namespace.Namespace.IfExists;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -41,12 +40,12 @@ public final class Recoveries {
     this.namespace = namespace;
     this.chunks = chunks;
     this.access = access;
-    this.trash = new TrashAccess(namespace, access);
+    this.trash = new TrashAccess(access);
   }
 
   public Inode restore(FilePath path, PathChange.RestoreEntry restore, long wallMillis) {
     Trash.Entry entry = trash.requireEntry(restore.entry(), path);
-    Inode.Directory parent = namespace.slotFor(path, false).existing();
+    Inode.Directory parent = namespace.lookup.slotFor(path, false).existing();
     long modifiedMillis = restore.keepParentTime() ? parent.modifiedMillis : wallMillis;
     Inode inode = namespace.removals().putBack(entry, parent, wallMillis);
     parent.modifiedMillis = modifiedMillis;
@@ -64,7 +63,7 @@ public final class Recoveries {
     if (!trash.isOwn(entry)) {
       throw access.denied(path, "did not remove it, and so may not purge it");
     }
-    Inode inode = namespace.known(entry.inode());
+    Inode inode = namespace.lookup.known(entry.inode());
     namespace.removals().evict(List.of(entry.ordinal()), true);
     return inode;
   }
@@ -78,14 +77,14 @@ public final class Recoveries {
       long wallMillis) {
     Inode entry = source(copy);
     Inode source = entry.named();
-    Namespace.checkNotReserved(TrashAccess.checkNamed(path).name());
-    Inode existing = copy.replace() ? namespace.entryOrNull(path) : null;
+    Names.checkNotReserved(TrashAccess.checkNamed(path).name());
+    Inode existing = copy.replace() ? namespace.lookup.entryOrNull(path) : null;
     if (existing != null) {
-      namespace.writers().checkReplaceWithToken(path, namespace.requireFile(path).id, 0);
+      namespace.writers().checkReplaceWithToken(path, namespace.lookup.requireFile(path).id, 0);
     }
     Inode.Directory parent =
         existing == null
-            ? namespace.slotFor(path, false).existing()
+            ? namespace.lookup.slotFor(path, false).existing()
             : Objects.requireNonNull(existing.parent);
     long bytes = 0;
     if (source instanceof Inode.File file) {
@@ -112,7 +111,7 @@ public final class Recoveries {
     }
 
     Inode made = source.duplicate(ids.getAsLong(), wallMillis);
-    made.name = Namespace.bytes(path.name());
+    made.name = Names.bytes(path.name());
     made.attributes = namespace.inodes.share(attributes);
     made.changedMillis = wallMillis;
     if (made instanceof Inode.Directory directory) {
@@ -120,9 +119,9 @@ public final class Recoveries {
     }
     namespace.inodes.add(made);
     if (made instanceof Inode.File file) {
-      namespace.references().share(file);
+      namespace.tree.shareChunks(file);
     }
-    namespace.attach(parent, made, wallMillis);
+    namespace.tree.attach(parent, made, wallMillis);
     namespace.versions().placed(made, BucketVersions.Arrival.WHOLE, wallMillis);
     parent.modifiedMillis = modifiedMillis;
     return made;
@@ -158,7 +157,7 @@ public final class Recoveries {
       access.check(path, 0);
     }
     Inode entry =
-        copy.entry() == 0 ? namespace.requireEntry(path) : trash.require(copy.entry(), path);
+        copy.entry() == 0 ? namespace.lookup.requireEntry(path) : trash.require(copy.entry(), path);
     if (!entry.isListed()) {
       throw ErrorReason.NO_SUCH_PATH.at(path.text());
     }
@@ -220,10 +219,10 @@ public final class Recoveries {
   private Set<InodeAttributes> above(PathChange.CopyVersion copy, Inode entry) {
     Set<InodeAttributes> above = new LinkedHashSet<>();
     if (copy.entry() == 0) {
-      Inode at = namespace.root();
+      Inode at = namespace.lookup.root();
       for (String name : copy.source().names()) {
         above.add(at.attributes);
-        at = Objects.requireNonNull(((Inode.Directory) at).children.get(Namespace.bytes(name)));
+        at = Objects.requireNonNull(((Inode.Directory) at).children.get(Names.bytes(name)));
       }
     } else {
       Inode top = entry;
@@ -231,7 +230,7 @@ public final class Recoveries {
         above.add(at.attributes);
         top = at;
       }
-      FormerAncestors.Entry former = namespace.formerAncestors.of(top);
+      FormerAncestors.Entry former = namespace.deleted.formerAncestors.of(top);
       if (former != null) {
         above.addAll(former.restricted());
       }

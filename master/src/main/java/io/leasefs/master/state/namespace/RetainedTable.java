@@ -48,7 +48,7 @@ final class RetainedTable {
    * What is charged for one subtree.
    *
    * @param ordinal that of its trash entry, or 0
-   * @param shortLived see {@link Evictions#isShortLived}
+   * @param shortLived see {@link Trash#isShortLived}
    */
   record Charge(
       Inode root, Inode.Directory origin, Kind kind, long ordinal, boolean shortLived, long bytes) {

@@ -26,28 +26,28 @@ public final class ScheduleReads {
   /** A listing without pages has room for 512 longest paths, or for about 20,000 short ones. */
   private static final int MAX_LISTING_BYTES = 512 * (FilePath.MAX_PATH_BYTES + 100);
 
-  private final Namespace namespace;
-  private final ScheduleTable table;
-  private final SnapshotLocks locks;
+  private final InodeLookup lookup;
+  private final SnapshotLocks snapshotLocks;
+  private final ScheduleTable schedules;
 
-  public ScheduleReads(Namespace namespace) {
-    this.namespace = namespace;
-    this.table = namespace.schedules();
-    this.locks = namespace.snapshotLocks();
+  ScheduleReads(InodeLookup lookup, SnapshotLocks snapshotLocks, ScheduleTable schedules) {
+    this.lookup = lookup;
+    this.snapshotLocks = snapshotLocks;
+    this.schedules = schedules;
   }
 
   /** See {@link SnapshotApi#listSchedules}. */
   public SchedulePage page(FileAccess access, ScheduleQuery query) {
     access.checkListByName(query.directory());
-    Inode.Directory top = namespace.requireDirectory(query.directory());
+    Inode.Directory top = lookup.requireDirectory(query.directory());
     Map<Long, ScheduleRow> candidates =
         query.recursive()
-            ? table.rows.tailMap(query.after(), true)
-            : table.rows.subMap(top.id, true, top.id, true);
+            ? schedules.rows.tailMap(query.after(), true)
+            : schedules.rows.subMap(top.id, true, top.id, true);
     List<ScheduleStatus> found = new ArrayList<>();
     int visits = 0;
     for (Map.Entry<Long, ScheduleRow> entry : candidates.entrySet()) {
-      Inode directory = namespace.known(entry.getKey());
+      Inode directory = lookup.known(entry.getKey());
       if (directory.isWithin(top) && access.mayFind(top, directory)) {
         found.add(status(access, directory, entry.getValue()));
       }
@@ -86,7 +86,7 @@ public final class ScheduleReads {
   /** Up to {@code limit} directories with a schedule, in the order of their ids. */
   public List<FileId> directoriesAfter(long id, int limit) {
     List<FileId> found = new ArrayList<>();
-    var ids = table.rows.tailMap(id, false).keySet().iterator();
+    var ids = schedules.rows.tailMap(id, false).keySet().iterator();
     while (ids.hasNext() && found.size() < limit) {
       found.add(new FileId(ids.next()));
     }
@@ -95,20 +95,20 @@ public final class ScheduleReads {
 
   /** Whether a rename of this directory's locked schedule has left a path unprotected. */
   public boolean hasMoved(FileId directory) {
-    ScheduleRow row = table.rows.get(directory.value());
-    return row != null && formerPath(namespace.known(directory.value()), row).isPresent();
+    ScheduleRow row = schedules.rows.get(directory.value());
+    return row != null && formerPath(lookup.known(directory.value()), row).isPresent();
   }
 
   /** Whether a mirror has put this directory's schedule aside, and nobody has acknowledged that. */
   public boolean isPutAside(FileId directory) {
-    ScheduleRow row = table.rows.get(directory.value());
+    ScheduleRow row = schedules.rows.get(directory.value());
     if (row == null) {
       return false;
     }
-    Inode inode = namespace.known(directory.value());
-    FilePath path = namespace.pathOf(inode);
+    Inode inode = lookup.known(directory.value());
+    FilePath path = lookup.pathOf(inode);
     return path.isWithin(FilePath.PUT_ASIDE)
-        && namespace.placeOf(inode) == FileEntry.Place.VISIBLE
+        && lookup.placeOf(inode) == FileEntry.Place.VISIBLE
         && !row.lockedPath().equals(Optional.of(path));
   }
 
@@ -117,17 +117,17 @@ public final class ScheduleReads {
    * its own that it would keep this long. A user's schedule cannot lock the files of other users.
    */
   public long lockMillisFor(FileId scheduled, FilePath snapshot, long expiryMillis) {
-    Inode directory = namespace.known(scheduled.value());
-    return directory == namespace.require(snapshot.parent().parent())
-            || table.isSetByAdministrator((Inode.Directory) directory)
-        ? locks.perSnapshotMillis(directory, expiryMillis)
+    Inode directory = lookup.known(scheduled.value());
+    return directory == lookup.require(snapshot.parent().parent())
+            || schedules.isSetByAdministrator((Inode.Directory) directory)
+        ? snapshotLocks.perSnapshotMillis(directory, expiryMillis)
         : 0;
   }
 
   /** How many other snapshots of this one's directory are locked and have this prefix. */
   public long otherLocked(FilePath snapshot, String prefix) {
-    return Streams.stream(namespace.requireDirectory(snapshot.parent()).children)
-        .filter(one -> locks.leftMillis(one) > 0)
+    return Streams.stream(lookup.requireDirectory(snapshot.parent()).children)
+        .filter(one -> snapshotLocks.leftMillis(one) > 0)
         .map(Inode::nameText)
         .filter(name -> name.startsWith(prefix) && !name.equals(snapshot.name()))
         .count();
@@ -136,38 +136,39 @@ public final class ScheduleReads {
   /** A path is protected if an equally strong locked schedule is at or above it. */
   private Optional<FilePath> formerPath(Inode directory, ScheduleRow row) {
     return row.lockedPath()
-        .filter(_ -> locks.leftMillis(directory) > 0)
-        .filter(path -> table.above(path).stream().noneMatch(one -> standsIn(one, directory, row)));
+        .filter(_ -> snapshotLocks.leftMillis(directory) > 0)
+        .filter(
+            path -> schedules.above(path).stream().noneMatch(one -> standsIn(one, directory, row)));
   }
 
   private boolean standsIn(Inode.Directory other, Inode directory, ScheduleRow row) {
     long expiryMillis = row.tiers().longestExpiryMillis();
-    return locks.leftMillis(other) > 0
-        && locks.perSnapshotMillis(other, expiryMillis)
-            >= locks.perSnapshotMillis(directory, expiryMillis)
-        && table.of(other).orElseThrow().covers(row.tiers());
+    return snapshotLocks.leftMillis(other) > 0
+        && snapshotLocks.perSnapshotMillis(other, expiryMillis)
+            >= snapshotLocks.perSnapshotMillis(directory, expiryMillis)
+        && schedules.of(other).orElseThrow().covers(row.tiers());
   }
 
   private ScheduleStatus status(FileAccess access, Inode directory, ScheduleRow row) {
     return new ScheduleStatus(
-        namespace.pathOf(directory),
+        lookup.pathOf(directory),
         row.tiers().tiers().getFirst(),
         row.snapshots().size(),
         row.lastMillis(),
-        locks.leftMillis(directory),
-        locks.perSnapshotMillis(directory, row.tiers().longestExpiryMillis()),
+        snapshotLocks.leftMillis(directory),
+        snapshotLocks.perSnapshotMillis(directory, row.tiers().longestExpiryMillis()),
         row.tiers(),
         formerPath(directory, row).filter(path -> maySee(access, path)));
   }
 
   private boolean maySee(FileAccess access, FilePath path) {
     return access.isUnrestricted()
-        || Tolerated.get(() -> namespace.findOrNull(path.parent()), ErrorCode.NOT_A_DIRECTORY)
-            .filter(parent -> access.mayFind(namespace.root(), parent))
+        || Tolerated.get(() -> lookup.findOrNull(path.parent()), ErrorCode.NOT_A_DIRECTORY)
+            .filter(parent -> access.mayFind(lookup.root(), parent))
             .isPresent();
   }
 
   private static int bytes(FilePath path) {
-    return Namespace.bytes(path.text()).length;
+    return Names.bytes(path.text()).length;
   }
 }

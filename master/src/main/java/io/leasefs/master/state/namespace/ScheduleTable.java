@@ -52,10 +52,23 @@ public final class ScheduleTable {
   private final DueIndex byDatedAhead = new DueIndex();
 
   private final Multiset<String> users = HashMultiset.create();
-  private final Namespace namespace;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final SharedSnapshots shared;
+  private final SnapshotLocks snapshotLocks;
+  private final LoggedLevel level;
 
-  ScheduleTable(Namespace namespace) {
-    this.namespace = namespace;
+  ScheduleTable(
+      InodeLookup lookup,
+      InodeTree tree,
+      SharedSnapshots shared,
+      SnapshotLocks snapshotLocks,
+      LoggedLevel level) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.shared = shared;
+    this.snapshotLocks = snapshotLocks;
+    this.level = level;
   }
 
   // ---------------------------------------------------------------- reading
@@ -78,15 +91,15 @@ public final class ScheduleTable {
     if (row == null) {
       return Optional.empty();
     }
-    Inode directory = namespace.known(id.value());
+    Inode directory = lookup.known(id.value());
     Optional<FilePath> expired =
         expired(id, _ -> wallMillis, _ -> Long.MAX_VALUE).map(Expired::snapshot);
     return (row.isDue(wallMillis) || expired.isPresent())
-            && namespace.placeOf(directory) == FileEntry.Place.VISIBLE
+            && lookup.placeOf(directory) == FileEntry.Place.VISIBLE
         ? Optional.of(
             new Due(
                 id,
-                namespace.pathOf(directory),
+                lookup.pathOf(directory),
                 row.tiers(),
                 row.lastMillis(),
                 row.isDue(wallMillis),
@@ -106,10 +119,10 @@ public final class ScheduleTable {
     for (Taken taken : row == null ? List.<Taken>of() : row.expirable()) {
       long wallMillis = clock.applyAsLong(taken.expiryMillis());
       long last = lastOrdinal.applyAsLong(taken.expiryMillis());
-      if (taken.isTooOld(wallMillis) && namespace.shared.ordinalOf(taken.id()) <= last) {
-        Inode snapshot = namespace.known(taken.id());
-        if (namespace.snapshotLocks().leftMillis(snapshot) == 0) {
-          return Optional.of(new Expired(namespace.pathOf(snapshot), wallMillis));
+      if (taken.isTooOld(wallMillis) && shared.ordinalOf(taken.id()) <= last) {
+        Inode snapshot = lookup.known(taken.id());
+        if (snapshotLocks.leftMillis(snapshot) == 0) {
+          return Optional.of(new Expired(lookup.pathOf(snapshot), wallMillis));
         }
       }
     }
@@ -146,7 +159,7 @@ public final class ScheduleTable {
 
   /** Whether the directory or one below it has a schedule. This visits all schedules. */
   public boolean isSetWithin(Inode.Directory top) {
-    return rows.keySet().stream().anyMatch(id -> namespace.known(id).isWithin(top));
+    return rows.keySet().stream().anyMatch(id -> lookup.known(id).isWithin(top));
   }
 
   public boolean isSetByAdministrator(Inode.Directory directory) {
@@ -158,12 +171,12 @@ public final class ScheduleTable {
   public List<Inode.Directory> above(FilePath path) {
     List<Inode.Directory> found = new ArrayList<>();
     var names = path.names().iterator();
-    Inode at = namespace.root();
+    Inode at = lookup.root();
     while (at instanceof Inode.Directory directory) {
       if (isSetOn(directory)) {
         found.add(directory);
       }
-      at = names.hasNext() ? directory.children.get(Namespace.bytes(names.next())) : null;
+      at = names.hasNext() ? directory.children.get(Names.bytes(names.next())) : null;
     }
     return found;
   }
@@ -183,7 +196,7 @@ public final class ScheduleTable {
 
   public void remove(Inode directory) {
     if (drop(directory.id)) {
-      namespace.snapshotLocks().forgetSchedule(directory);
+      snapshotLocks.forgetSchedule(directory);
     }
   }
 
@@ -193,20 +206,20 @@ public final class ScheduleTable {
     if (row != null) {
       drop(from.id);
       put(to.id, row);
-      namespace.snapshotLocks().moveSchedule(from, to);
+      snapshotLocks.moveSchedule(from, to);
     }
   }
 
   /** Records the path that the directory's schedule is to protect while it is locked. */
   public void recordPath(Inode directory) {
-    put(directory.id, row(directory).lockedAt(namespace.pathOf(directory)));
+    put(directory.id, row(directory).lockedAt(lookup.pathOf(directory)));
   }
 
   /** Records the paths of the schedules that were locked below feature level 4. */
   public void recordLockedPaths() {
     List.copyOf(rows.keySet()).stream()
-        .map(namespace::known)
-        .filter(directory -> namespace.snapshotLocks().leftMillis(directory) > 0)
+        .map(lookup::known)
+        .filter(directory -> snapshotLocks.leftMillis(directory) > 0)
         .forEach(this::recordPath);
   }
 
@@ -263,8 +276,8 @@ public final class ScheduleTable {
   // ---------------------------------------------------------------- checkpoint
 
   void capture(StateSnapshot snapshot) {
-    if (namespace.has(Feature.SNAPSHOT_SCHEDULES)) {
-      boolean tiered = namespace.has(Feature.SCHEDULE_TIERS);
+    if (level.has(Feature.SNAPSHOT_SCHEDULES)) {
+      boolean tiered = level.has(Feature.SCHEDULE_TIERS);
       snapshot.addList(
           new ArrayList<>(new TreeMap<>(rows).entrySet()),
           (sink, entry) -> {
@@ -327,6 +340,6 @@ public final class ScheduleTable {
   }
 
   private Inode readDirectory(StateSource source) {
-    return InodeCodec.directory(namespace.inodes, source.number());
+    return InodeCodec.directory(tree.inodes, source.number());
   }
 }

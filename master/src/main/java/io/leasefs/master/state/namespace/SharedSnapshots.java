@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * file in a snapshot thus has three ids: that of its live <em>origin</em>, that of the stored
  * <em>copy</em> by which chunks know it, and the one that clients see, which differs by snapshot.
  */
-public final class SharedSnapshots {
+public final class SharedSnapshots implements SharedEntries {
   /** A comparison with the live tree skips nothing if more inodes have changed. */
   private static final int MAX_KNOWN_CHANGES = 8_192;
 
@@ -37,27 +37,13 @@ public final class SharedSnapshots {
 
   final SnapshotIds ids = new SnapshotIds();
 
-  private final NavigableMap<Long, SnapshotHistory> byDirectory = new TreeMap<>();
-  private final NavigableMap<Long, SnapshotHistory> unswept = new TreeMap<>();
-  private final NavigableMap<Long, SnapshotView> byRoot = new TreeMap<>();
-  private final NavigableMap<Long, SnapshotView> byFirstId = new TreeMap<>();
+  final NavigableMap<Long, SnapshotHistory> byDirectory = new TreeMap<>();
+  final NavigableMap<Long, SnapshotView> byRoot = new TreeMap<>();
+  final NavigableMap<Long, SnapshotView> byFirstId = new TreeMap<>();
   private final VersionIndex byOrigin = new VersionIndex(BY_ORIGIN);
   private final VersionIndex byCopy = new VersionIndex(Comparator.comparingLong(v -> v.copy.id));
-  private final Namespace namespace;
 
-  SharedSnapshots(Namespace namespace) {
-    this.namespace = namespace;
-  }
-
-  // ---------------------------------------------------------------- taking and deleting
-
-  /** Whether the directory's next snapshot may have to copy more inodes and chunks than this. */
-  public boolean exceeds(Inode directory, int limit) {
-    SnapshotHistory history = byDirectory.get(directory.id);
-    return history == null
-        ? ChangedInodes.size(namespace.usage(directory)) > limit
-        : history.changes.exceeds(limit);
-  }
+  // ---------------------------------------------------------------- snapshots
 
   /** The ordinal of the entry that took the snapshot with this root; 0 if it is not shared. */
   long ordinalOf(long root) {
@@ -74,132 +60,28 @@ public final class SharedSnapshots {
     return history != null && history.staged;
   }
 
-  /** Copies one slice for the directory's next snapshot, and returns the work done. */
-  public long stage(Inode directory, int limit, long ordinal) {
-    SnapshotHistory history = historyOf(directory, ordinal);
-    history.staged = true;
-    return history.changes.copy(limit, ordinal);
-  }
-
-  /** Gives up what has been staged for the directory, unless a snapshot has it by now. */
-  public void endStaging(long directory) {
-    SnapshotHistory history = byDirectory.get(directory);
-    if (history != null && history.staged) {
-      history.staged = false;
-      history.changes.interrupt();
-      history.sweepLater(InodeVersion.OPEN, InodeVersion.OPEN);
-      beginSweep(history);
-    }
-  }
-
-  /** Copies what is left, and shows the directory's entries in a root that has no parent yet. */
-  public void take(Inode directory, Inode.Directory root, long ordinal) {
-    SnapshotHistory history = historyOf(directory, ordinal);
-    history.changes.copy(Long.MAX_VALUE, ordinal);
-    history.changes.clear();
-    Inode totals = Objects.requireNonNull(history.open(directory.id)).copy;
-    namespace.edit(root).usage = namespace.usage(totals);
-    root.pathBytesBelow = history.changes.pathBytesBelow;
-    int slots = history.slotCount();
-    long firstId = ids.reserve(SnapshotView.idCount(slots), ordinal);
-    var snapshot = new SnapshotView(history, root, ordinal, firstId, slots);
-    history.addSnapshot(snapshot);
-    register(snapshot);
-  }
-
-  /** Empties the root of a snapshot that is being deleted, if it is one of these. */
-  public void release(Inode.Directory root) {
-    SnapshotView snapshot = byRoot.remove(root.id);
-    if (snapshot == null) {
-      return;
-    }
-    byFirstId.remove(snapshot.firstId);
-    namespace.holds.removeRange(snapshot.firstId, snapshot.endId());
-    snapshot.history.removeSnapshot(snapshot);
-    Inode.Directory holder = namespace.tree.unlink(root);
-    root.setEntries(new Children(), null);
-    root.usage = Inode.Directory.EMPTY;
-    namespace.tree.link(holder, root);
-    beginSweep(snapshot.history);
-  }
-
-  public boolean hasUnusedVersions() {
-    return !unswept.isEmpty();
-  }
-
-  /**
-   * Hands unused versions over for purging, and returns the work done. They replace the files that
-   * this purge takes, and fill the queue up to one step.
-   */
-  public int sweepBeforePurge(int files) {
-    int room = Math.max(0, Removals.STEP - namespace.removals().pendingDeletion.size());
-    int limit = files == 0 ? Removals.STEP : files + room;
-    return unswept.isEmpty() ? 0 : sweep(unswept.firstEntry().getValue(), limit);
-  }
-
-  private int sweep(SnapshotHistory history, int limit) {
-    int work = history.sweep(limit);
-    if (history.unswept.isEmpty()) {
-      unswept.remove(history.id);
-      if (history.isRetired()) {
-        histories.remove(history.id);
-      }
-    }
-    return work;
-  }
-
-  private void beginSweep(SnapshotHistory history) {
-    if (history.isRetired()) {
-      byDirectory.remove(history.directory);
-      history.changes.clear();
-      history.sweepLater(0, InodeVersion.OPEN);
-    }
-    unswept.put(history.id, history);
-    sweep(history, Removals.STEP);
-  }
-
-  private SnapshotHistory historyOf(Inode directory, long ordinal) {
-    SnapshotHistory history = byDirectory.get(directory.id);
-    if (history == null) {
-      history = new SnapshotHistory(namespace, ordinal, directory.id);
-      history.changes.mark(directory.id);
-      histories.put(history.id, history);
-      byDirectory.put(directory.id, history);
-    }
-    return history;
-  }
-
-  /** Adds a history from a checkpoint. */
-  void load(SnapshotHistory history) {
-    histories.put(history.id, history);
-    history.snapshots.values().forEach(this::register);
-    if (!history.isRetired()) {
-      byDirectory.put(history.directory, history);
-    }
-    if (!history.unswept.isEmpty()) {
-      unswept.put(history.id, history);
-    }
-  }
-
-  private void register(SnapshotView snapshot) {
+  void register(SnapshotView snapshot) {
     byRoot.put(snapshot.root.id, snapshot);
     byFirstId.put(snapshot.firstId, snapshot);
   }
 
   // ---------------------------------------------------------------- changes of live inodes
 
-  void changed(Inode inode) {
+  @Override
+  public void changed(Inode inode) {
     long origin = inode.named().id;
     whereOpen(origin, changes -> changes.mark(origin));
   }
 
-  void entered(Inode.Directory parent, Inode child) {
+  @Override
+  public void entered(Inode.Directory parent, Inode child) {
     if (child.isListed()) {
       whereOpen(parent.id, changes -> changes.mark(child.named().id));
     }
   }
 
-  void left(Inode.Directory parent, Inode child) {
+  @Override
+  public void left(Inode.Directory parent, Inode child) {
     if (child.isListed()) {
       whereOpen(
           parent.id,
@@ -258,8 +140,24 @@ public final class SharedSnapshots {
     return found != null && found.copy == inode ? found : null;
   }
 
+  @Override
   public boolean isStoredCopy(Inode inode) {
     return ofCopy(inode) != null;
+  }
+
+  @Override
+  public boolean countOwned(Inode file, long lengthBytes, long storedBytes) {
+    InodeVersion version = ofCopy(file);
+    if (version != null) {
+      version.history.count(version, new SnapshotHistory.Owned(lengthBytes, storedBytes));
+    }
+    return version != null;
+  }
+
+  @Override
+  public OptionalLong ownedBytes(Inode inode) {
+    SnapshotView snapshot = snapshotOf(inode.id);
+    return snapshot == null ? OptionalLong.empty() : OptionalLong.of(snapshot.ownedBytes);
   }
 
   /** The stored copies, less the inodes that the totals of the snapshots count instead. */
@@ -290,13 +188,13 @@ public final class SharedSnapshots {
     return snapshot == null ? null : snapshot.version(inode.id);
   }
 
-  /** Whether the inode is in one of these snapshots, or is the root of one. */
+  @Override
   public boolean contains(Inode inode) {
     return snapshotOf(inode.id) != null;
   }
 
-  /** The stored copy of a file in a snapshot, or else the file itself. */
-  Inode.File stored(Inode.File file) {
+  @Override
+  public Inode.File stored(Inode.File file) {
     InodeVersion version = SnapshotIds.includes(file.id) ? shownAs(file) : null;
     return version == null ? file : (Inode.File) version.copy;
   }
@@ -307,11 +205,8 @@ public final class SharedSnapshots {
     return version == null ? inode.named().id : version.origin;
   }
 
-  /**
-   * The names of a stored copy in all snapshots, newest first, or those of a file with hard links
-   * in its snapshot. Null for any other inode without a parent. They are made as they are read.
-   */
-  @Nullable List<Inode> names(Inode inode) {
+  @Override
+  public @Nullable List<Inode> names(Inode inode) {
     SnapshotView snapshot = SnapshotIds.includes(inode.id) ? snapshotOf(inode.id) : null;
     if (snapshot != null) {
       return namesIn(snapshot.root, origin(inode));

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,16 +74,29 @@ final class SnapshotHistory {
 
   private final VersionIndex byEnd = new VersionIndex(BY_END);
   private final BitSet usedSlots = new BitSet();
-  private final Namespace namespace;
 
   /** No lower slot is free. */
   private int freeSlot;
 
-  SnapshotHistory(Namespace namespace, long id, long directory) {
-    this.namespace = namespace;
+  private final InodeTree tree;
+  private final SharedSnapshots shared;
+  private final DeletedInodes deleted;
+  private final Consumer<Inode> purge;
+
+  SnapshotHistory(
+      InodeTree tree,
+      SharedSnapshots shared,
+      DeletedInodes deleted,
+      Consumer<Inode> purge,
+      long id,
+      long directory) {
+    this.tree = tree;
+    this.shared = shared;
+    this.deleted = deleted;
+    this.purge = purge;
     this.id = id;
     this.directory = directory;
-    this.changes = new ChangedInodes(namespace, this);
+    this.changes = new ChangedInodes(tree, this);
   }
 
   // ---------------------------------------------------------------- reads
@@ -97,7 +111,7 @@ final class SnapshotHistory {
   }
 
   @Nullable InodeVersion version(long origin, long ordinal) {
-    return namespace.shared.version(this, origin, ordinal);
+    return shared.version(this, origin, ordinal);
   }
 
   @Nullable InodeVersion open(long origin) {
@@ -135,8 +149,8 @@ final class SnapshotHistory {
   }
 
   Owned ownedBy(InodeVersion version) {
-    long stored = namespace.usage(version.copy).storedBytes();
-    return stored == 0 ? Owned.NOTHING : new Owned(namespace.tree.ownedBytes(version.copy), stored);
+    long stored = tree.usage(version.copy).storedBytes();
+    return stored == 0 ? Owned.NOTHING : new Owned(tree.ownedBytes(version.copy), stored);
   }
 
   // ---------------------------------------------------------------- versions
@@ -163,7 +177,7 @@ final class SnapshotHistory {
       subdirectories.add(version);
     }
     byEnd.add(version);
-    namespace.shared.index(version);
+    shared.index(version);
   }
 
   /** Ends an open version, so that no later snapshot contains it. */
@@ -196,7 +210,7 @@ final class SnapshotHistory {
     SnapshotView snapshot = newestBefore(ordinal);
     if (snapshot != null && !change.equals(Owned.NOTHING)) {
       snapshot.ownedBytes += change.lengthBytes;
-      namespace.tree.snapshotResized(snapshot.root, change.lengthBytes, change.storedBytes);
+      tree.snapshotResized(snapshot.root, change.lengthBytes, change.storedBytes);
     }
   }
 
@@ -212,12 +226,12 @@ final class SnapshotHistory {
       subdirectories.remove(version);
     }
     byEnd.remove(version);
-    namespace.shared.unindex(version);
+    shared.unindex(version);
     if (version.copy instanceof Inode.File file && !file.chunks.isEmpty()) {
-      namespace.removals().discard(file);
-      namespace.removals().charge(file, (Inode.Directory) namespace.inodes.get(directory));
+      deleted.discard(file);
+      deleted.charge(file, (Inode.Directory) tree.inodes.get(directory));
     } else {
-      namespace.removals().purge(version.copy);
+      purge.accept(version.copy);
     }
   }
 

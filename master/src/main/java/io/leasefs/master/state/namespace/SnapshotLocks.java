@@ -29,11 +29,22 @@ public final class SnapshotLocks {
   /** For each directory whose schedule locks its snapshots, the duration that was asked for. */
   private final NavigableMap<Long, Long> lockingSchedules = new TreeMap<>();
 
-  private final Namespace namespace;
   private final LockClock clock;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final SnapshotTable snapshots;
+  private final LoggedLevel level;
 
-  SnapshotLocks(Namespace namespace, LockClock clock) {
-    this.namespace = namespace;
+  SnapshotLocks(
+      InodeLookup lookup,
+      InodeTree tree,
+      SnapshotTable snapshots,
+      LoggedLevel level,
+      LockClock clock) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.snapshots = snapshots;
+    this.level = level;
     this.clock = clock;
     this.deadlines = clock.newDeadlines(Integer.MAX_VALUE);
   }
@@ -56,7 +67,7 @@ public final class SnapshotLocks {
 
   /** Throws unless a lock can last this long. */
   public void checkDuration(long millis) {
-    namespace.featureLevel().require(Feature.LOCKED_SNAPSHOTS);
+    level.get().require(Feature.LOCKED_SNAPSHOTS);
     if (millis < 1_000 || millis > MAX.toMillis()) {
       throw LeaseFsException.invalid("a lock must last 1s to " + DurationText.print(MAX));
     }
@@ -77,8 +88,7 @@ public final class SnapshotLocks {
     if (!isEmpty() && entry instanceof Inode.Directory top) {
       refuseIfScheduleIsLocked(top, top);
       checkNoScheduleBelow(top);
-      namespace
-          .snapshots()
+      snapshots
           .within(top)
           .flatMap(holder -> Streams.stream(holder.children))
           .max(Comparator.comparingLong(this::leftMillis))
@@ -91,7 +101,7 @@ public final class SnapshotLocks {
   public void checkNoScheduleBelow(Inode.Directory top) {
     if (top.usage.folders() > 1) {
       lockingSchedules.keySet().stream()
-          .map(namespace::known)
+          .map(lookup::known)
           .filter(directory -> directory != top && directory.isWithin(top))
           .forEach(directory -> refuseIfScheduleIsLocked(top, directory));
     }
@@ -106,10 +116,10 @@ public final class SnapshotLocks {
     long left = leftMillis(locked);
     if (left > 0) {
       throw LeaseFsException.at(
-          namespace.pathOf(changed).text(),
+          lookup.pathOf(changed).text(),
           code,
           ErrorReason.SNAPSHOT_LOCKED,
-          description.apply(namespace.pathOf(locked))
+          description.apply(lookup.pathOf(locked))
               + " is locked for another "
               + DurationText.printRoundedUp(Duration.ofMillis(left)));
     }
@@ -154,12 +164,12 @@ public final class SnapshotLocks {
   // ---------------------------------------------------------------- checkpoint
 
   void capture(StateSnapshot snapshot) {
-    if (namespace.has(Feature.LOCKED_SNAPSHOTS)) {
+    if (level.has(Feature.LOCKED_SNAPSHOTS)) {
       snapshot.add(sink -> sink.number(clock.millis()));
       deadlines.capture(snapshot);
       snapshot.add(this::writeSchedules);
     }
-    if (namespace.has(Feature.ELAPSED_EXPIRY)) {
+    if (level.has(Feature.ELAPSED_EXPIRY)) {
       clock.captureMarks(snapshot);
     }
   }
@@ -186,19 +196,19 @@ public final class SnapshotLocks {
   }
 
   private long checkedDirectory(long id) {
-    return InodeCodec.directory(namespace.inodes, id).id;
+    return InodeCodec.directory(tree.inodes, id).id;
   }
 
   /** Throws if anything that is locked has been deleted, or if an index is wrong. */
   void invariant() {
-    namespace.snapshots().invariant();
+    snapshots.invariant();
     deadlines.invariant();
     for (long id : deadlines.inodes()) {
-      Inode inode = namespace.known(id);
+      Inode inode = lookup.known(id);
       boolean snapshot = inode.parent != null && inode.parent.holdsSnapshots();
       checkState(
           (snapshot || lockingSchedules.containsKey(id))
-              && namespace.placeOf(inode) == FileEntry.Place.VISIBLE,
+              && lookup.placeOf(inode) == FileEntry.Place.VISIBLE,
           "inode %s has lost its locked snapshot or schedule",
           id);
     }

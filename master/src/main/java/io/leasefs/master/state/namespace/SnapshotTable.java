@@ -2,7 +2,6 @@ package io.leasefs.master.state.namespace;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -26,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * feature level 3 is an ordinary subtree; for the others, see {@link SharedSnapshots}.
  */
 public final class SnapshotTable {
-  public static final byte[] NAME = Namespace.bytes(SnapshotApi.DIRECTORY_NAME);
 
   private final NavigableMap<Long, Inode.Directory> holders = new TreeMap<>();
 
@@ -42,13 +40,6 @@ public final class SnapshotTable {
   SnapshotTable(LinkTable links, SharedSnapshots shared) {
     this.links = links;
     this.shared = shared;
-  }
-
-  /** The directory that holds the snapshots of this one, if it has any. */
-  public static Inode.@Nullable Directory of(Inode.Directory directory) {
-    return directory.children.get(NAME) instanceof Inode.Directory holder && holder.holdsSnapshots
-        ? holder
-        : null;
   }
 
   /** Whether no operation can concern a snapshot or a staged copy. */
@@ -86,7 +77,7 @@ public final class SnapshotTable {
   /** The holders of the snapshots of a directory and of those below it. */
   public Stream<Inode.Directory> within(Inode.Directory top) {
     return top.usage.folders() == 1
-        ? Stream.ofNullable(of(top))
+        ? Stream.ofNullable(top.snapshotHolder())
         : holders.values().stream().filter(holder -> holder.isWithin(top));
   }
 

@@ -72,6 +72,11 @@ public final class Trash {
    */
   public record Kept(boolean marker, boolean named, InodeAttributes directory) {}
 
+  /** The chunks or charges that one step of a deletion handles. Logged entries depend on it. */
+  public static final int STEP = 1_000;
+
+  static final long SHORT_LIFE_MILLIS = 10 * 60_000;
+
   final KeptEntries kept = new KeptEntries();
 
   private final NavigableSet<Entry> byOrdinal =
@@ -87,6 +92,11 @@ public final class Trash {
   /** Only the entries that have a user. */
   private final NavigableSet<Entry> byUser =
       new TreeSet<>(Comparator.comparing(Entry::user).thenComparingLong(Entry::ordinal));
+
+  /** Whether a file was deleted so soon after its creation that it was probably temporary. */
+  public static boolean isShortLived(long createdMillis, long deletedMillis) {
+    return deletedMillis - createdMillis < SHORT_LIFE_MILLIS;
+  }
 
   public void add(Entry entry) {
     if (entry.isKept()) {
@@ -148,7 +158,7 @@ public final class Trash {
 
   /** Here and below, {@code user} selects one user's entries, or all if it is empty. */
   @Nullable Entry newestAt(FilePath path, Optional<String> user) {
-    Iterable<Entry> versions = Iterables.limit(kept.at(path, Long.MAX_VALUE), Removals.STEP);
+    Iterable<Entry> versions = Iterables.limit(kept.at(path, Long.MAX_VALUE), STEP);
     for (Entry entry : newestFirst(List.of(at(path, Long.MAX_VALUE), versions))) {
       if (!entry.isMarker() && user.map(entry.user::equals).orElse(true)) {
         return entry;

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * such a directory. The former ancestors must let it in. Whatever it may not see is not found.
  */
 final class TrashAccess {
-  private final Namespace namespace;
   private final FileAccess access;
+  private final InodeLookup lookup;
 
-  TrashAccess(Namespace namespace, FileAccess access) {
-    this.namespace = namespace;
+  TrashAccess(FileAccess access) {
     this.access = access;
+    this.lookup = access.lookup;
   }
 
   /** Whether the caller made the removal or is an administrator. */
@@ -29,7 +29,7 @@ final class TrashAccess {
     if (!path.isWithin(entry.path())) {
       return null;
     }
-    Inode at = namespace.known(entry.inode());
+    Inode at = lookup.known(entry.inode());
     if (entry.isKept()) {
       return path.equals(entry.path()) && !entry.isMarker() && access.maySee(entry) ? at : null;
     }
@@ -38,13 +38,13 @@ final class TrashAccess {
     }
     List<String> names = path.names();
     for (String name : names.subList(entry.path().names().size(), names.size())) {
-      at = child(at, name);
+      at = Inode.listedChild(at, name);
     }
     return at != null && mayReach(at) ? at : null;
   }
 
   Inode require(long ordinal, FilePath path) {
-    Trash.Entry entry = namespace.trash().withOrdinal(ordinal);
+    Trash.Entry entry = access.trash.withOrdinal(ordinal);
     Inode inode = entry == null ? null : find(entry, path);
     if (inode == null) {
       throw notInTrash(path);
@@ -54,7 +54,7 @@ final class TrashAccess {
 
   /** The trash entry with this ordinal, which must be that of this path. */
   Trash.Entry requireEntry(long ordinal, FilePath path) {
-    Trash.Entry entry = namespace.trash().withOrdinal(ordinal);
+    Trash.Entry entry = access.trash.withOrdinal(ordinal);
     if (entry == null || !entry.path().equals(path) || find(entry, path) == null) {
       throw notInTrash(path);
     }
@@ -71,14 +71,6 @@ final class TrashAccess {
       owned = owned.parent;
     }
     return access.mayReach(entry, owned.named());
-  }
-
-  static @Nullable Inode child(@Nullable Inode parent, String name) {
-    Inode child =
-        parent instanceof Inode.Directory directory
-            ? directory.children.get(Namespace.bytes(name))
-            : null;
-    return child != null && child.isListed() ? child : null;
   }
 
   static FilePath checkNamed(FilePath path) {

@@ -54,7 +54,7 @@ final class TrashedOriginals {
     long total = 0;
     for (int i = 0; i < file.chunks.size(); i++) {
       ChunkHandle chunk = file.chunks.get(i);
-      ChunkReference position = ChunkReferences.position(file, i);
+      ChunkReference position = file.position(i);
       boolean counted = chunks.isOwner(chunk, position) && name == file;
       if (!chunk.isHole() && !counted && takesOver(name, position, chunks.get(chunk))) {
         total += chunks.usage(chunk).storedBytes();
@@ -85,6 +85,6 @@ final class TrashedOriginals {
   }
 
   private List<Inode> names(ChunkReference reference) {
-    return namespace.tree.links.entries(namespace.known(reference.file().value()));
+    return namespace.tree.links.entries(namespace.lookup.known(reference.file().value()));
   }
 }

@@ -66,9 +66,13 @@ public final class TreeCopy {
 
   /** Adds the copies of the next inodes of the source. */
   public void extend(
-      Namespace namespace, List<Inode> inodes, UnaryOperator<Inode> duplicate, long ordinal) {
-    Inode from = namespace.known(lastSource);
-    Inode to = namespace.known(lastCopy);
+      InodeLookup lookup,
+      InodeTree tree,
+      List<Inode> inodes,
+      UnaryOperator<Inode> duplicate,
+      long ordinal) {
+    Inode from = lookup.known(lastSource);
+    Inode to = lookup.known(lastCopy);
     for (Inode inode : inodes) {
       while (from.id != Objects.requireNonNull(inode.parent).id) {
         from = Objects.requireNonNull(from.parent);
@@ -76,9 +80,9 @@ public final class TreeCopy {
       }
       Inode copy =
           inode instanceof Inode.Link link
-              ? copyLink(namespace, link, duplicate, ordinal)
+              ? copyLink(tree, link, duplicate, ordinal)
               : duplicate.apply(inode);
-      namespace.tree.link((Inode.Directory) to, copy);
+      tree.link((Inode.Directory) to, copy);
       from = inode;
       to = copy;
     }
@@ -88,10 +92,10 @@ public final class TreeCopy {
 
   /** The names that a file has within the source become the names of one new file. */
   private Inode copyLink(
-      Namespace namespace, Inode.Link link, UnaryOperator<Inode> duplicate, long ordinal) {
+      InodeTree tree, Inode.Link link, UnaryOperator<Inode> duplicate, long ordinal) {
     Long earlier = linkedCopies.get(link.file.id);
     if (earlier != null) {
-      return namespace.links().addName((Inode.File) namespace.known(earlier), link.name, ordinal);
+      return tree.addName((Inode.File) tree.inodes.known(earlier), link.name, ordinal);
     }
     Inode copy = duplicate.apply(link.file);
     copy.name = link.name;

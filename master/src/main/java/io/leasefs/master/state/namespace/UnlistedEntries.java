@@ -14,13 +14,13 @@ final class UnlistedEntries {
   private final Set<Inode> entries = new LinkedHashSet<>();
 
   void linked(Inode entry) {
-    if (Namespace.startsHidden(entry.name)) {
+    if (Names.startsHidden(entry.name)) {
       entries.add(entry);
     }
   }
 
   void unlinked(Inode entry) {
-    if (Namespace.startsHidden(entry.name)) {
+    if (Names.startsHidden(entry.name)) {
       entries.remove(entry);
     }
   }
@@ -61,7 +61,7 @@ final class UnlistedEntries {
     }
 
     private static int holders(Inode.Directory directory) {
-      return SnapshotTable.of(directory) == null ? 0 : 1;
+      return directory.snapshotHolder() == null ? 0 : 1;
     }
   }
 }

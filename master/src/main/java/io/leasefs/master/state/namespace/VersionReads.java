@@ -41,7 +41,7 @@ public final class VersionReads {
     this.namespace = namespace;
     this.files = files;
     this.access = access;
-    this.trash = new TrashAccess(namespace, access);
+    this.trash = new TrashAccess(access);
   }
 
   public Page page(Query query) {
@@ -59,7 +59,7 @@ public final class VersionReads {
 
   private Optional<String> current(FilePath path) {
     access.check(path, 0);
-    add(Store.LIVE, path, files.find(path) == null ? null : namespace.entryOrNull(path));
+    add(Store.LIVE, path, files.find(path) == null ? null : namespace.lookup.entryOrNull(path));
     return Optional.empty();
   }
 
@@ -68,35 +68,34 @@ public final class VersionReads {
     int slash = cursor.indexOf('/');
     long firstDepth = slash < 0 ? 0 : number(cursor.substring(0, slash));
     List<String> names = path.names();
-    Inode at = namespace.root();
+    Inode at = namespace.lookup.root();
     for (int depth = 0;
         at instanceof Inode.Directory directory && access.permits(directory, FileMode.EXECUTE);
         depth++) {
-      Inode.Directory holder = SnapshotTable.of(directory);
+      Inode.Directory holder = directory.snapshotHolder();
       if (holder != null && depth >= firstDepth && access.permits(holder, FileAccess.LIST)) {
         String after = depth == firstDepth ? cursor.substring(slash + 1) : "";
-        for (Inode snapshot :
-            holder.children.above(Namespace.bytes(after), holder.children.size())) {
+        for (Inode snapshot : holder.children.above(Names.bytes(after), holder.children.size())) {
           addSnapshot(snapshot, names.subList(depth, names.size()));
           if (work >= PAGE_WORK) {
             return Optional.of(depth + "/" + snapshot.nameText());
           }
         }
       }
-      at = depth < names.size() ? directory.children.get(Namespace.bytes(names.get(depth))) : null;
+      at = depth < names.size() ? directory.children.get(Names.bytes(names.get(depth))) : null;
     }
     return Optional.empty();
   }
 
   private void addSnapshot(Inode snapshot, List<String> names) {
     work += (long) VISIT_WORK * (1 + names.size());
-    FilePath root = namespace.pathOf(snapshot);
+    FilePath root = namespace.lookup.pathOf(snapshot);
     Inode at = snapshot;
     for (String name : names) {
       if (at instanceof Inode.Directory && !access.permits(at, FileMode.EXECUTE)) {
         return;
       }
-      at = TrashAccess.child(at, name);
+      at = Inode.listedChild(at, name);
     }
     FilePath path = at == null || names.isEmpty() ? root : inside(root, names);
     if (path != null) {
@@ -107,7 +106,7 @@ public final class VersionReads {
   /** Null if the path is too long. */
   private static @Nullable FilePath inside(FilePath root, List<String> names) {
     String text = root + "/" + String.join("/", names);
-    return Namespace.bytes(text).length > FilePath.MAX_PATH_BYTES ? null : new FilePath(text);
+    return Names.bytes(text).length > FilePath.MAX_PATH_BYTES ? null : new FilePath(text);
   }
 
   private Optional<String> trashAt(FilePath path, long before) {
@@ -161,14 +160,15 @@ public final class VersionReads {
     if (entry == 0) {
       access.checkList(path);
     }
-    Inode inode = entry == 0 ? namespace.require(path) : trash.require(entry, path);
+    Inode inode = entry == 0 ? namespace.lookup.require(path) : trash.require(entry, path);
     if (!(inode instanceof Inode.Directory directory)) {
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_A_DIRECTORY, "is not a directory");
     }
     if (!access.permits(directory, FileAccess.LIST)) {
       throw access.denied(path, "may not list it");
     }
-    Iterator<Inode> rest = namespace.list(directory, after, PAGE_WORK / ITEM_WORK + 1).iterator();
+    Iterator<Inode> rest =
+        namespace.lookup.list(directory, after, PAGE_WORK / ITEM_WORK + 1).iterator();
     while (rest.hasNext()) {
       Inode child = rest.next();
       add(Store.LIVE, path.child(child.nameText()), child);
@@ -204,8 +204,8 @@ public final class VersionReads {
         sinceMillis(entry),
         entry.named() instanceof Inode.File file ? contentKey(file) : 0,
         entry instanceof Inode.Link,
-        entry instanceof Inode.Directory directory && SnapshotTable.of(directory) != null,
-        entry instanceof Inode.Directory && namespace.removals().isInUse(entry),
+        entry instanceof Inode.Directory directory && directory.snapshotHolder() != null,
+        entry instanceof Inode.Directory && namespace.isInUse(entry),
         usage == null ? 0 : usage.lengthBytes(),
         usage == null ? 0 : usage.files() + usage.folders(),
         entry instanceof Inode.Directory && access.permits(entry, FileAccess.LIST)

@@ -33,14 +33,18 @@ final class VersionedKey {
   /** The occupant, if it is a regular file. */
   final @Nullable Inode live;
 
-  private final Namespace namespace;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final Trash trash;
   private final KeptEntries kept;
 
-  VersionedKey(Namespace namespace, FilePath path) {
-    this.namespace = namespace;
-    this.kept = namespace.trash().kept;
+  VersionedKey(InodeLookup lookup, InodeTree tree, Trash trash, FilePath path) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.trash = trash;
+    this.kept = trash.kept;
     this.path = path;
-    Inode.Directory last = namespace.root();
+    Inode.Directory last = lookup.root();
     Inode at = last;
     for (String name : path.names()) {
       if (!(at instanceof Inode.Directory next)) {
@@ -48,7 +52,7 @@ final class VersionedKey {
         break;
       }
       last = next;
-      at = TrashAccess.child(next, name);
+      at = Inode.listedChild(next, name);
     }
     directory = last;
     occupant = at;
@@ -69,7 +73,7 @@ final class VersionedKey {
     if (id.isImplied()) {
       return null;
     }
-    Inode file = id.file().map(one -> namespace.inodes.get(one.value())).orElse(null);
+    Inode file = id.file().map(one -> tree.inodes.get(one.value())).orElse(null);
     if (live != null && live.named() == file) {
       return latest;
     }
@@ -85,14 +89,14 @@ final class VersionedKey {
     if (newest == null) {
       return null;
     }
-    Inode entry = namespace.known(newest.inode());
+    Inode entry = lookup.known(newest.inode());
     return newest.isMarker()
         ? of(newest)
         : new Version(entry, newest, VersionId.impliedAbove(new FileId(entry.named().id)), true);
   }
 
   Version of(Trash.Entry old) {
-    Inode entry = namespace.known(old.inode());
+    Inode entry = lookup.known(old.inode());
     // The rename of a directory can put a second null version at a key.
     boolean isNull =
         !old.requireKept().named() && (live == null || live.named().attributes.named());
@@ -109,7 +113,7 @@ final class VersionedKey {
     if (at == null || version.isMarker() || at.deletedMillis() != age.replacedMillis()) {
       return false;
     }
-    for (int left = Math.min(age.minNewer(), Removals.STEP); at != null && left > 0; left--) {
+    for (int left = Math.min(age.minNewer(), Trash.STEP); at != null && left > 0; left--) {
       at = kept.newerThan(at);
     }
     return at != null && !of(at).latest;
@@ -121,8 +125,8 @@ final class VersionedKey {
 
   /** The old version that is this file, or one of its names. */
   Trash.@Nullable Entry entryOf(Inode file) {
-    for (Inode name : namespace.tree.links.entries(file)) {
-      Trash.Entry old = namespace.trash().ofInode(name.id);
+    for (Inode name : tree.links.entries(file)) {
+      Trash.Entry old = trash.ofInode(name.id);
       if (old != null && old.isKept() && old.path().equals(path) && name.named() == file) {
         return old;
       }

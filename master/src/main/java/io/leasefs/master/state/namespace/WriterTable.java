@@ -374,7 +374,7 @@ public final class WriterTable {
     for (long file : hidden.keySet()) {
       require(hiddenBySession.containsEntry(hidden.get(file), file), "session of put " + file);
       Inode inode = inodes.get(file);
-      require(inode != null && Namespace.startsHidden(inode.name), "unfinished put " + file);
+      require(inode != null && Names.startsHidden(inode.name), "unfinished put " + file);
     }
   }
 

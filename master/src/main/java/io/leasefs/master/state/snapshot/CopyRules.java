@@ -19,6 +19,7 @@ import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.InodeTree;
+import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.OperationPermissions;
 import io.leasefs.master.state.namespace.ScheduleTable;
@@ -53,7 +54,7 @@ final class CopyRules {
     this.copy = copy;
     this.limited = !mirrors.isPromoting(copy.call());
     this.target = copy.target();
-    this.targetBytes = Namespace.bytes(namespace.canonical(target).text()).length;
+    this.targetBytes = Names.bytes(namespace.lookup.canonical(target).text()).length;
   }
 
   /** Checks all that does not depend on the entries of the source, and returns the source. */
@@ -120,12 +121,12 @@ final class CopyRules {
         ErrorCode.INVALID_PATH,
         "a path below it would exceed 4096 bytes; shorten or delete "
             + (shown == entry ? "" : "the longest paths in ")
-            + (shown == entry ? pathOfName(entry) : namespace.pathOf(shown)));
+            + (shown == entry ? pathOfName(entry) : namespace.lookup.pathOf(shown)));
   }
 
   /** A file with hard links has several paths, and this is the one of the entry. */
   private FilePath pathOfName(Inode entry) {
-    return namespace.pathOf(Objects.requireNonNull(entry.parent)).child(entry.nameText());
+    return namespace.lookup.pathOf(Objects.requireNonNull(entry.parent)).child(entry.nameText());
   }
 
   static boolean isClone(CopyTree copy) {
@@ -135,7 +136,7 @@ final class CopyRules {
   /** The snapshot at this path, if the caller may manage it. */
   static Inode.Directory requireSnapshot(Namespace namespace, FileAccess access, FilePath path) {
     access.check(path, 0);
-    Inode.Directory directory = namespace.requireDirectory(path.parent().parent());
+    Inode.Directory directory = namespace.lookup.requireDirectory(path.parent().parent());
     requireOwner(access, path, directory);
     return SnapshotReads.require(directory, path);
   }
@@ -147,20 +148,20 @@ final class CopyRules {
   }
 
   private Inode checkSnapshot() {
-    Inode.Directory directory = namespace.requireDirectory(copy.source());
+    Inode.Directory directory = namespace.lookup.requireDirectory(copy.source());
     if (!target.equals(SnapshotApi.path(copy.source(), target.name()))) {
       throw invalid(target + ": is not a snapshot of " + copy.source());
     }
     requireOwner(access, copy.source(), directory);
     checkWritable(directory, copy.source());
-    Inode.Directory holder = SnapshotTable.of(directory);
-    if (holder == null && directory.children.get(SnapshotTable.NAME) != null) {
+    Inode.Directory holder = directory.snapshotHolder();
+    if (holder == null && directory.children.get(Names.SNAPSHOTS) != null) {
       throw LeaseFsException.at(
           target.parent().text(),
           ErrorCode.ALREADY_EXISTS,
           "is an ordinary entry; rename it before taking a snapshot");
     }
-    var _ = namespace.slotFor(target, true);
+    var _ = namespace.lookup.slotFor(target, true);
     if (limited) {
       checkRoomForSnapshot(directory, holder);
     }
@@ -195,7 +196,7 @@ final class CopyRules {
       throw invalid(copy.source() + ": is not a snapshot of " + target);
     }
     Inode.Directory snapshot = requireSnapshot(namespace, access, copy.source());
-    Inode.Directory directory = namespace.requireDirectory(target);
+    Inode.Directory directory = namespace.lookup.requireDirectory(target);
     if (namespace.buckets().overlaps(target)) {
       throw LeaseFsException.at(
           target.text(),
@@ -206,13 +207,13 @@ final class CopyRules {
       checkNoSnapshotsBelow(directory);
     }
     if (!access.isUnrestricted()) {
-      OperationPermissions permissions = new OperationPermissions(namespace, access);
+      OperationPermissions permissions = new OperationPermissions(access);
       FileAccess.forEachDirectory(directory, one -> permissions.checkDeleteEntries(target, one));
     }
     checkNoSnapshotsBelow(directory);
-    FilePath former = namespace.pathOf(directory).child(FORMER_ENTRIES);
+    FilePath former = namespace.lookup.pathOf(directory).child(FORMER_ENTRIES);
     for (Inode entry : directory.children) {
-      int length = Namespace.bytes(former.text()).length + 1 + entry.name.length;
+      int length = Names.bytes(former.text()).length + 1 + entry.name.length;
       if (!entry.holdsSnapshots()
           && (length > FilePath.MAX_PATH_BYTES
               || (entry instanceof Inode.Directory below && !InodeTree.pathsFit(below, length)))) {
@@ -233,23 +234,23 @@ final class CopyRules {
         .filter(holder -> holder.parent != directory)
         .findFirst()
         .ifPresent(holder -> {
-          throw SnapshotTable.inTheWay(target, namespace.pathOf(holder));
+          throw SnapshotTable.inTheWay(target, namespace.lookup.pathOf(holder));
         });
   }
 
   private Inode checkClone() {
     Inode source = requireCloneSource();
     boolean replace = copy.kind() == CopyTree.Kind.CLONE_REPLACING;
-    new OperationPermissions(namespace, access).checkCreate(target, replace);
-    Namespace.checkNotReserved(namespace.entryPath(target).name());
+    new OperationPermissions(access).checkCreate(target, replace);
+    Names.checkNotReserved(namespace.lookup.entryPath(target).name());
     Inode existing =
-        replace && source instanceof Inode.File && namespace.findOrNull(target) != null
-            ? namespace.requireFile(target)
+        replace && source instanceof Inode.File && namespace.lookup.findOrNull(target) != null
+            ? namespace.lookup.requireFile(target)
             : null;
     Inode.Directory parent =
         existing == null
-            ? namespace.slotFor(target, false).existing()
-            : namespace.requireEntry(target).parent;
+            ? namespace.lookup.slotFor(target, false).existing()
+            : namespace.lookup.requireEntry(target).parent;
     if (parent == null) {
       throw deleted(target);
     }
@@ -260,8 +261,10 @@ final class CopyRules {
     namespace.lockGuard.checkArrival(source, target);
     if (existing != null) {
       namespace.writers().checkReplaceWithToken(target, existing.id, 0);
-      namespace.versions().checkReplace(namespace.requireEntry(target), source.isRegularFile());
-      namespace.quotas().checkRetain(namespace.requireEntry(target));
+      namespace
+          .versions()
+          .checkReplace(namespace.lookup.requireEntry(target), source.isRegularFile());
+      namespace.quotas().checkRetain(namespace.lookup.requireEntry(target));
     }
     if (limited) {
       checkQuota(parent, source, existing);
@@ -279,8 +282,8 @@ final class CopyRules {
 
   private Inode checkCloneInto() {
     var _ = requireCloneSource();
-    Inode.File source = namespace.requireRegularFile(copy.source());
-    Inode.File file = namespace.requireRegularFile(target);
+    Inode.File source = namespace.lookup.requireRegularFile(copy.source());
+    Inode.File file = namespace.lookup.requireRegularFile(target);
     FileId id = new FileId(file.id);
     if (!access.mayWrite(id)) {
       access.require(target, file, FileMode.WRITE);
@@ -307,11 +310,11 @@ final class CopyRules {
   }
 
   private Inode requireCloneSource() {
-    Inode source = namespace.require(copy.source());
+    Inode source = namespace.lookup.require(copy.source());
     if (source.holdsSnapshots()) {
       throw invalid(copy.source() + ": name one snapshot to clone");
     }
-    if (namespace.placeOf(source) == FileEntry.Place.DELETING) {
+    if (namespace.lookup.placeOf(source) == FileEntry.Place.DELETING) {
       throw deleted(copy.source());
     }
     access.require(copy.source(), source, FileMode.READ);
@@ -322,7 +325,7 @@ final class CopyRules {
     for (ChunkHandle chunk : file.chunks) {
       if (chunks.sharerCount(chunk) >= ChunkTable.MAX_SHARERS) {
         throw LeaseFsException.at(
-            namespace.pathOf(file).text(),
+            namespace.lookup.pathOf(file).text(),
             ErrorCode.QUOTA_EXCEEDED,
             ErrorReason.CLONE_LIMIT,
             "already has " + ChunkTable.MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
@@ -334,7 +337,7 @@ final class CopyRules {
     if (namespace.snapshots().isReadOnly(inode)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
-    if (namespace.placeOf(inode) != FileEntry.Place.VISIBLE) {
+    if (namespace.lookup.placeOf(inode) != FileEntry.Place.VISIBLE) {
       throw deleted(path);
     }
   }

@@ -10,6 +10,7 @@ import io.leasefs.master.state.namespace.Children;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.SharedSnapshots;
 import java.util.ArrayList;
@@ -56,12 +57,12 @@ sealed class DirectoryDiff permits PathDiff {
   }
 
   DirectoryComparison page(String relative, String after) {
-    FilePath path = namespace.pathOf(toRoot);
+    FilePath path = namespace.lookup.pathOf(toRoot);
     for (String name : new FilePath("/" + relative).names()) {
       path = path.child(name);
     }
     access.checkList(path);
-    Inode.Directory directory = namespace.requireDirectory(path);
+    Inode.Directory directory = namespace.lookup.requireDirectory(path);
     List<Inode> earlier = counterparts(directory, fromRoot);
     if (earlier.isEmpty()) {
       return compare(new Children(), directory.children, after);
@@ -85,7 +86,7 @@ sealed class DirectoryDiff permits PathDiff {
 
   private DirectoryComparison compare(Children before, Children after, String cursor) {
     List<Pair> pairs = new ArrayList<>();
-    for (var names = new MergedEntries(before, after, Namespace.bytes(cursor)); names.next(); ) {
+    for (var names = new MergedEntries(before, after, Names.bytes(cursor)); names.next(); ) {
       Inode old = names.before();
       Inode now = names.after();
       if (old == null || now == null || !isUnchanged(old, now)) {
@@ -133,7 +134,7 @@ sealed class DirectoryDiff permits PathDiff {
   }
 
   private FileStatus status(Inode entry) {
-    FileStatus status = files.status(namespace.pathOf(entry), entry);
+    FileStatus status = files.status(namespace.lookup.pathOf(entry), entry);
     Inode inode = entry.named();
     bytes += STATUS_BYTES + status.path().text().length() + inode.linkTarget().orElse("").length();
     bytes += status.acl().sizeBytes();

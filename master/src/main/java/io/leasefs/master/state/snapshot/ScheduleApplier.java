@@ -87,7 +87,7 @@ public final class ScheduleApplier {
   private Inode.Directory requireDirectory(FilePath path, FileAccess access) {
     namespace.featureLevel().require(Feature.SNAPSHOT_SCHEDULES);
     access.check(path, 0);
-    Inode.Directory directory = namespace.requireDirectory(path);
+    Inode.Directory directory = namespace.lookup.requireDirectory(path);
     CopyRules.requireOwner(access, path, directory);
     if (namespace.snapshots().isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
@@ -104,7 +104,7 @@ public final class ScheduleApplier {
     checkReplacement(directory, tiers, Mode.UNAWARE_OF_TIERS);
     if (schedules.count() >= MAX_SCHEDULES && schedules.of(directory).isEmpty()) {
       throw LeaseFsException.at(
-          namespace.pathOf(directory).text(),
+          namespace.lookup.pathOf(directory).text(),
           ErrorCode.QUOTA_EXCEEDED,
           MAX_SCHEDULES + " directories have a schedule already; set one on a common ancestor");
     }
@@ -122,7 +122,7 @@ public final class ScheduleApplier {
     }
     if (mode == Mode.UNAWARE_OF_TIERS && present.tiers().size() > 1 && !next.covers(present)) {
       throw LeaseFsException.at(
-          namespace.pathOf(directory).text(),
+          namespace.lookup.pathOf(directory).text(),
           ErrorCode.INVALID_ARGUMENT,
           "has a schedule with several tiers (%s); replace it with a client that knows tiers, or remove it first"
               .formatted(present));

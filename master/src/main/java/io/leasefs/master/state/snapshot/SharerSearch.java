@@ -58,11 +58,11 @@ final class SharerSearch {
       throw LeaseFsException.invalid("too many excluded files: " + query.excluded().size());
     }
     query.excluded().forEach(this::exclude);
-    FilePath path = namespace.pathOf(toRoot);
+    FilePath path = namespace.lookup.pathOf(toRoot);
     for (String name : new FilePath("/" + query.path()).names()) {
       path = path.child(name);
     }
-    Inode.File file = namespace.requireFile(path);
+    Inode.File file = namespace.lookup.requireFile(path);
     long origin = namespace.shared.origin(file);
     Set<FilePath> found = new LinkedHashSet<>();
     // The last file that was found usually has the following chunks too.
@@ -80,7 +80,7 @@ final class SharerSearch {
       Holder holder = choose(chunk, origin).orElse(null);
       if (holder != null) {
         Inode entry = namespace.shared.namesIn(holder.root(), holder.origin()).getFirst();
-        found.add(namespace.pathOf(entry));
+        found.add(namespace.lookup.pathOf(entry));
         last = ((Inode.File) entry.named()).chunks;
         shift = holder.index() - index;
       }
@@ -90,8 +90,8 @@ final class SharerSearch {
 
   private void exclude(FilePath path) {
     Inode.Directory root =
-        fromRoot.filter(from -> path.isWithin(namespace.pathOf(from))).orElse(toRoot);
-    excluded.add(new Version(root.id, namespace.shared.origin(namespace.requireFile(path))));
+        fromRoot.filter(from -> path.isWithin(namespace.lookup.pathOf(from))).orElse(toRoot);
+    excluded.add(new Version(root.id, namespace.shared.origin(namespace.lookup.requireFile(path))));
   }
 
   /** A clone can lose its end but not its beginning, so an early place is the most useful. */

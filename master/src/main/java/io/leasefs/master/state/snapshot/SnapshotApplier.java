@@ -20,11 +20,12 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.BucketVersions;
-import io.leasefs.master.state.namespace.DirectorySettings;
 import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.IfExists;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.InodeAttributes;
 import io.leasefs.master.state.namespace.InodeTree;
+import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.SnapshotTable;
 import io.leasefs.master.state.namespace.Trash;
@@ -91,7 +92,7 @@ public final class SnapshotApplier {
     if (shares(operation, begun)) {
       Slice root = sharedRoot(operation, access, begun);
       snapshots.staged = extend(operation, begun, root, ordinal);
-      return namespace.shared.stage(root.source(), Math.max(1, operation.slice()), ordinal);
+      return namespace.histories.stage(root.source(), Math.max(1, operation.slice()), ordinal);
     }
     Slice slice = nextSlice(operation, access, begun);
     if (slice.source() instanceof Inode.File) {
@@ -103,8 +104,8 @@ public final class SnapshotApplier {
 
   public Value dropStaged() {
     if (snapshots.staged != null) {
-      namespace.removals().discard(snapshots.staged.root);
-      namespace.shared.endStaging(snapshots.staged.source);
+      namespace.deleted.discard(snapshots.staged.root);
+      namespace.histories.endStaging(snapshots.staged.source);
       snapshots.staged = null;
     }
     return Done.DONE;
@@ -128,11 +129,11 @@ public final class SnapshotApplier {
     Inode.Directory holder = Objects.requireNonNull(snapshot.parent);
     namespace.schedules().release(snapshot);
     snapshots.count(snapshot, -1);
-    namespace.shared.release(snapshot);
-    namespace.removals().deletePermanently(snapshot, wallMillis);
+    namespace.histories.release(snapshot);
+    namespace.moves.deletePermanently(snapshot, wallMillis);
     if (holder.children.size() == 0) {
       snapshots.remove(holder);
-      namespace.removals().purge(holder);
+      namespace.purges.purge(holder);
     }
     return Done.DONE;
   }
@@ -140,9 +141,9 @@ public final class SnapshotApplier {
   public Inode rename(RenameSnapshot operation, FileAccess access) {
     Inode.Directory snapshot = CopyRules.requireSnapshot(namespace, access, operation.snapshot());
     FilePath target =
-        SnapshotApi.path(namespace.pathOf(snapshot).parent().parent(), operation.name());
-    Inode.Directory holder = namespace.slotFor(target, false).existing();
-    if (!InodeTree.pathsFit(snapshot, Namespace.bytes(target.text()).length)) {
+        SnapshotApi.path(namespace.lookup.pathOf(snapshot).parent().parent(), operation.name());
+    Inode.Directory holder = namespace.lookup.slotFor(target, false).existing();
+    if (!InodeTree.pathsFit(snapshot, Names.bytes(target.text()).length)) {
       throw InodeTree.tooLong(target);
     }
     namespace.schedules().release(snapshot);
@@ -165,14 +166,14 @@ public final class SnapshotApplier {
   private Inode takeShared(
       CopyTree operation, FileAccess access, @Nullable TreeCopy begun, long ordinal) {
     Slice slice = sharedRoot(operation, access, begun);
-    if (namespace.shared.exceeds(slice.source(), Math.max(1, operation.slice()))) {
+    if (namespace.histories.exceeds(slice.source(), Math.max(1, operation.slice()))) {
       throw busy(operation, "is too large for one step");
     }
     Inode root = extend(operation, begun, slice, ordinal).root;
-    namespace.shared.take(slice.source(), (Inode.Directory) root, ordinal);
+    namespace.histories.take(slice.source(), (Inode.Directory) root, ordinal);
     if (begun != null) {
       snapshots.staged = null;
-      namespace.shared.endStaging(begun.source);
+      namespace.histories.endStaging(begun.source);
     }
     return addSnapshot(operation, root, ordinal);
   }
@@ -202,7 +203,7 @@ public final class SnapshotApplier {
     Inode source = settledSource(operation, rules, begun);
     List<Inode> inodes = new ArrayList<>();
     Inode next =
-        begun == null ? source : TreeCopy.next(source, namespace.known(begun.lastSource()));
+        begun == null ? source : TreeCopy.next(source, namespace.lookup.known(begun.lastSource()));
     for (long room = Math.max(1, operation.slice());
         next != null && room > 0;
         next = TreeCopy.next(source, next)) {
@@ -231,7 +232,7 @@ public final class SnapshotApplier {
               duplicate.apply(slice.source()));
       rest = rest.subList(1, rest.size());
     }
-    copy.extend(namespace, rest, duplicate, ordinal);
+    copy.extend(namespace.lookup, namespace.tree, rest, duplicate, ordinal);
     return copy;
   }
 
@@ -246,7 +247,7 @@ public final class SnapshotApplier {
     long now = operation.wallMillis();
     Inode copy =
         inode.duplicate(
-            namespace.reserveIds(1, ordinal), asNew || isRoot ? now : inode.createdMillis);
+            namespace.inodes.reserveIds(1, ordinal), asNew || isRoot ? now : inode.createdMillis);
     if (asNew) {
       copy.setModified(now);
       if (copy.extras != null && !copy.extras.times().isEmpty()) {
@@ -265,7 +266,7 @@ public final class SnapshotApplier {
     }
     namespace.inodes.add(copy);
     if (copy instanceof Inode.File file) {
-      namespace.references().share(file);
+      namespace.tree.shareChunks(file);
     }
     if (!operation.kind().isSnapshot()) {
       namespace.privileged.afterCopy(copy, operation.call().caller());
@@ -297,22 +298,21 @@ public final class SnapshotApplier {
   // ---------------------------------------------------------------- committing
 
   private Inode addSnapshot(CopyTree operation, Inode root, long ordinal) {
-    Inode.Directory directory = namespace.requireDirectory(operation.source());
-    Inode.Directory holder = SnapshotTable.of(directory);
+    Inode.Directory directory = namespace.lookup.requireDirectory(operation.source());
+    Inode.Directory holder = directory.snapshotHolder();
     if (holder == null) {
       holder =
           new Inode.Directory(
-              namespace.reserveIds(1, ordinal),
-              SnapshotTable.NAME,
+              namespace.inodes.reserveIds(1, ordinal),
+              Names.SNAPSHOTS,
               namespace.inodes.share(directory.attributes.withPermissions(HOLDER_MODE, Acl.NONE)),
               operation.wallMillis());
       snapshots.add(holder);
       namespace.inodes.add(holder);
       namespace.tree.link(directory, holder);
     }
-    namespace
-        .removals()
-        .charge(attach(holder, root, operation.target(), operation.wallMillis()), holder);
+    namespace.deleted.charge(
+        attach(holder, root, operation.target(), operation.wallMillis()), holder);
     if (operation.kind() == CopyTree.Kind.SCHEDULED_SNAPSHOT) {
       long expiryMillis = namespace.schedules().add(directory, root, operation.wallMillis());
       namespace.snapshotLocks().lockScheduled(directory, root, expiryMillis, ordinal);
@@ -322,25 +322,25 @@ public final class SnapshotApplier {
   }
 
   private Inode restore(CopyTree operation, Inode root, long ordinal) {
-    Inode.Directory directory = namespace.requireDirectory(operation.target());
-    Inode.Directory holder = Objects.requireNonNull(SnapshotTable.of(directory));
+    Inode.Directory directory = namespace.lookup.requireDirectory(operation.target());
+    Inode.Directory holder = Objects.requireNonNull(directory.snapshotHolder());
     Inode.Directory former = (Inode.Directory) root;
     namespace.tree.unlink(holder);
     namespace.tree.exchangeEntries(directory, former);
     namespace.tree.link(directory, holder);
     if (namespace.has(Feature.RESTORE_KEEPS_SETTINGS)) {
-      DirectorySettings.passOn(namespace, former, directory);
+      namespace.settings.passOn(former, directory);
     }
-    former.name = Namespace.bytes(CopyRules.FORMER_ENTRIES);
+    former.name = Names.bytes(CopyRules.FORMER_ENTRIES);
     former.attributes = directory.attributes;
     former.quota = Quota.NONE;
     directory.setModified(operation.wallMillis());
     namespace.arrivals.record(directory, operation.wallMillis());
     if (former.children.size() == 0) {
-      namespace.removals().discard(former);
+      namespace.deleted.discard(former);
     } else {
-      FilePath path = namespace.pathOf(directory).child(CopyRules.FORMER_ENTRIES);
-      namespace.formerAncestors.add(former, directory);
+      FilePath path = namespace.lookup.pathOf(directory).child(CopyRules.FORMER_ENTRIES);
+      namespace.deleted.formerAncestors.add(former, directory);
       namespace
           .trash()
           .add(
@@ -352,21 +352,21 @@ public final class SnapshotApplier {
                   operation.call().user(),
                   false));
     }
-    namespace.removals().charge(former, directory);
+    namespace.deleted.charge(former, directory);
     return directory;
   }
 
   private Inode addClone(CopyTree operation, Inode root, long ordinal) {
     Inode.Directory parent = cloneParent(operation);
-    Inode existing = namespace.entryOrNull(operation.target());
-    FilePath path = existing == null ? operation.target() : namespace.pathOf(existing);
+    Inode existing = namespace.lookup.entryOrNull(operation.target());
+    FilePath path = existing == null ? operation.target() : namespace.lookup.pathOf(existing);
     if (existing != null) {
       namespace
           .removals()
           .remove(
               existing,
               path,
-              Namespace.IfExists.TRASH,
+              IfExists.TRASH,
               root.isRegularFile(),
               operation.call().user(),
               ordinal,
@@ -378,30 +378,30 @@ public final class SnapshotApplier {
   }
 
   private Inode.Directory cloneParent(CopyTree operation) {
-    Inode existing = namespace.entryOrNull(operation.target());
+    Inode existing = namespace.lookup.entryOrNull(operation.target());
     return existing == null
-        ? namespace.slotFor(operation.target(), false).existing()
+        ? namespace.lookup.slotFor(operation.target(), false).existing()
         : Objects.requireNonNull(existing.parent);
   }
 
   private Inode fill(CopyTree operation, Inode.File source, long ordinal) {
-    Inode.File file = namespace.edit(namespace.requireFile(operation.target()));
+    Inode.File file = namespace.edit(namespace.lookup.requireFile(operation.target()));
     file.chunks = source.chunks;
     if (source.attributes.sparse()) {
-      namespace.markSparse(file);
+      namespace.inodes.markSparse(file);
     }
     file.setModified(operation.wallMillis());
-    namespace.newContentVersion(file, ordinal);
+    namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
-    namespace.references().share(file);
+    namespace.tree.shareChunks(file);
     namespace.restores().markWritten(file.id);
     namespace.objectLocks().closed(new FileId(file.id), operation.wallMillis());
     return file;
   }
 
   private Inode attach(Inode.Directory parent, Inode inode, FilePath path, long wallMillis) {
-    namespace.edit(inode).name = Namespace.bytes(path.name());
-    namespace.attach(parent, inode, wallMillis);
+    namespace.edit(inode).name = Names.bytes(path.name());
+    namespace.tree.attach(parent, inode, wallMillis);
     return inode;
   }
 

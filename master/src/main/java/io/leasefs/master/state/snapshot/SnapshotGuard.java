@@ -64,7 +64,7 @@ public final class SnapshotGuard {
 
   /** Whether this file, or anything in this directory, is touched. */
   boolean changes(List<Touch> touches, FileId tree) {
-    Inode top = namespace.find(tree);
+    Inode top = namespace.lookup.find(tree);
     return top != null
         && touches.stream()
             .map(this::changedBy)
@@ -79,7 +79,7 @@ public final class SnapshotGuard {
   /** The inode that is touched, or else the last ancestor of its path that exists. */
   private @Nullable Inode changedBy(Touch touch) {
     return switch (touch) {
-      case Touch.OfFile named -> namespace.find(named.file());
+      case Touch.OfFile named -> namespace.lookup.find(named.file());
       case Touch.OfPath named -> nearest(named.path());
     };
   }

@@ -20,11 +20,11 @@ import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.ScheduleReads;
 import io.leasefs.master.state.namespace.ScheduleTable;
 import io.leasefs.master.state.namespace.SnapshotLocks;
-import io.leasefs.master.state.namespace.SnapshotTable;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -49,14 +49,14 @@ public final class SnapshotReads {
   public List<SnapshotStatus> list(
       FileAccess access, FilePath path, boolean recursive, String after, int limit) {
     access.checkListByName(path);
-    Inode.Directory top = namespace.requireDirectory(path);
+    Inode.Directory top = namespace.lookup.requireDirectory(path);
     Stream<Inode.Directory> holders =
-        recursive ? namespace.snapshots().within(top) : Stream.ofNullable(SnapshotTable.of(top));
+        recursive ? namespace.snapshots().within(top) : Stream.ofNullable(top.snapshotHolder());
     NavigableMap<String, SnapshotStatus> page = new TreeMap<>();
     holders
         .filter(holder -> access.mayFind(top, Objects.requireNonNull(holder.parent)))
         .forEach(holder -> {
-          FilePath holderPath = namespace.pathOf(holder);
+          FilePath holderPath = namespace.lookup.pathOf(holder);
           String prefix = holderPath.text() + "/";
           if ((prefix.compareTo(after) < 0 && !after.startsWith(prefix))
               || (page.size() == limit && prefix.compareTo(page.lastKey()) > 0)) {
@@ -92,7 +92,7 @@ public final class SnapshotReads {
   public DiffPage diff(
       FileAccess access, FilePath path, String from, Optional<String> to, Optional<String> cursor) {
     access.checkList(path);
-    Inode.Directory directory = namespace.requireDirectory(path);
+    Inode.Directory directory = namespace.lookup.requireDirectory(path);
     Inode.Directory before = require(directory, SnapshotApi.path(path, from));
     Inode.Directory after =
         to.map(name -> require(directory, SnapshotApi.path(path, name))).orElse(directory);
@@ -108,7 +108,7 @@ public final class SnapshotReads {
       String relative,
       String after) {
     access.checkListByName(path);
-    Inode.Directory directory = namespace.requireDirectory(path);
+    Inode.Directory directory = namespace.lookup.requireDirectory(path);
     return new DirectoryDiff(
             namespace,
             new FileReads(namespace, chunks),
@@ -141,7 +141,8 @@ public final class SnapshotReads {
   }
 
   private Inode.Directory requireShared(FilePath directory, String name) {
-    return requireShared(namespace.requireDirectory(directory), SnapshotApi.path(directory, name));
+    return requireShared(
+        namespace.lookup.requireDirectory(directory), SnapshotApi.path(directory, name));
   }
 
   private Inode.Directory requireShared(Inode.Directory directory, FilePath path) {
@@ -155,10 +156,10 @@ public final class SnapshotReads {
   }
 
   static Inode.Directory require(Inode.Directory directory, FilePath path) {
-    Inode.Directory holder = SnapshotTable.of(directory);
+    Inode.Directory holder = directory.snapshotHolder();
     if (holder != null
         && path.parent().name().equals(SnapshotApi.DIRECTORY_NAME)
-        && holder.children.get(Namespace.bytes(path.name())) instanceof Inode.Directory snapshot) {
+        && holder.children.get(Names.bytes(path.name())) instanceof Inode.Directory snapshot) {
       return snapshot;
     }
     throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "no such snapshot");
@@ -168,7 +169,7 @@ public final class SnapshotReads {
   public Optional<FileStatus> holder(FilePath path) {
     FileReads files = new FileReads(namespace, chunks);
     return files.find(path) instanceof Inode.Directory directory
-        ? Optional.ofNullable(SnapshotTable.of(directory))
+        ? Optional.ofNullable(directory.snapshotHolder())
             .map(holder -> files.status(path.child(SnapshotApi.DIRECTORY_NAME), holder))
         : Optional.empty();
   }
@@ -177,7 +178,7 @@ public final class SnapshotReads {
   public long entriesWithin(FilePath directory) {
     return namespace
         .snapshots()
-        .within(namespace.requireDirectory(directory))
+        .within(namespace.lookup.requireDirectory(directory))
         .map(namespace::usage)
         .mapToLong(usage -> usage.files() + usage.folders())
         .sum();
@@ -190,10 +191,10 @@ public final class SnapshotReads {
 
   /** Whether a copy that has passed {@link #checkCopy} needs more than one log entry. */
   public boolean isLarge(CopyTree copy) {
-    Inode source = namespace.require(copy.source());
+    Inode source = namespace.lookup.require(copy.source());
     Usage usage = namespace.usage(source);
     return shares(copy)
-        ? namespace.shared.exceeds(source, copy.slice())
+        ? namespace.histories.exceeds(source, copy.slice())
         : usage.files() + usage.folders() + usage.chunks() > copy.slice();
   }
 
@@ -203,7 +204,7 @@ public final class SnapshotReads {
 
   /** The chunks that keep a file or tree from being copied. */
   public List<ChunkEntry> unsettledChunks(FileId tree) {
-    Inode top = namespace.find(tree);
+    Inode top = namespace.lookup.find(tree);
     return top == null ? List.of() : unsettledChunks(top);
   }
 
@@ -220,7 +221,7 @@ public final class SnapshotReads {
         .map(chunks::get)
         .filter(chunk -> !chunk.isShareable())
         .filter(chunk -> {
-          Inode file = namespace.requireFile(chunk.spec().file());
+          Inode file = namespace.lookup.requireFile(chunk.spec().file());
           return file == top || (file.isListed() && namespace.tree.links.isWithin(file, top));
         })
         .toList();
@@ -232,8 +233,8 @@ public final class SnapshotReads {
   }
 
   public boolean isWithin(FileId file, FileId tree) {
-    Inode inode = namespace.find(file);
-    Inode top = namespace.find(tree);
+    Inode inode = namespace.lookup.find(file);
+    Inode top = namespace.lookup.find(tree);
     return inode != null && top != null && namespace.tree.links.isWithin(inode, top);
   }
 
@@ -256,14 +257,14 @@ public final class SnapshotReads {
 
   /** The owner whose share limits a directory's scheduled snapshots, if a user has set them up. */
   public Optional<String> scheduleOwner(FilePath path) {
-    Inode.Directory directory = namespace.requireDirectory(path);
+    Inode.Directory directory = namespace.lookup.requireDirectory(path);
     return namespace.schedules().isSetByAdministrator(directory)
         ? Optional.empty()
         : Optional.of(directory.attributes.owner());
   }
 
   public ScheduleReads scheduleReads() {
-    return new ScheduleReads(namespace);
+    return namespace.scheduleReads();
   }
 
   public ScheduleTable schedules() {

@@ -5,7 +5,7 @@ import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.Inode;
-import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.Names;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -51,7 +51,7 @@ final class TreeDiff {
     Inode old = before;
     Inode now = after;
     for (String text : names) {
-      byte[] name = Namespace.bytes(text);
+      byte[] name = Names.bytes(text);
       Level level = enter(prefix, old, now, name);
       if (level == null) {
         return;
