@@ -1,6 +1,6 @@
 package io.leasefs.master;
 
-import io.leasefs.master.state.namespace.QuotaFill;
+import io.leasefs.master.state.quota.QuotaFill;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;

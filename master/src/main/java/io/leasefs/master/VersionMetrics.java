@@ -3,7 +3,7 @@ package io.leasefs.master;
 import io.leasefs.common.model.RetentionMode;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.ObjectLocks;
+import io.leasefs.master.state.bucket.ObjectLocks;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.ToIntFunction;

@@ -3,7 +3,7 @@ package io.leasefs.master;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.FileId;
-import io.leasefs.master.state.namespace.QuotaFill;
+import io.leasefs.master.state.quota.QuotaFill;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.OptionalLong;

@@ -17,7 +17,7 @@ import io.leasefs.master.restore.Origins;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.state.namespace.ErasurePolicies;
+import io.leasefs.master.state.content.ErasurePolicies;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;

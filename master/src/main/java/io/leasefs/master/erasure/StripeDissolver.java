@@ -17,7 +17,7 @@ import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;

@@ -18,7 +18,7 @@ import io.leasefs.master.gc.Removal.OfReplica;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;

@@ -4,7 +4,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.RetainedChunks;
+import io.leasefs.master.state.trash.RetainedChunks;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;

@@ -18,7 +18,7 @@ import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
-import io.leasefs.master.state.namespace.Trash;
+import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.ExpiryClock;

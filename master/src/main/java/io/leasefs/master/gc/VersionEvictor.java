@@ -11,7 +11,7 @@ import io.leasefs.master.log.OperationResult.Applied;
 import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.placer.SpaceDemand;
-import io.leasefs.master.state.namespace.Evictions;
+import io.leasefs.master.state.removal.Evictions;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.Proposer;

@@ -25,7 +25,7 @@ import io.leasefs.master.mirror.ChunkLeaseFence;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.Backlog;

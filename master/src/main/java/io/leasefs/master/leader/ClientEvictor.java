@@ -23,7 +23,7 @@ import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.ClientReads;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;

@@ -26,7 +26,7 @@ import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ControlSettings;

@@ -11,7 +11,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.log.Operation.SealChunk;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;

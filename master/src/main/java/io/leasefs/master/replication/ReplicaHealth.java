@@ -18,7 +18,7 @@ import io.leasefs.master.reconfig.SealTracker;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;

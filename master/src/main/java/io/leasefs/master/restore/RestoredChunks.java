@@ -15,7 +15,7 @@ import io.leasefs.master.log.Operation.AdoptReplicas;
 import io.leasefs.master.log.Operation.DisownReplicas;
 import io.leasefs.master.log.Operation.RestoreOperation;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ControlSettings;

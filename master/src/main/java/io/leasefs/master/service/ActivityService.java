@@ -12,7 +12,7 @@ import io.leasefs.master.clients.ClientListing;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.access.FileAccess;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;

@@ -22,7 +22,7 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.mirror.lease.LateReplies;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.ClientEntry;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

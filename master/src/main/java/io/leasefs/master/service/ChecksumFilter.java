@@ -10,7 +10,7 @@ import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.access.FileAccess;
 import java.util.List;
 import java.util.Optional;
 

@@ -27,7 +27,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import java.util.ArrayList;

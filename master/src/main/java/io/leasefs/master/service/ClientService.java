@@ -48,7 +48,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ClientReads;
 import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.EvictedClients;
-import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.server.security.TokenSigner;

@@ -18,7 +18,7 @@ import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.ClientEntry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -14,7 +14,7 @@ import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.StateReads;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

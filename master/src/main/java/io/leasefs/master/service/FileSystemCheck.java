@@ -20,7 +20,7 @@ import io.leasefs.master.replication.ReplicaCount;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

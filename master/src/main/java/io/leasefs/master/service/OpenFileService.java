@@ -33,7 +33,7 @@ import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;

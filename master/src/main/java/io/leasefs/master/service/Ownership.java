@@ -8,7 +8,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.term.StateReads;
 import java.util.Optional;

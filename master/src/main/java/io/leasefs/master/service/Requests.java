@@ -14,7 +14,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.term.StateReads;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -22,7 +22,7 @@ import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.Trash;
+import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.term.LongRequests;
 import java.util.List;
 import java.util.Optional;

@@ -18,7 +18,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.ScheduleTable;
+import io.leasefs.master.state.snapshot.table.ScheduleTable;
 import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Proposer;

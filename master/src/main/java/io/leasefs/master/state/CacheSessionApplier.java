@@ -9,10 +9,10 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.Quotas;
-import io.leasefs.master.state.namespace.WriterTable;
+import io.leasefs.master.state.open.WriterTable;
+import io.leasefs.master.state.quota.Quotas;
 import io.leasefs.master.state.session.RequestHistory;
 import java.util.Optional;
 

@@ -11,10 +11,10 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
-import io.leasefs.master.state.namespace.FileAccess;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.access.FileAccess;
+import io.leasefs.master.state.access.OperationPermissions;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.OperationPermissions;
 import java.util.stream.Stream;
 
 /** Checks a holder's changes against its logged session, and applies what only a holder can do. */

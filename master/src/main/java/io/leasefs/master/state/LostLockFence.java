@@ -7,7 +7,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.LockUpdate;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.state.namespace.WriterTable;
+import io.leasefs.master.state.open.WriterTable;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;

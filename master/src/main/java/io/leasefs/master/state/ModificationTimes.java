@@ -3,9 +3,9 @@ package io.leasefs.master.state;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.WriterTable;
+import io.leasefs.master.state.open.WriterTable;
 
 /**
  * Decides whether the seal of a chunk changes its file's modification time.

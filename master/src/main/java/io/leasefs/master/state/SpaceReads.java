@@ -6,9 +6,9 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
-import io.leasefs.master.state.namespace.ChunkUses;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.QuotaFill;
+import io.leasefs.master.state.quota.QuotaFill;
+import io.leasefs.master.state.reads.ChunkUses;
 import java.util.Optional;
 
 /** What the log says about the use of space. It must not be kept beyond the read. */

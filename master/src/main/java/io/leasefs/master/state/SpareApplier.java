@@ -12,7 +12,7 @@ import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.SessionTable;
 import io.leasefs.master.state.session.Spare;

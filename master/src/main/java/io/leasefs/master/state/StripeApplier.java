@@ -15,7 +15,7 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionTable;

@@ -12,7 +12,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
 import java.util.Collections;

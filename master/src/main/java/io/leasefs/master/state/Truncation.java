@@ -5,8 +5,8 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.namespace.FileIndex;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.inode.FileIndex;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.OptionalLong;
 

@@ -4,7 +4,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.Feature;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.LockClock;
+import io.leasefs.master.state.clock.LockClock;
 import java.util.Optional;
 
 /**

@@ -15,7 +15,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.leader.World.FakeServer;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.state.namespace.Trash;
+import io.leasefs.master.state.trash.Trash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -29,7 +29,7 @@ import io.leasefs.common.model.Versioning.State;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.state.namespace.Trash;
+import io.leasefs.master.state.trash.Trash;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.leasefs.master.log.Effects.Table;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.RandomOperations;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;

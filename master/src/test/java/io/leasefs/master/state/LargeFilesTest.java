@@ -12,7 +12,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.Trash;
+import io.leasefs.master.state.trash.Trash;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -137,7 +137,7 @@ import io.leasefs.master.log.Operation.UpdateLocks;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.RandomOperations;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;

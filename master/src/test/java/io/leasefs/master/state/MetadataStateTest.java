@@ -43,7 +43,7 @@ import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -30,7 +30,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

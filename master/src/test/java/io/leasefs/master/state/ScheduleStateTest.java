@@ -13,7 +13,7 @@ import io.leasefs.master.log.Operation.ChangeSchedule.Mode;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.Checkpoint;
-import io.leasefs.master.state.namespace.ScheduleTable;
+import io.leasefs.master.state.snapshot.table.ScheduleTable;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -19,7 +19,7 @@ import io.leasefs.master.log.Operation.CopyTree.Kind;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.format.StateSnapshot;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

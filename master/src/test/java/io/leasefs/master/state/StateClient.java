@@ -26,7 +26,7 @@ import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.Checkpoint;
-import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.access.FileAccess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

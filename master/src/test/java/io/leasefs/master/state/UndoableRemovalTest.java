@@ -11,7 +11,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.Checkpoint;
-import io.leasefs.master.state.namespace.Evictions;
+import io.leasefs.master.state.removal.Evictions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.state.StateView;
-import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

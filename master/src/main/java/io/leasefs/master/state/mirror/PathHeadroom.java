@@ -6,9 +6,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.state.namespace.Inode;
-import io.leasefs.master.state.namespace.InodeTree;
-import io.leasefs.master.state.namespace.Names;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.function.IntPredicate;
 

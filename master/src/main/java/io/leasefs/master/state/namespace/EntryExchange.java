@@ -3,6 +3,9 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.inode.Names;
 import java.util.Objects;
 
 /** Exchanges two directory entries in one step. A rejection has changed nothing. */

@@ -4,7 +4,17 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.inode.FileEntry.Place;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.inode.Names;
+import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.open.HoldTable;
+import io.leasefs.master.state.open.WriterTable;
+import io.leasefs.master.state.quota.Quotas;
+import io.leasefs.master.state.removal.BucketVersions;
+import io.leasefs.master.state.removal.Purges;
+import io.leasefs.master.state.trash.DeletedInodes;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -46,7 +56,7 @@ public final class HardLinks {
   }
 
   /**
-   * Like {@link LinkTable#hasSeveralNames}, without the names that {@link #evictNames} would take.
+   * Like {@code LinkTable.hasSeveralNames}, without the names that {@link #evictNames} would take.
    */
   public boolean hasSeveralKeptNames(Inode.File file) {
     return tree.links.entries(file).size() - expendableNames(file).count() > 1;

@@ -17,14 +17,55 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.state.access.FileAccess;
+import io.leasefs.master.state.access.PrivilegedXattrs;
+import io.leasefs.master.state.bucket.BucketTable;
+import io.leasefs.master.state.bucket.ObjectLockGuard;
+import io.leasefs.master.state.bucket.ObjectLocks;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.EffectsRecorder;
 import io.leasefs.master.state.chunk.RestoreTable;
+import io.leasefs.master.state.clock.LockClock;
+import io.leasefs.master.state.content.ChunkReferences;
+import io.leasefs.master.state.content.ErasurePolicies;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.namespace.BucketVersions.Arrival;
-import io.leasefs.master.state.namespace.FileEntry.Place;
-import io.leasefs.master.state.namespace.InodeLookup.Slot;
+import io.leasefs.master.state.inode.ArrivalTimes;
+import io.leasefs.master.state.inode.FileEntry.Place;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeAttributes;
+import io.leasefs.master.state.inode.InodeCodec;
+import io.leasefs.master.state.inode.InodeExtras;
+import io.leasefs.master.state.inode.InodeTable;
+import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.inode.Names;
+import io.leasefs.master.state.level.LoggedLevel;
+import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.lookup.InodeLookup.Slot;
+import io.leasefs.master.state.open.HoldTable;
+import io.leasefs.master.state.open.WriterTable;
+import io.leasefs.master.state.quota.Quotas;
+import io.leasefs.master.state.removal.BucketVersions;
+import io.leasefs.master.state.removal.BucketVersions.Arrival;
+import io.leasefs.master.state.removal.DirectorySettings;
+import io.leasefs.master.state.removal.EvictionTable;
+import io.leasefs.master.state.removal.Evictions;
+import io.leasefs.master.state.removal.Holds;
+import io.leasefs.master.state.removal.IfExists;
+import io.leasefs.master.state.removal.Purges;
+import io.leasefs.master.state.removal.Removals;
+import io.leasefs.master.state.removal.TrashMoves;
+import io.leasefs.master.state.snapshot.history.HistoryCodec;
+import io.leasefs.master.state.snapshot.history.HistoryInvariants;
+import io.leasefs.master.state.snapshot.history.SharedSnapshots;
+import io.leasefs.master.state.snapshot.history.SnapshotHistories;
+import io.leasefs.master.state.snapshot.table.ScheduleTable;
+import io.leasefs.master.state.snapshot.table.SnapshotLocks;
+import io.leasefs.master.state.snapshot.table.SnapshotTable;
+import io.leasefs.master.state.trash.DeletedInodes;
+import io.leasefs.master.state.trash.FormerAncestors;
+import io.leasefs.master.state.trash.RetainedChunks;
+import io.leasefs.master.state.trash.Trash;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.Optional;
@@ -58,7 +99,7 @@ public final class Namespace {
   public final PrivilegedXattrs privileged;
   public final ObjectLockGuard lockGuard;
   public final ArrivalTimes arrivals = new ArrivalTimes(() -> has(Feature.ARRIVAL_TIMES));
-  final EvictionTable evicted;
+  public final EvictionTable evicted;
   private final EffectsRecorder effects;
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
@@ -345,10 +386,6 @@ public final class Namespace {
 
   public Evictions evictions() {
     return new Evictions(lookup, tree.retained, trash, evicted);
-  }
-
-  public ScheduleReads scheduleReads() {
-    return new ScheduleReads(lookup, snapshotLocks, schedules);
   }
 
   /** Whether removing an inode would take a file from a client, or a setting from a directory. */

@@ -1,6 +1,6 @@
 package io.leasefs.master.state.namespace;
 
-import static io.leasefs.master.state.namespace.FormerAncestors.GROUP_AND_OTHERS;
+import static io.leasefs.master.state.trash.FormerAncestors.GROUP_AND_OTHERS;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
@@ -14,8 +14,17 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
+import io.leasefs.master.state.access.FileAccess;
+import io.leasefs.master.state.access.TrashAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeAttributes;
+import io.leasefs.master.state.inode.Names;
+import io.leasefs.master.state.removal.BucketVersions;
+import io.leasefs.master.state.removal.IfExists;
+import io.leasefs.master.state.trash.FormerAncestors;
+import io.leasefs.master.state.trash.Trash;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;

@@ -1,4 +1,4 @@
-/** The logged directory tree, with its permissions, quotas, writers and trash. */
+/** Builds the features of the directory tree, and applies the changes that involve most of them. */
 @NullMarked
 package io.leasefs.master.state.namespace;
 

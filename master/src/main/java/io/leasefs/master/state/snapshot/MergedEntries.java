@@ -1,7 +1,7 @@
 package io.leasefs.master.state.snapshot;
 
-import io.leasefs.master.state.namespace.Children;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.inode.Children;
+import io.leasefs.master.state.inode.Inode;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.leasefs.master.state.snapshot;
 
 import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.master.state.namespace.FileAccess;
-import io.leasefs.master.state.namespace.FileReads;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.access.FileAccess;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.reads.FileReads;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;

@@ -10,11 +10,11 @@ import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ChangeSchedule;
 import io.leasefs.master.log.Operation.ChangeSchedule.Mode;
-import io.leasefs.master.state.namespace.FileAccess;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.access.FileAccess;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.ScheduleTable;
-import io.leasefs.master.state.namespace.SnapshotLocks;
+import io.leasefs.master.state.snapshot.table.ScheduleTable;
+import io.leasefs.master.state.snapshot.table.SnapshotLocks;
 import java.util.Optional;
 
 /** Applies the operations on snapshot schedules. A rejection has changed nothing. */

@@ -8,11 +8,11 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.namespace.FileReads;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.SnapshotTable;
-import io.leasefs.master.state.namespace.TreeCopy;
+import io.leasefs.master.state.reads.FileReads;
+import io.leasefs.master.state.snapshot.table.SnapshotTable;
+import io.leasefs.master.state.snapshot.table.TreeCopy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -3,10 +3,10 @@ package io.leasefs.master.state.snapshot;
 import io.leasefs.common.model.Feature;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.state.namespace.FileAccess;
-import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.access.FileAccess;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.SnapshotLocks;
+import io.leasefs.master.state.snapshot.table.SnapshotLocks;
 
 /** Applies the operations on the locks of snapshots. A rejection has changed nothing. */
 public final class SnapshotLockApplier {

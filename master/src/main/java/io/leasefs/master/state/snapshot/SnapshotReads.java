@@ -14,17 +14,17 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.mirror.MirrorTable;
-import io.leasefs.master.state.namespace.FileAccess;
-import io.leasefs.master.state.namespace.FileReads;
-import io.leasefs.master.state.namespace.Inode;
-import io.leasefs.master.state.namespace.Names;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.ScheduleReads;
-import io.leasefs.master.state.namespace.ScheduleTable;
-import io.leasefs.master.state.namespace.SnapshotLocks;
+import io.leasefs.master.state.reads.FileReads;
+import io.leasefs.master.state.reads.ScheduleReads;
+import io.leasefs.master.state.snapshot.table.ScheduleTable;
+import io.leasefs.master.state.snapshot.table.SnapshotLocks;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -264,7 +264,7 @@ public final class SnapshotReads {
   }
 
   public ScheduleReads scheduleReads() {
-    return namespace.scheduleReads();
+    return new ScheduleReads(namespace.lookup, namespace.snapshotLocks(), namespace.schedules());
   }
 
   public ScheduleTable schedules() {

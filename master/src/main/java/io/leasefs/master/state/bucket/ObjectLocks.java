@@ -1,0 +1,307 @@
+package io.leasefs.master.state.bucket;
+
+import static com.google.common.base.Preconditions.checkState;
+
+import io.leasefs.common.model.DefaultRetention;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.ObjectLock;
+import io.leasefs.common.model.Retention;
+import io.leasefs.common.model.RetentionMode;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.chunk.RestoreTable;
+import io.leasefs.master.state.clock.LockClock;
+import io.leasefs.master.state.clock.LockDeadlines;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.inode.FileEntry;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.level.LoggedLevel;
+import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.open.WriterTable;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+
+/**
+ * The retentions and legal holds of files. {@link ObjectLockGuard} enforces them.
+ *
+ * <p>The date of a retention is only shown; a deadline on the {@link LockClock} ends it. Each mode
+ * has its own deadlines. Turning GOVERNANCE into COMPLIANCE therefore cannot end a lock earlier,
+ * and does not make a longer COMPLIANCE lock than the leader has admitted.
+ *
+ * <p>When an opening ends, its writes may still be in flight. A lock from that moment already
+ * refuses every change, but is shown only once the file's chunks are sealed, so the content of a
+ * file that shows a lock is final.
+ */
+public final class ObjectLocks {
+  /** A backup may give millions of files the same date. */
+  private static final int ENDS_PER_READING = 10_000;
+
+  private record Shown(long file, RetentionMode mode, long untilMillis) {}
+
+  private final NavigableMap<Long, Shown> retentions = new TreeMap<>();
+  private final NavigableSet<Long> legalHolds = new TreeSet<>();
+
+  /** The buckets whose restored files all count as held, because a backup lacks the later locks. */
+  private final NavigableSet<Long> heldBuckets = new TreeSet<>();
+
+  private final LockDeadlines governance;
+  private final LockDeadlines compliance;
+  private final InodeLookup lookup;
+  private final InodeTree tree;
+  private final ChunkTable chunks;
+  private final WriterTable writers;
+  private final RestoreTable restores;
+  private final BucketTable buckets;
+  private final LoggedLevel level;
+  private final LongSupplier ordinals;
+
+  public ObjectLocks(
+      InodeLookup lookup,
+      InodeTree tree,
+      ChunkTable chunks,
+      WriterTable writers,
+      RestoreTable restores,
+      BucketTable buckets,
+      LoggedLevel level,
+      LongSupplier ordinals,
+      LockClock clock) {
+    this.lookup = lookup;
+    this.tree = tree;
+    this.chunks = chunks;
+    this.writers = writers;
+    this.restores = restores;
+    this.buckets = buckets;
+    this.level = level;
+    this.ordinals = ordinals;
+    governance = clock.newDeadlines(ENDS_PER_READING);
+    compliance = clock.newDeadlines(ENDS_PER_READING);
+  }
+
+  /** The lock in a file's status. */
+  public ObjectLock shown(Inode.File file) {
+    return (retentions.containsKey(file.id) || isHeld(file)) && unsettledChunks(file).isEmpty()
+        ? new ObjectLock(retention(file), isHeld(file))
+        : ObjectLock.NONE;
+  }
+
+  /** The file's last retention, which may have ended. */
+  Optional<Retention> retention(Inode.File file) {
+    return Optional.ofNullable(retentions.get(file.id))
+        .map(shown -> new Retention(shown.mode, Instant.ofEpochMilli(shown.untilMillis)));
+  }
+
+  public boolean isLocked(Inode.File file) {
+    return hasOwnLock(file) || heldBucketOf(file).isPresent();
+  }
+
+  private boolean hasOwnLock(Inode.File file) {
+    return isHeld(file) || leftMillis(file) > 0;
+  }
+
+  /** The bucket whose hold covers this file since a restore. */
+  Optional<Inode.Directory> heldBucketOf(Inode.File file) {
+    return heldBuckets.isEmpty() || !restores.isOld(file.id)
+        ? Optional.empty()
+        : bucketsOf(file).stream().filter(bucket -> heldBuckets.contains(bucket.id)).findFirst();
+  }
+
+  boolean isHeld(Inode.File file) {
+    return legalHolds.contains(file.id);
+  }
+
+  public long leftMillis(Inode.File file) {
+    return Math.max(governance.leftMillis(file.id), compliance.leftMillis(file.id));
+  }
+
+  long leftMillis(Inode.File file, RetentionMode mode) {
+    return deadlines(mode).leftMillis(file.id);
+  }
+
+  /** The chunks of a file that can accept writes, or will again while they are trimmed. */
+  public List<ChunkEntry> unsettledChunks(Inode.File file) {
+    return chunks.inUse(new FileId(file.id)).stream()
+        .map(chunks::get)
+        .filter(chunk -> !chunk.isShareable())
+        .toList();
+  }
+
+  /** The buckets with object lock in which a file has a live name or an old version. */
+  List<Inode.Directory> bucketsOf(Inode.File file) {
+    return tree.links.entries(file).stream()
+        .map(buckets::bucketOf)
+        .filter(Objects::nonNull)
+        .filter(bucket -> buckets.of(bucket).objectLock())
+        .toList();
+  }
+
+  public int retainedCount(RetentionMode mode) {
+    return deadlines(mode).runningCount();
+  }
+
+  public int heldCount() {
+    return legalHolds.size();
+  }
+
+  private LockDeadlines deadlines(RetentionMode mode) {
+    return mode == RetentionMode.COMPLIANCE ? compliance : governance;
+  }
+
+  // ---------------------------------------------------------------- changing
+
+  /** Adds a retention. A deadline that is later stays. */
+  public void retain(Inode.File file, Retention retention, long millis) {
+    retentions.put(file.id, new Shown(file.id, retention.mode(), retention.until().toEpochMilli()));
+    deadlines(retention.mode()).lock(file.id, millis, ordinals.getAsLong());
+  }
+
+  public void endRetention(Inode.File file) {
+    retentions.remove(file.id);
+    governance.remove(file.id);
+    compliance.remove(file.id);
+  }
+
+  public void setLegalHold(Inode.File file, boolean on) {
+    if (on) {
+      legalHolds.add(file.id);
+    } else {
+      legalHolds.remove(file.id);
+    }
+  }
+
+  /** Called when the cluster resumes without some of its log entries. */
+  public void holdAllBuckets() {
+    if (level.has(Feature.HOLDS_AFTER_RESTORE)) {
+      heldBuckets.clear();
+      heldBuckets.addAll(buckets.withObjectLock());
+    }
+  }
+
+  public void release(Inode.Directory bucket) {
+    heldBuckets.remove(bucket.id);
+  }
+
+  /** Called when a file has been placed whole. If it is still open, {@link #closed} follows. */
+  public void placed(Inode entry, long wallMillis) {
+    Inode.Directory bucket = buckets.bucketOf(entry);
+    if (bucket != null && entry.named() instanceof Inode.File file) {
+      applyDefault(file, bucket, wallMillis);
+    }
+  }
+
+  /**
+   * Called when an opening of the file has ended, or the file has got content without one. A file
+   * from before versioning is left out, because its writers do not keep it open between writes.
+   *
+   * @param wallMillis 0 if the entry has no time; the date then counts from the file's last change
+   */
+  public void closed(FileId id, long wallMillis) {
+    if (!buckets.isEmpty()
+        && lookup.find(id) instanceof Inode.File file
+        && file.attributes.named()
+        && (tree.usage(file).lengthBytes() > 0 || !unsettledChunks(file).isEmpty())) {
+      bucketsOf(file).forEach(bucket -> applyDefault(file, bucket, wallMillis));
+    }
+  }
+
+  private void applyDefault(Inode.File file, Inode.Directory bucket, long wallMillis) {
+    DefaultRetention wanted = buckets.of(bucket).defaultRetention().orElse(null);
+    if (wanted != null
+        && file.linkTarget().isEmpty()
+        && leftMillis(file) == 0
+        && writers.openings(new FileId(file.id)).isEmpty()) {
+      long millis = wanted.duration().toMillis();
+      Instant until =
+          Instant.ofEpochMilli(
+              Math.max(0, wallMillis == 0 ? file.changedMillis : wallMillis) + millis);
+      retain(file, new Retention(wanted.mode(), until), millis);
+    }
+  }
+
+  /** Called when a version has been deleted. Other names of its file may be versions too. */
+  public void deleted(Inode.File file) {
+    if (bucketsOf(file).isEmpty()) {
+      endRetention(file);
+    }
+  }
+
+  /** Called when an inode is purged. */
+  public void forget(Inode inode) {
+    if (inode instanceof Inode.File file) {
+      endRetention(file);
+    }
+  }
+
+  // ---------------------------------------------------------------- checkpoint
+
+  public void capture(StateSnapshot snapshot) {
+    snapshot.addList(
+        new ArrayList<>(retentions.values()),
+        (sink, shown) -> {
+          sink.number(shown.file);
+          sink.flag(shown.mode == RetentionMode.COMPLIANCE);
+          sink.number(shown.untilMillis);
+        });
+    snapshot.addList(new ArrayList<>(legalHolds), StateSink::number);
+    governance.capture(snapshot);
+    compliance.capture(snapshot);
+    if (level.has(Feature.HOLDS_AFTER_RESTORE)) {
+      snapshot.addList(new ArrayList<>(heldBuckets), StateSink::number);
+    }
+  }
+
+  public void read(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      long file = file(source.number()).id;
+      RetentionMode mode = source.flag() ? RetentionMode.COMPLIANCE : RetentionMode.GOVERNANCE;
+      retentions.put(file, new Shown(file, mode, source.number()));
+    }
+    for (long left = source.number(); left > 0; left--) {
+      legalHolds.add(file(source.number()).id);
+    }
+    governance.read(source, id -> file(id).id);
+    compliance.read(source, id -> file(id).id);
+    for (long left = source.format() >= 14 ? source.number() : 0; left > 0; left--) {
+      heldBuckets.add(source.number());
+    }
+  }
+
+  private Inode.File file(long id) {
+    if (lookup.known(id) instanceof Inode.File file) {
+      return file;
+    }
+    throw new IllegalStateException("inode " + id + " has a lock, but is not a file");
+  }
+
+  /** Throws if a locked file is open for writing, or is no longer a version of a key. */
+  public void invariant() {
+    for (LockDeadlines deadlines : List.of(governance, compliance)) {
+      deadlines.invariant();
+      checkState(retentions.keySet().containsAll(deadlines.inodes()), "a deadline has no date");
+    }
+    for (Set<Long> ids : List.of(retentions.keySet(), legalHolds)) {
+      for (long id : ids) {
+        Inode.File file = file(id);
+        checkState(
+            !hasOwnLock(file)
+                || (lookup.placeOf(file) != FileEntry.Place.DELETING
+                    && !bucketsOf(file).isEmpty()
+                    && writers.openings(new FileId(id)).isEmpty()),
+            "the locked file %s is open, deleted or outside its bucket",
+            id);
+      }
+    }
+  }
+}
