@@ -165,7 +165,9 @@ class ChunkServerTest {
         SPEC,
         1_000 + version,
         new Configuration(version, Optional.of(chain[0]), members, firstSerial),
-        peers);
+        peers,
+        0,
+        0);
   }
 
   private Frame append(long version, String text) {
@@ -732,7 +734,7 @@ class ChunkServerTest {
 
   private void sendFirstFrame(ChunkSpec spec) {
     LeaseGrant real = grant(1, 0, CS1);
-    var lease = new LeaseGrant(spec, real.token(), real.configuration(), real.peers());
+    var lease = new LeaseGrant(spec, real.token(), real.configuration(), real.peers(), 0, 0);
     Frame frame = append(1, "first");
     stream(CS1)
         .send(
@@ -789,7 +791,9 @@ class ChunkServerTest {
                 server(CS1)
                     .storeChunks(
                         member(CS1).disk(),
-                        List.of(new SmallFiles.Chunk(spec, Crc32c.of(content), content)),
+                        List.of(
+                            new SmallFiles.Chunk(
+                                spec, Crc32c.of(content), content, /* sync= */ false)),
                         List.of(chain)));
     time.pass(10);
     return stored;
@@ -1403,7 +1407,9 @@ class ChunkServerTest {
                 Optional.of(CS1),
                 List.of(member(CS1), member(CS2), joiner),
                 start.firstSerial()),
-            peers));
+            peers,
+            0,
+            0));
     time.pass(20);
     Frame after = append(2, "!");
     stream(CS1).send(after);

@@ -28,7 +28,9 @@ class EndedSessionNotifierTest {
           new ChunkSpec(new ChunkHandle(1), new FileId(2), 1 << 20, Durability.REPLICATED),
           3,
           new Configuration(1, Optional.of(SELF.server()), List.of(SELF), 0),
-          Map.of());
+          Map.of(),
+          0,
+          0);
 
   private final VirtualTime time = new VirtualTime();
   private final EndedSessionNotifier notifier =

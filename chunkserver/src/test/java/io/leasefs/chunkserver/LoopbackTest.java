@@ -96,7 +96,9 @@ class LoopbackTest {
             SPEC,
             1_001,
             new Configuration(1, Optional.of(chain.get(0).server()), chain, 0),
-            addresses));
+            addresses,
+            0,
+            0));
   }
 
   private void start(ServerId id) throws IOException {

@@ -55,106 +55,6 @@ public record LeaseFsConfig(
         "read-ahead must be 0 to 64 parts: " + readAheadParts);
   }
 
-  /** Settings without a program. */
-  public LeaseFsConfig(
-      List<ServerAddress> masters,
-      Optional<String> clusterId,
-      Duration timeout,
-      long writeWindowBytes,
-      int readAheadParts,
-      ReadMode readMode,
-      boolean shortLived,
-      boolean writesOn,
-      Optional<CacheOptions> cache,
-      Optional<Credentials> credentials,
-      Optional<String> rack) {
-    this(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        credentials,
-        rack,
-        Optional.empty());
-  }
-
-  /** Settings without a rack. */
-  public LeaseFsConfig(
-      List<ServerAddress> masters,
-      Optional<String> clusterId,
-      Duration timeout,
-      long writeWindowBytes,
-      int readAheadParts,
-      ReadMode readMode,
-      boolean shortLived,
-      boolean writesOn,
-      Optional<CacheOptions> cache,
-      Optional<Credentials> credentials) {
-    this(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        credentials,
-        Optional.empty());
-  }
-
-  /** Settings without credentials. */
-  public LeaseFsConfig(
-      List<ServerAddress> masters,
-      Optional<String> clusterId,
-      Duration timeout,
-      long writeWindowBytes,
-      int readAheadParts,
-      ReadMode readMode,
-      boolean shortLived,
-      boolean writesOn,
-      Optional<CacheOptions> cache) {
-    this(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        Optional.empty());
-  }
-
-  /** Settings without a metadata cache. */
-  public LeaseFsConfig(
-      List<ServerAddress> masters,
-      Optional<String> clusterId,
-      Duration timeout,
-      long writeWindowBytes,
-      int readAheadParts,
-      ReadMode readMode,
-      boolean shortLived,
-      boolean writesOn) {
-    this(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        Optional.empty());
-  }
-
   /** The timeout, capped at ten years so that deadline arithmetic cannot overflow. */
   long timeoutNanos() {
     Duration max = Duration.ofDays(3650);
@@ -177,7 +77,11 @@ public record LeaseFsConfig(
         16,
         ReadMode.DEFAULT,
         false,
-        true);
+        true,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
   }
 
   /** The defaults for masters written as {@code HOST:PORT[,HOST:PORT...]}. */

@@ -15,6 +15,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -62,7 +63,20 @@ class FileReaderTest {
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
       return CompletableFuture.completedFuture(
-          new Greeting("cluster", "0", new ServerId("m1"), 1, 0, 0, 10_000_000_000L, CHUNK, 3));
+          new Greeting(
+              "cluster",
+              "0",
+              new ServerId("m1"),
+              1,
+              0,
+              0,
+              10_000_000_000L,
+              CHUNK,
+              3,
+              /* smallFiles= */ false,
+              /* fileDetails= */ false,
+              FeatureLevel.INITIAL,
+              ""));
     }
 
     private FileLayout layout() {
@@ -88,7 +102,9 @@ class FileReaderTest {
                 first.configuration(),
                 first.locations().subList(0, 2),
                 first.seal(),
-                0);
+                0,
+                /* recovering= */ false,
+                List.of());
       }
       return new FileLayout(Layouts.FILE, status(), List.of(first, second), true);
     }

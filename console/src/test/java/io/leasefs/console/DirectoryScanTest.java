@@ -4,6 +4,7 @@ import static io.leasefs.console.DirectoryScan.MAX_SCANNED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -61,6 +62,21 @@ class DirectoryScanTest {
   private static FileStatus file(int n) {
     FilePath path = new FilePath("/" + (1_000_000 + n) + ".log");
     return new FileStatus(
-        path, new FileId(n + 1), false, n, 3, 1 << 20, Durability.REPLICATED, 0644, 0, 0, 0, 1);
+        path,
+        new FileId(n + 1),
+        false,
+        n,
+        3,
+        1 << 20,
+        Durability.REPLICATED,
+        0644,
+        0,
+        0,
+        0,
+        1,
+        "",
+        "",
+        /* lengthIncomplete= */ false,
+        FileDetails.UNKNOWN);
   }
 }

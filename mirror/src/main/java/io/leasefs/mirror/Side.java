@@ -62,7 +62,7 @@ final class Side {
   }
 
   CompletableFuture<Void> save(Progress progress) {
-    return step(new MirrorStep.Save(progress));
+    return step(new MirrorStep.Save(progress, /* knowsAcls= */ true));
   }
 
   CompletableFuture<Void> step(MirrorStep step) {

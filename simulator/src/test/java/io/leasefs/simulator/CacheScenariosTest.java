@@ -120,7 +120,14 @@ class CacheScenariosTest {
     script.world.kill(script.world.masters().first());
     script.restartMaster();
     assertThat(sessions()).isEmpty();
-    var reclaimed = new Caching.Session(old.session(), old.client(), old.ttlNanos());
+    var reclaimed =
+        new Caching.Session(
+            old.session(),
+            old.client(),
+            old.ttlNanos(),
+            0,
+            /* cooperative= */ false,
+            /* knowsAcls= */ false);
     Caching.Renewal reply =
         await(
             3 * SECOND,
@@ -160,7 +167,9 @@ class CacheScenariosTest {
   void smallContentThatArrivesAfterItsOpeningEndedRevokesTheLease() {
     start(new Script(7, 3));
     FilePath path = DIRECTORY.child("late");
-    var create = new MasterApi.CreateFile(path, false, 3, 0, Durability.REPLICATED, 0644, false);
+    var create =
+        new MasterApi.CreateFile(
+            path, false, 3, 0, Durability.REPLICATED, 0644, false, Optional.empty());
     MasterApi.OpenFile open =
         await(SECOND, writer.router.change("create", (master, id) -> master.create(id, create)));
     script.pass(40 * SECOND); // nothing renews the writer's session
@@ -175,7 +184,12 @@ class CacheScenariosTest {
     var content = new SmallFiles.Content(reserved.firstChunk(), 100, 0);
     var close =
         new SmallFiles.Close(
-            open.status().id(), open.openNumber(), Optional.of(content), Optional.empty());
+            open.status().id(),
+            open.openNumber(),
+            Optional.of(content),
+            Optional.empty(),
+            /* exclusive= */ false,
+            Optional.empty());
     var batch = new SmallFiles.Batch(List.of(close), List.of(), false);
     MasterApi master = writer.masters.getFirst(); // The chunk was never stored.
     await(SECOND, writer.router.change("close", (_, id) -> master.writeFiles(id, batch)));

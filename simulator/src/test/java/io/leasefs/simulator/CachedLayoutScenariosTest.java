@@ -41,7 +41,8 @@ class CachedLayoutScenariosTest {
   CachedLayoutScenariosTest() {
     script.pass(SECOND); // until the master knows of all disks
     MasterRouter creator = other.router();
-    var request = new CreateFile(FILE, true, 3, CHUNK, Durability.REPLICATED, 0644, false);
+    var request =
+        new CreateFile(FILE, true, 3, CHUNK, Durability.REPLICATED, 0644, false, Optional.empty());
     var created = await(creator.change("create", (master, id) -> master.create(id, request)));
     await(
         creator.change(

@@ -35,6 +35,7 @@ import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -139,7 +140,9 @@ class NeedsCopyTest {
         new OpenFiles(
             edges, router, new ClientSession(edges, router), WriteLimits.DEFAULT, new SendRate());
     Futures.onDone(
-        files.create(new CreateFile(FILE, true, 3, 64 << 20, Durability.REPLICATED, 0644, true)),
+        files.create(
+            new CreateFile(
+                FILE, true, 3, 64 << 20, Durability.REPLICATED, 0644, true, Optional.empty())),
         made -> appender = made,
         failure -> loop.violated("TEST", String.valueOf(failure)));
     passUntil(5 * SECOND, "the file", () -> appender != null);

@@ -23,6 +23,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -55,7 +56,8 @@ class OpenChunkReadsScenariosTest {
 
   OpenChunkReadsScenariosTest() {
     script.pass(SECOND); // until the master knows of all disks
-    var request = new CreateFile(FILE, true, 3, CHUNK, Durability.REPLICATED, 0644, false);
+    var request =
+        new CreateFile(FILE, true, 3, CHUNK, Durability.REPLICATED, 0644, false, Optional.empty());
     file =
         await(router(writing).change("create", (master, id) -> master.create(id, request)))
             .status()

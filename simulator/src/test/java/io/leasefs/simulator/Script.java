@@ -489,7 +489,15 @@ final class Script implements AutoCloseable {
 
     private void open() {
       CreateFile request =
-          new CreateFile(path, true, swarm.replication(), 1 << 20, swarm.durability(), 0644, true);
+          new CreateFile(
+              path,
+              true,
+              swarm.replication(),
+              1 << 20,
+              swarm.durability(),
+              0644,
+              true,
+              Optional.empty());
       Futures.onDone(
           files.openForWrite(path, token),
           opened -> appender = opened,

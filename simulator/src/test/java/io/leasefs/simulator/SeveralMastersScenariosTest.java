@@ -342,7 +342,9 @@ class SeveralMastersScenariosTest {
 
     void make(FilePath path) {
       long asked = script.loop.now();
-      CreateFile file = new CreateFile(path, true, 3, 1 << 20, Durability.REPLICATED, 0644, true);
+      CreateFile file =
+          new CreateFile(
+              path, true, 3, 1 << 20, Durability.REPLICATED, 0644, true, Optional.empty());
       Futures.onDone(
           router.change("create", (master, id) -> master.create(id, file)),
           open -> {

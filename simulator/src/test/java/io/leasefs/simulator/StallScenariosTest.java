@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Locality;
 import io.leasefs.simulator.workload.ScriptedMount;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -59,7 +60,8 @@ class StallScenariosTest {
   private void assertWriteWaits(int bytes) {
     CompletableFuture<?> saved = save(bytes);
     CreateFile withChunk =
-        new CreateFile(Script.FILE, true, 3, 1 << 20, script.swarm.durability(), 0644, true);
+        new CreateFile(
+            Script.FILE, true, 3, 1 << 20, script.swarm.durability(), 0644, true, Optional.empty());
     CompletableFuture<?> created =
         mount.router().change("create", (master, id) -> master.create(id, withChunk));
     CompletableFuture<?> reserved =

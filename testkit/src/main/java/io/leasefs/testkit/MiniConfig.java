@@ -58,40 +58,6 @@ public record MiniConfig(
     jvmFlags = List.copyOf(jvmFlags);
   }
 
-  /** Creates a configuration without TLS. */
-  public MiniConfig(
-      Path folder,
-      boolean temporary,
-      int chunkServers,
-      List<String> masterFlags,
-      List<String> chunkServerFlags,
-      Map<String, List<String>> ownFlags,
-      List<String> jvmFlags,
-      int masters) {
-    this(
-        folder,
-        temporary,
-        chunkServers,
-        masterFlags,
-        chunkServerFlags,
-        ownFlags,
-        jvmFlags,
-        masters,
-        false);
-  }
-
-  /** Creates a configuration with one master and without TLS. */
-  public MiniConfig(
-      Path folder,
-      boolean temporary,
-      int chunkServers,
-      List<String> masterFlags,
-      List<String> chunkServerFlags,
-      Map<String, List<String>> ownFlags,
-      List<String> jvmFlags) {
-    this(folder, temporary, chunkServers, masterFlags, chunkServerFlags, ownFlags, jvmFlags, 1);
-  }
-
   /** Returns a configuration that uses this directory and keeps it. */
   public static MiniConfig in(
       Path folder, int chunkServers, List<String> masterFlags, List<String> chunkServerFlags) {
@@ -102,7 +68,9 @@ public record MiniConfig(
         masterFlags,
         chunkServerFlags,
         Map.of(),
-        List.of());
+        List.of(),
+        1,
+        /* secure= */ false);
   }
 
   /** The same as {@link #inNewDirectory}. */
@@ -131,7 +99,9 @@ public record MiniConfig(
         masterFlags,
         chunkServerFlags,
         Map.of(),
-        List.of());
+        List.of(),
+        1,
+        /* secure= */ false);
   }
 
   /**

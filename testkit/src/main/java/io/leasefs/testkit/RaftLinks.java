@@ -29,11 +29,6 @@ public final class RaftLinks implements AutoCloseable {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Hosts hosts;
 
-  /** Creates a relay for masters on the loopback interface. */
-  public RaftLinks() {
-    this(Hosts.LOOPBACK);
-  }
-
   /** Creates a relay for masters on these hosts. */
   public RaftLinks(Hosts hosts) {
     this.hosts = hosts;

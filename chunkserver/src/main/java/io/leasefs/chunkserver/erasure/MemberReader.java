@@ -77,7 +77,8 @@ final class MemberReader {
             target.remaining(),
             ReadMode.DEFAULT,
             /* findsData= */ false,
-            /* storedOnly= */ true);
+            /* storedOnly= */ true,
+            Optional.empty());
     return servers
         .connect(source.server(), source.address())
         .read(

@@ -49,7 +49,9 @@ class HeldLeasesTest {
         new ChunkSpec(chunk, new FileId(2), 1 << 20, Durability.REPLICATED),
         100 + version,
         new Configuration(version, Optional.empty(), List.of(), 0),
-        Map.of());
+        Map.of(),
+        0,
+        0);
   }
 
   private Outcome answer(long sequence, LeaseGrant... grants) {

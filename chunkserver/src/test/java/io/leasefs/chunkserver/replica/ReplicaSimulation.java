@@ -642,7 +642,9 @@ final class ReplicaSimulation {
               spec,
               version,
               new Configuration(version, Optional.of(to.self.server()), active, firstSerial),
-              Map.of());
+              Map.of(),
+              0,
+              0);
       to.toMaster(() ->
           to.step(new ReplicaEvent.Granted(grant, at -> clocksWrong || at < granted.holderEnd)));
     }

@@ -171,7 +171,9 @@ final class TestChain {
             Optional.of(new ServerId(members[0])),
             Arrays.stream(members).map(TestChain::member).toList(),
             firstSerial),
-        Map.of());
+        Map.of(),
+        0,
+        0);
   }
 
   /** Makes the first of these primary, with a lease that never ends. */

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Copies;
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.LeaseName;
@@ -149,7 +150,9 @@ class SessionCoreTest {
         new ChunkSpec(CHUNK, new FileId(3), 1 << 20, Durability.REPLICATED),
         11,
         new Configuration(version, Optional.of(SELF), List.of(self), 0),
-        Map.of());
+        Map.of(),
+        0,
+        0);
   }
 
   @Test
@@ -457,7 +460,9 @@ class SessionCoreTest {
                 held.spec(),
                 held.token(),
                 new Configuration(8, Optional.of(SELF), members, 0),
-                Map.of())));
+                Map.of(),
+                0,
+                0)));
     assertThat(all(SessionAction.Granted.class)).hasSize(1);
     assertThat(all(SessionAction.Over.class)).isEmpty();
     assertThat(all(SessionAction.Warn.class)).hasSize(1);
@@ -654,13 +659,19 @@ class SessionCoreTest {
     pass(3);
     answer(Status.OK);
     DiskId disk = new DiskId("d1");
-    step(new SessionEvent.Disks(List.of(new DiskReport(disk, 1L << 30, 1L << 31, false, false))));
+    step(
+        new SessionEvent.Disks(
+            List.of(new DiskReport(disk, 1L << 30, 1L << 31, false, false, DiskDetails.UNKNOWN))));
     pass(3);
     int sent = all(SessionAction.Send.class).size();
-    step(new SessionEvent.Disks(List.of(new DiskReport(disk, 1L << 29, 1L << 31, false, false))));
+    step(
+        new SessionEvent.Disks(
+            List.of(new DiskReport(disk, 1L << 29, 1L << 31, false, false, DiskDetails.UNKNOWN))));
     pass(3);
     assertThat(all(SessionAction.Send.class)).hasSize(sent);
-    step(new SessionEvent.Disks(List.of(new DiskReport(disk, 1_000, 1L << 31, true, false))));
+    step(
+        new SessionEvent.Disks(
+            List.of(new DiskReport(disk, 1_000, 1L << 31, true, false, DiskDetails.UNKNOWN))));
     pass(3);
     assertThat(all(SessionAction.Send.class)).hasSize(sent + 1);
     assertThat(lastSent().disks().get(0).full()).isTrue();
@@ -763,9 +774,11 @@ class SessionCoreTest {
   @Test
   void failedDiskStartsANewFullReportButAReconnectDoesNot() {
     connect();
-    DiskReport first = new DiskReport(new DiskId("d1"), 5, 9, false, false);
+    DiskReport first = new DiskReport(new DiskId("d1"), 5, 9, false, false, DiskDetails.UNKNOWN);
     DiskId second = new DiskId("d2");
-    step(new SessionEvent.Disks(List.of(first, new DiskReport(second, 5, 9, false, false))));
+    step(
+        new SessionEvent.Disks(
+            List.of(first, new DiskReport(second, 5, 9, false, false, DiskDetails.UNKNOWN))));
     pass(3);
     long epoch = lastSent().inventoryEpoch();
     step(new SessionEvent.Broken(last(SessionAction.Connect.class).connection(), "reset"));
@@ -775,7 +788,9 @@ class SessionCoreTest {
     answer(Status.OK);
     assertThat(core.leaderAnswers()).isTrue();
 
-    step(new SessionEvent.Disks(List.of(first, new DiskReport(second, 0, 0, true, true))));
+    step(
+        new SessionEvent.Disks(
+            List.of(first, new DiskReport(second, 0, 0, true, true, DiskDetails.UNKNOWN))));
     pass(3);
     assertThat(lastSent().inventoryEpoch()).isGreaterThan(epoch);
   }

@@ -143,7 +143,7 @@ final class SwitchSurvey {
     QuotaUsage there =
         Tolerated.get(
                 () -> to.fs().quota(copy.text()), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
-            .orElse(new QuotaUsage(Quota.NONE, 0, 0));
+            .orElse(new QuotaUsage(Quota.NONE, 0, 0, Optional.empty()));
     Quota limits = there.quota();
     // A quota also counts the free space of open chunks, which the mirror does not send.
     if (exceeds(here.usedFiles(), there.usedFiles(), limits.maxFiles())

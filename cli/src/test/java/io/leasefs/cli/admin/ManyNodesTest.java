@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.NodeSearch;
 import io.leasefs.common.api.Problem;
@@ -46,7 +47,8 @@ class ManyNodesTest {
         0,
         number == 700,
         Release.CURRENT,
-        List.of(new DiskReport(disk, 0, number == 800 ? 0 : 10, false, false)));
+        List.of(
+            new DiskReport(disk, 0, number == 800 ? 0 : 10, false, false, DiskDetails.UNKNOWN)));
   }
 
   private static List<String> select(String... options) {

@@ -35,7 +35,8 @@ class ChunkRowsTest {
             3,
             Optional.empty(),
             lease,
-            List.of()));
+            List.of(),
+            Optional.empty()));
   }
 
   private static Optional<LeaseStatus> lease(int holder, boolean revoked) {

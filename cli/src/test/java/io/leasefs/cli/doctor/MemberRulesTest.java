@@ -2,8 +2,11 @@ package io.leasefs.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.api.MastersApi.Vitals;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
@@ -45,6 +48,10 @@ class MemberRulesTest {
         1,
         1,
         0,
-        0);
+        0,
+        Release.UNKNOWN,
+        /* stuck= */ false,
+        BackupStatus.NONE,
+        Vitals.UNKNOWN);
   }
 }

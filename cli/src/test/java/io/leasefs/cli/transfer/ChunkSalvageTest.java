@@ -74,14 +74,17 @@ class ChunkSalvageTest {
                 1, Optional.empty(), locations.stream().map(Location::member).toList(), 0),
             locations,
             Optional.of(new ChunkSeal(2, content.length, 1)),
-            0));
+            0,
+            /* recovering= */ false,
+            List.of()));
   }
 
   private static Location location(String name) {
     return new Location(
         new Member(new ServerId(name), new DiskId(name), new ReplicaId(9)),
         new ServerAddress(name, 1),
-        "rack");
+        "rack",
+        /* slow= */ false);
   }
 
   @SuppressWarnings("unchecked")

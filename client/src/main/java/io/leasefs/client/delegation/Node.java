@@ -234,6 +234,7 @@ final class Node {
             false,
             false,
             acl,
-            fetched.details().versions()));
+            fetched.details().versions(),
+            0));
   }
 }

@@ -20,6 +20,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.VersionDetails;
 import io.leasefs.common.model.Xattrs;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -149,7 +150,12 @@ final class TreeChanges {
                 entry.xattrs(),
                 directory ? 2 : 1,
                 ExactTimes.NONE,
-                OptionalLong.empty())
+                OptionalLong.empty(),
+                /* xattrsHidden= */ false,
+                /* timeSetSinceWrite= */ false,
+                Acl.NONE,
+                VersionDetails.NONE,
+                0)
             .withAcl(inherited.acl()));
   }
 

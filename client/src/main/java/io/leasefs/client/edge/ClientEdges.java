@@ -15,19 +15,10 @@ public record ClientEdges(
     Locality locality,
     MemoryShare memory,
     ActivityMeter activity) {
-  public ClientEdges(
-      Clock clock,
-      Scheduler scheduler,
-      RandomSource random,
-      Network network,
-      Locality locality,
-      MemoryShare memory) {
-    this(clock, scheduler, random, network, locality, memory, new ActivityMeter(clock));
-  }
 
   public ClientEdges(
       Clock clock, Scheduler scheduler, RandomSource random, Network network, Locality locality) {
-    this(clock, scheduler, random, network, locality, MemoryShare.FULL);
+    this(clock, scheduler, random, network, locality, MemoryShare.FULL, new ActivityMeter(clock));
   }
 
   public ClientEdges(Clock clock, Scheduler scheduler, RandomSource random, Network network) {

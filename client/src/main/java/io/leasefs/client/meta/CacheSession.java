@@ -136,7 +136,13 @@ final class CacheSession {
 
   /** The session as a request for leases must name it. */
   synchronized Caching.Session asking() {
-    return new Caching.Session(id.id(), id.client(), id.ttlNanos(), releases);
+    return new Caching.Session(
+        id.id(),
+        id.client(),
+        id.ttlNanos(),
+        releases,
+        /* cooperative= */ false,
+        /* knowsAcls= */ false);
   }
 
   /**

@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -56,7 +57,7 @@ public final class Layouts {
     List<Location> locations = new ArrayList<>();
     for (int server : members) {
       all.add(member(server));
-      locations.add(new Location(member(server), address(server), "rack"));
+      locations.add(new Location(member(server), address(server), "rack", /* slow= */ false));
     }
     return new ChunkLayout(
         new ChunkSpec(new ChunkHandle(100 + index), FILE, capacity, Durability.REPLICATED),
@@ -66,7 +67,9 @@ public final class Layouts {
             version, primary == 0 ? Optional.empty() : Optional.of(server(primary)), all, 0),
         locations,
         seal,
-        primary == 0 ? 0 : 1);
+        primary == 0 ? 0 : 1,
+        /* recovering= */ false,
+        List.of());
   }
 
   /** A file's status. */
@@ -83,6 +86,10 @@ public final class Layouts {
         0,
         0,
         writers,
-        chunks);
+        chunks,
+        "",
+        "",
+        /* lengthIncomplete= */ false,
+        FileDetails.UNKNOWN);
   }
 }

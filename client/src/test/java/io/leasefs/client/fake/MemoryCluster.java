@@ -17,6 +17,8 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -152,7 +154,11 @@ public final class MemoryCluster {
         0,
         0,
         file.writers,
-        file.chunks.size());
+        file.chunks.size(),
+        "",
+        "",
+        /* lengthIncomplete= */ false,
+        FileDetails.UNKNOWN);
   }
 
   private ChunkLayout layout(MemoryChunk chunk) {
@@ -168,9 +174,11 @@ public final class MemoryCluster {
         chunk.fileOffset,
         new Configuration(
             1, hasPrimary ? Optional.of(server) : Optional.empty(), List.of(member), 0),
-        List.of(new Location(member, address, "rack")),
+        List.of(new Location(member, address, "rack", /* slow= */ false)),
         chunk.seal,
-        1);
+        1,
+        /* recovering= */ false,
+        List.of());
   }
 
   private MemoryChunk addChunk(MemoryFile file) {
@@ -191,7 +199,19 @@ public final class MemoryCluster {
     public CompletableFuture<Greeting> greet(ClientId client) {
       return answer(() ->
           new Greeting(
-              "cluster", "0", new ServerId("m1"), 1, 0, 0, 10_000_000_000L, chunkBytes, 1));
+              "cluster",
+              "0",
+              new ServerId("m1"),
+              1,
+              0,
+              0,
+              10_000_000_000L,
+              chunkBytes,
+              1,
+              /* smallFiles= */ false,
+              /* fileDetails= */ false,
+              FeatureLevel.INITIAL,
+              ""));
     }
 
     private OpenFile open(MemoryFile file) {

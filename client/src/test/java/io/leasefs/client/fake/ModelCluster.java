@@ -10,6 +10,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -660,7 +661,20 @@ public final class ModelCluster {
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
       return later(() ->
-          new Greeting("cluster", "0", new ServerId("m1"), 1, 0, 0, 10_000_000_000L, 1 << 20, 1));
+          new Greeting(
+              "cluster",
+              "0",
+              new ServerId("m1"),
+              1,
+              0,
+              0,
+              10_000_000_000L,
+              1 << 20,
+              1,
+              /* smallFiles= */ false,
+              /* fileDetails= */ false,
+              FeatureLevel.INITIAL,
+              ""));
     }
 
     @Override

@@ -49,7 +49,9 @@ class FormerAccessTest {
             0,
             0,
             "ann",
-            group)
+            group,
+            /* lengthIncomplete= */ false,
+            FileDetails.UNKNOWN)
         .withDetails(FileDetails.UNKNOWN.withAcl(acl.stored()));
   }
 }

@@ -9,6 +9,7 @@ import io.leasefs.common.api.Versions.Page;
 import io.leasefs.common.api.Versions.Query;
 import io.leasefs.common.api.Versions.Store;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -92,8 +93,14 @@ class HistoryPlannerTest {
       long second = Long.parseLong(where.substring(1));
       store =
           where.startsWith("t")
-              ? new Store(second, path, 1000 * second, true, true)
-              : new Store(0, new FilePath("/.snapshot/" + where), 1000 * second, false, false);
+              ? new Store(second, path, 1000 * second, true, true, /* kept= */ false)
+              : new Store(
+                  0,
+                  new FilePath("/.snapshot/" + where),
+                  1000 * second,
+                  false,
+                  false,
+                  /* kept= */ false);
     }
     long since = 1000 * Long.parseLong(changed);
     FileStatus status =
@@ -109,7 +116,11 @@ class HistoryPlannerTest {
             since,
             1000 * Long.parseLong(created),
             0,
-            store.isTrash() ? 0 : 1);
+            store.isTrash() ? 0 : 1,
+            "",
+            "",
+            /* lengthIncomplete= */ false,
+            FileDetails.UNKNOWN);
     Version version =
         new Version(store, new Node(status, since, since, false, false, false, 0, 1, 0));
     versions.add(version);

@@ -8,6 +8,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -26,13 +27,19 @@ class CacheSessionTest {
     SendTime now = SendTime.now(clock);
     CacheSession session =
         new CacheSession(
-            new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE),
+            new Caching.Session(
+                new SessionId(1),
+                new ClientId(0, 1),
+                Long.MAX_VALUE,
+                0,
+                /* cooperative= */ false,
+                /* knowsAcls= */ false),
             100,
             clock,
             now,
             path -> {});
     FilePath path = new FilePath("/a");
-    session.apply(new Caching.Renewal(false, true, List.of(path)), now);
+    session.apply(new Caching.Renewal(false, true, List.of(path), List.of()), now);
     session.put(session.asking(), path, new Caching.Lookup(Optional.empty(), true, 0), false);
     assertThat(session.get("/a")).isNull();
     session.put(session.asking(), path, new Caching.Lookup(Optional.empty(), true, 1), false);
@@ -86,7 +93,13 @@ class CacheSessionTest {
   private static CacheSession session(int maxNames) {
     Clock clock = new NanoTimeClock();
     Caching.Session id =
-        new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE, 1);
+        new Caching.Session(
+            new SessionId(1),
+            new ClientId(0, 1),
+            Long.MAX_VALUE,
+            1,
+            /* cooperative= */ false,
+            /* knowsAcls= */ false);
     return new CacheSession(id, maxNames, clock, SendTime.now(clock), path -> {});
   }
 
@@ -98,7 +111,23 @@ class CacheSessionTest {
   private static Caching.Lookup leased(String path) {
     FileId id = new FileId(path.hashCode());
     FileStatus status =
-        new FileStatus(new FilePath(path), id, true, 0, 0, 0, Durability.SYNCED, 0755, 0, 0, 0, 0);
+        new FileStatus(
+            new FilePath(path),
+            id,
+            true,
+            0,
+            0,
+            0,
+            Durability.SYNCED,
+            0755,
+            0,
+            0,
+            0,
+            0,
+            "",
+            "",
+            /* lengthIncomplete= */ false,
+            FileDetails.UNKNOWN);
     return new Caching.Lookup(Optional.of(new FileLayout(id, status, List.of(), true)), true, 0);
   }
 
@@ -107,7 +136,14 @@ class CacheSessionTest {
     Clock clock = new NanoTimeClock();
     SendTime now = SendTime.now(clock);
     List<String> dropped = new ArrayList<>();
-    Caching.Session id = new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE);
+    Caching.Session id =
+        new Caching.Session(
+            new SessionId(1),
+            new ClientId(0, 1),
+            Long.MAX_VALUE,
+            0,
+            /* cooperative= */ false,
+            /* knowsAcls= */ false);
     CacheSession session = new CacheSession(id, 100, clock, now, path -> dropped.add(path.text()));
     for (String path : List.of("/revoked", "/forgotten", "/kept")) {
       session.put(
@@ -116,7 +152,8 @@ class CacheSessionTest {
           new Caching.Lookup(Optional.empty(), true, 0),
           false);
     }
-    session.apply(new Caching.Renewal(false, true, List.of(new FilePath("/revoked"))), now);
+    session.apply(
+        new Caching.Renewal(false, true, List.of(new FilePath("/revoked")), List.of()), now);
     session.remove(new FilePath("/forgotten"));
     session.end();
     assertThat(dropped).containsExactly("/revoked", "/forgotten", "/kept");

@@ -15,6 +15,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
@@ -73,7 +74,20 @@ class MasterRouterTest {
     public CompletableFuture<Greeting> greet(ClientId client) {
       greetings++;
       return CompletableFuture.completedFuture(
-          new Greeting("cluster", "0", new ServerId("m1"), 1, 0, forgetting, SECOND, 1 << 20, 1));
+          new Greeting(
+              "cluster",
+              "0",
+              new ServerId("m1"),
+              1,
+              0,
+              forgetting,
+              SECOND,
+              1 << 20,
+              1,
+              /* smallFiles= */ false,
+              /* fileDetails= */ false,
+              FeatureLevel.INITIAL,
+              ""));
     }
 
     @Override

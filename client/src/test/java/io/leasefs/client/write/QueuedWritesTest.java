@@ -38,6 +38,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -251,7 +252,20 @@ class QueuedWritesTest {
     @Override
     public CompletableFuture<Greeting> greet(ClientId id) {
       return CompletableFuture.completedFuture(
-          new Greeting("c", "v", new ServerId("m"), 1, 0, 0, SECOND, 1 << 20, 1, true));
+          new Greeting(
+              "c",
+              "v",
+              new ServerId("m"),
+              1,
+              0,
+              0,
+              SECOND,
+              1 << 20,
+              1,
+              true,
+              /* fileDetails= */ false,
+              FeatureLevel.INITIAL,
+              ""));
     }
 
     @Override

@@ -27,6 +27,7 @@ import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.master.leader.LeaderLease;
 import io.leasefs.testkit.FreePorts;
+import io.leasefs.testkit.Hosts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RaftLinks;
@@ -65,7 +66,7 @@ class ThreeMastersTest {
 
   @BeforeAll
   static void start() throws IOException {
-    links = new RaftLinks();
+    links = new RaftLinks(Hosts.LOOPBACK);
     channels = new Channels("test", 1);
     cluster =
         MiniCluster.start(

@@ -113,7 +113,14 @@ class IdentitiesTest {
     RequestId second = new RequestId(client, 2, 1, 0);
     var create =
         new MasterApi.CreateFile(
-            new FilePath("/shared/open"), false, 1, 0, Durability.SYNCED, 0666, false);
+            new FilePath("/shared/open"),
+            false,
+            1,
+            0,
+            Durability.SYNCED,
+            0666,
+            false,
+            Optional.empty());
     MasterApi.OpenFile open = ask(etl, m -> m.create(first, create));
     FileId file = open.status().id();
     SessionId locks = ask(etl, m -> m.openLockSession("job", SECONDS.toNanos(600), false));

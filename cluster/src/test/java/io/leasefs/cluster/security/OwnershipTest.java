@@ -43,6 +43,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.LockRange;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
@@ -216,7 +217,9 @@ class OwnershipTest {
         "CacheChangePath", (api, session) -> cacheChangePath(api, next(OTHER_ID), session));
     withCacheSessions(
         "CacheWriteFiles", (api, session) -> cacheWriteFiles(api, next(OTHER_ID), session));
-    var unknown = new Caching.Session(new SessionId(1), OTHER_ID, 1);
+    var unknown =
+        new Caching.Session(
+            new SessionId(1), OTHER_ID, 1, 0, /* cooperative= */ false, /* knowsAcls= */ false);
     withRequestId("CacheChangePath", id -> cacheChangePath(master, id, unknown));
     withRequestId("CacheWriteFiles", id -> cacheWriteFiles(master, id, unknown));
     withCacheSessions(
@@ -239,7 +242,12 @@ class OwnershipTest {
         () ->
             change(
                 new SmallFiles.Close(
-                    file(writable), writable.openNumber(), Optional.empty(), Optional.empty())));
+                    file(writable),
+                    writable.openNumber(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    /* exclusive= */ false,
+                    Optional.empty())));
     add(
         "AddChunk",
         "open file",
@@ -319,7 +327,8 @@ class OwnershipTest {
                     new SmallFiles.Create(PATH, false, 1, 0, Durability.REPLICATED, 0644),
                     Optional.of(new SmallFiles.Content(reservation.firstChunk(), 1, 0)),
                     false,
-                    Optional.empty())));
+                    Optional.empty(),
+                    PublishOptions.NONE)));
     withTokens(
         "StoreChunks",
         server -> {
@@ -331,7 +340,7 @@ class OwnershipTest {
                   Durability.REPLICATED);
           return server.storeChunks(
               reservation.targets().getFirst().disk(),
-              List.of(new SmallFiles.Chunk(spec, 0, ByteBuffer.allocate(1))));
+              List.of(new SmallFiles.Chunk(spec, 0, ByteBuffer.allocate(1), /* sync= */ false)));
         });
   }
 
@@ -494,7 +503,13 @@ class OwnershipTest {
 
   private void withCacheSessions(
       String rpc, BiFunction<MasterApi, Caching.Session, CompletableFuture<?>> call) {
-    withSessions(rpc, id -> call.apply(master, new Caching.Session(id, OWNER_ID, 1)));
+    withSessions(
+        rpc,
+        id ->
+            call.apply(
+                master,
+                new Caching.Session(
+                    id, OWNER_ID, 1, 0, /* cooperative= */ false, /* knowsAcls= */ false)));
     add(
         rpc,
         "cache session",
@@ -586,7 +601,8 @@ class OwnershipTest {
   }
 
   private static MasterApi.CreateFile newFile(FilePath path, int mode) {
-    return new MasterApi.CreateFile(path, false, 1, 0, Durability.REPLICATED, mode, true);
+    return new MasterApi.CreateFile(
+        path, false, 1, 0, Durability.REPLICATED, mode, true, Optional.empty());
   }
 
   private static LockRequest lock(SessionId session) {

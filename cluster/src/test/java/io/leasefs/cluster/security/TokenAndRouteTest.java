@@ -162,7 +162,9 @@ class TokenAndRouteTest {
       assertDenied(
           server.storeChunks(
               at.member().disk(),
-              List.of(new SmallFiles.Chunk(chunk.spec(), 0, ByteBuffer.allocate(1)))));
+              List.of(
+                  new SmallFiles.Chunk(
+                      chunk.spec(), 0, ByteBuffer.allocate(1), /* sync= */ false))));
       assertDenied(asOther.chunkToken(new Request(Access.READ, chunk.handle())));
       assertDenied(asOther.chunkToken(new Request(Access.STATUS, chunk.handle())));
       assertDenied(asOther.chunkToken(new Request(Access.WRITE, chunk.handle(), 1)));

@@ -44,19 +44,6 @@ public final class Caching {
       long releases,
       boolean cooperative,
       boolean knowsAcls) {
-    public Session(
-        SessionId id, ClientId client, long ttlNanos, long releases, boolean cooperative) {
-      this(id, client, ttlNanos, releases, cooperative, false);
-    }
-
-    public Session(SessionId id, ClientId client, long ttlNanos, long releases) {
-      this(id, client, ttlNanos, releases, false);
-    }
-
-    /** A session without releases. */
-    public Session(SessionId id, ClientId client, long ttlNanos) {
-      this(id, client, ttlNanos, 0);
-    }
 
     /** Whether the holder of a delegation knows what this entry passes on to new ones. */
     @Internal
@@ -80,15 +67,11 @@ public final class Caching {
    */
   public record Renewal(
       boolean ended, boolean renewed, List<FilePath> revoked, List<Delegating.Demand> demands) {
-    public static final Renewal ENDED = new Renewal(true, false, List.of());
+    public static final Renewal ENDED = new Renewal(true, false, List.of(), List.of());
 
     public Renewal {
       revoked = List.copyOf(revoked);
       demands = List.copyOf(demands);
-    }
-
-    public Renewal(boolean ended, boolean renewed, List<FilePath> revoked) {
-      this(ended, renewed, revoked, List.of());
     }
 
     /** What the revocation at this index asks for. */
@@ -194,18 +177,7 @@ public final class Caching {
       boolean inherited,
       long remainingNanos,
       boolean delegates,
-      Optional<FilePath> directory) {
-    /** A holder of shared leases. */
-    public Holder(
-        ClientId client,
-        String name,
-        int leases,
-        int revoked,
-        boolean inherited,
-        long remainingNanos) {
-      this(client, name, leases, revoked, inherited, remainingNanos, false, Optional.empty());
-    }
-  }
+      Optional<FilePath> directory) {}
 
   static <T> CompletableFuture<T> unsupported() {
     return CompletableFuture.failedFuture(

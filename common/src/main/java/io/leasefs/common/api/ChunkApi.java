@@ -114,31 +114,6 @@ public interface ChunkApi {
       boolean findsData,
       boolean storedOnly,
       Optional<ServerId> insteadOf) {
-    /** A read from one of the chunk's locations. */
-    public ReadRequest(
-        ChunkHandle chunk,
-        long version,
-        Optional<ChunkSeal> seal,
-        long offset,
-        long lengthBytes,
-        ReadMode mode,
-        boolean findsData,
-        boolean storedOnly) {
-      this(
-          chunk, version, seal, offset, lengthBytes, mode, findsData, storedOnly, Optional.empty());
-    }
-
-    /** A read that the server may answer by reconstructing a coded chunk. */
-    public ReadRequest(
-        ChunkHandle chunk,
-        long version,
-        Optional<ChunkSeal> seal,
-        long offset,
-        long lengthBytes,
-        ReadMode mode,
-        boolean findsData) {
-      this(chunk, version, seal, offset, lengthBytes, mode, findsData, false);
-    }
 
     public ReadRequest(
         ChunkHandle chunk,
@@ -147,7 +122,16 @@ public interface ChunkApi {
         long offset,
         long lengthBytes,
         ReadMode mode) {
-      this(chunk, version, seal, offset, lengthBytes, mode, false);
+      this(
+          chunk,
+          version,
+          seal,
+          offset,
+          lengthBytes,
+          mode,
+          false,
+          /* storedOnly= */ false,
+          Optional.empty());
     }
   }
 
@@ -250,29 +234,7 @@ public interface ChunkApi {
       boolean omitsZeros,
       long rangeOffset,
       long rangeBytes,
-      boolean partial) {
-    /** A request that fails at a corrupt block. A partial one gets only that block's checksum. */
-    public CopyRequest(
-        ChunkHandle chunk,
-        long version,
-        ReplicaId learner,
-        long fromSerial,
-        boolean omitsZeros,
-        long rangeOffset,
-        long rangeBytes) {
-      this(chunk, version, learner, fromSerial, omitsZeros, rangeOffset, rangeBytes, false);
-    }
-
-    /** A request without a range. */
-    public CopyRequest(
-        ChunkHandle chunk, long version, ReplicaId learner, long fromSerial, boolean omitsZeros) {
-      this(chunk, version, learner, fromSerial, omitsZeros, 0, 0);
-    }
-
-    public CopyRequest(ChunkHandle chunk, long version, ReplicaId learner, long fromSerial) {
-      this(chunk, version, learner, fromSerial, false);
-    }
-  }
+      boolean partial) {}
 
   /**
    * Part of a copy: the replica's serialized state if {@code image} is set, or else data at an

@@ -271,10 +271,6 @@ public final class Heartbeat {
       boolean full,
       boolean stalled,
       DiskDetails details) {
-    /** A report without details. */
-    public DiskReport(DiskId disk, long freeBytes, long totalBytes, boolean full, boolean stalled) {
-      this(disk, freeBytes, totalBytes, full, stalled, DiskDetails.UNKNOWN);
-    }
 
     /** Whether the disk is out of service, which is reported as a capacity of zero. */
     public boolean failed() {

@@ -77,86 +77,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
       boolean smallFiles,
       boolean fileDetails,
       FeatureLevel featureLevel,
-      String clientRack) {
-    /** The greeting of a master that reports no feature level. */
-    public Greeting(
-        String clusterId,
-        String version,
-        ServerId leader,
-        long term,
-        int generation,
-        long newestForgetting,
-        long leaseTtlNanos,
-        long chunkBytes,
-        int replication,
-        boolean smallFiles,
-        boolean fileDetails) {
-      this(
-          clusterId,
-          version,
-          leader,
-          term,
-          generation,
-          newestForgetting,
-          leaseTtlNanos,
-          chunkBytes,
-          replication,
-          smallFiles,
-          fileDetails,
-          FeatureLevel.INITIAL,
-          "");
-    }
-
-    /** The greeting of a master without file details. */
-    public Greeting(
-        String clusterId,
-        String version,
-        ServerId leader,
-        long term,
-        int generation,
-        long newestForgetting,
-        long leaseTtlNanos,
-        long chunkBytes,
-        int replication,
-        boolean smallFiles) {
-      this(
-          clusterId,
-          version,
-          leader,
-          term,
-          generation,
-          newestForgetting,
-          leaseTtlNanos,
-          chunkBytes,
-          replication,
-          smallFiles,
-          false);
-    }
-
-    /** The greeting of a master without the small-file protocol. */
-    public Greeting(
-        String clusterId,
-        String version,
-        ServerId leader,
-        long term,
-        int generation,
-        long newestForgetting,
-        long leaseTtlNanos,
-        long chunkBytes,
-        int replication) {
-      this(
-          clusterId,
-          version,
-          leader,
-          term,
-          generation,
-          newestForgetting,
-          leaseTtlNanos,
-          chunkBytes,
-          replication,
-          false);
-    }
-  }
+      String clientRack) {}
 
   /** Creates a file and opens it for writing. */
   CompletableFuture<OpenFile> create(RequestId id, CreateFile request);
@@ -183,19 +104,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
       Durability durability,
       int mode,
       boolean firstChunk,
-      Optional<Choices> choices) {
-    /** A request that does not say which settings are chosen. */
-    public CreateFile(
-        FilePath path,
-        boolean parents,
-        int replication,
-        long chunkBytes,
-        Durability durability,
-        int mode,
-        boolean firstChunk) {
-      this(path, parents, replication, chunkBytes, durability, mode, firstChunk, Optional.empty());
-    }
-  }
+      Optional<Choices> choices) {}
 
   /** Opens an existing file for appending. */
   CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token);
@@ -315,11 +224,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    * @param modifiedMillis the modification time; defaults to the time of the close
    */
   record Publication(
-      FilePath target, boolean replace, Optional<Long> modifiedMillis, PublishOptions options) {
-    public Publication(FilePath target, boolean replace, Optional<Long> modifiedMillis) {
-      this(target, replace, modifiedMillis, PublishOptions.NONE);
-    }
-  }
+      FilePath target, boolean replace, Optional<Long> modifiedMillis, PublishOptions options) {}
 
   /** The file's chunks from the given index, at most {@code limit}. */
   CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit);
@@ -449,10 +354,6 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
       long deletedMillis,
       long lengthBytes,
       boolean symlink) {
-    /** An entry that is not a symbolic link. */
-    public Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {
-      this(path, id, folder, deletedMillis, lengthBytes, false);
-    }
 
     /** The same as {@link #folder}. */
     public boolean isDirectory() {

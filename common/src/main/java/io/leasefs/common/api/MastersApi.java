@@ -68,61 +68,6 @@ public interface MastersApi {
       boolean stuck,
       BackupStatus backups,
       Vitals vitals) {
-    /** A master that reports no vitals. */
-    public MasterStatus(
-        ServerId id,
-        MasterState state,
-        Optional<ServerAddress> address,
-        Optional<ServerAddress> adminAddress,
-        ServerAddress raftAddress,
-        long term,
-        long appliedIndex,
-        long lagEntries,
-        long silentNanos,
-        Release release,
-        boolean stuck,
-        BackupStatus backups) {
-      this(
-          id,
-          state,
-          address,
-          adminAddress,
-          raftAddress,
-          term,
-          appliedIndex,
-          lagEntries,
-          silentNanos,
-          release,
-          stuck,
-          backups,
-          Vitals.UNKNOWN);
-    }
-
-    /** A master of an unknown release. */
-    public MasterStatus(
-        ServerId id,
-        MasterState state,
-        Optional<ServerAddress> address,
-        Optional<ServerAddress> adminAddress,
-        ServerAddress raftAddress,
-        long term,
-        long appliedIndex,
-        long lagEntries,
-        long silentNanos) {
-      this(
-          id,
-          state,
-          address,
-          adminAddress,
-          raftAddress,
-          term,
-          appliedIndex,
-          lagEntries,
-          silentNanos,
-          Release.UNKNOWN,
-          false,
-          BackupStatus.NONE);
-    }
 
     /** Whether it is reachable, has a vote and is not stuck. */
     public boolean isUp() {
@@ -138,12 +83,8 @@ public interface MastersApi {
    * @param failure why the last attempt failed; otherwise empty
    */
   record BackupStatus(long intervalMillis, long newestMillis, String failure) {
-    /** A schedule that is not failing. */
-    public BackupStatus(long intervalMillis, long newestMillis) {
-      this(intervalMillis, newestMillis, "");
-    }
 
-    public static final BackupStatus NONE = new BackupStatus(0, 0);
+    public static final BackupStatus NONE = new BackupStatus(0, 0, "");
 
     /** Whether a whole interval has been missed. */
     public boolean isOverdue(long wallMillis) {

@@ -118,34 +118,6 @@ public interface MirrorApi {
     public State {
       gaps = List.copyOf(gaps);
     }
-
-    /** A state without gaps. */
-    public State(
-        FilePath directory,
-        String pair,
-        Peer peer,
-        Role role,
-        long epoch,
-        long token,
-        Settings settings,
-        Optional<Round> lastRound,
-        Progress progress,
-        long leaseNanos,
-        boolean restored) {
-      this(
-          directory,
-          pair,
-          peer,
-          role,
-          epoch,
-          token,
-          settings,
-          lastRound,
-          progress,
-          leaseNanos,
-          restored,
-          List.of());
-    }
   }
 
   /**

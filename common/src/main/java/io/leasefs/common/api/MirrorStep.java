@@ -46,12 +46,7 @@ public sealed interface MirrorStep {
    *     At feature level 4, it cannot save a value once a newer mirror has saved one or the
    *     directory has been demoted, because the directory may then have ACLs.
    */
-  record Save(Progress progress, boolean knowsAcls) implements MirrorStep {
-    /** The step of this release's mirror. */
-    public Save(Progress progress) {
-      this(progress, true);
-    }
-  }
+  record Save(Progress progress, boolean knowsAcls) implements MirrorStep {}
 
   /**
    * Replaces {@link MirrorApi.State#gaps}, in any role. No other step changes them, so a mirror

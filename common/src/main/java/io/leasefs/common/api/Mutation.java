@@ -41,37 +41,6 @@ public record Mutation(
     ByteBuffer payload,
     int payloadBytes,
     boolean forced) {
-  /** Creates a mutation that needs no fsync. */
-  public Mutation(
-      long version,
-      long serial,
-      MutationKind kind,
-      long offset,
-      FileId file,
-      SessionId session,
-      long sequence,
-      long floor,
-      long chunkLength,
-      long detail,
-      Checksums checksums,
-      ByteBuffer payload,
-      int payloadBytes) {
-    this(
-        version,
-        serial,
-        kind,
-        offset,
-        file,
-        session,
-        sequence,
-        floor,
-        chunkLength,
-        detail,
-        checksums,
-        payload,
-        payloadBytes,
-        /* forced= */ false);
-  }
 
   /** Creates a mutation that holds its whole payload. */
   public Mutation(
@@ -100,7 +69,8 @@ public record Mutation(
         detail,
         checksums,
         payload,
-        payload.remaining());
+        payload.remaining(),
+        /* forced= */ false);
   }
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);

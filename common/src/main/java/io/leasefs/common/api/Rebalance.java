@@ -70,17 +70,6 @@ public final class Rebalance {
     public Report {
       servers = List.copyOf(servers);
     }
-
-    /** A report without settings. */
-    public Report(
-        State state,
-        boolean dryRun,
-        long movedReplicas,
-        long movedBytes,
-        long remainingBytes,
-        List<ServerBalance> servers) {
-      this(state, dryRun, movedReplicas, movedBytes, remainingBytes, servers, Optional.empty());
-    }
   }
 
   /**

@@ -79,16 +79,6 @@ public final class SmallFiles {
       targets = List.copyOf(targets);
     }
 
-    /** A reservation whose targets neither forward nor sync. */
-    public Reservation(
-        SessionId session,
-        ChunkHandle firstChunk,
-        FileId firstFile,
-        int count,
-        List<Target> targets) {
-      this(session, firstChunk, firstFile, count, targets, false, false);
-    }
-
     public boolean contains(ChunkHandle chunk) {
       return chunk.value() >= firstChunk.value() && chunk.value() - firstChunk.value() < count;
     }
@@ -103,10 +93,6 @@ public final class SmallFiles {
    * @param sync whether to fsync it whatever its durability; older servers ignore this
    */
   public record Chunk(ChunkSpec spec, int checksum, ByteBuffer content, boolean sync) {
-    /** A chunk that is stored as durably as its spec demands. */
-    public Chunk(ChunkSpec spec, int checksum, ByteBuffer content) {
-      this(spec, checksum, content, false);
-    }
 
     public Content summary() {
       return new Content(spec.handle(), content.remaining(), checksum);
@@ -167,27 +153,6 @@ public final class SmallFiles {
       boolean overwrite,
       Optional<Choices> choices)
       implements Change {
-    /** A request that does not say which settings are chosen. */
-    public Create(
-        FilePath path,
-        boolean parents,
-        int replication,
-        long chunkBytes,
-        Durability durability,
-        int mode,
-        boolean exclusive,
-        boolean overwrite) {
-      this(
-          path,
-          parents,
-          replication,
-          chunkBytes,
-          durability,
-          mode,
-          exclusive,
-          overwrite,
-          Optional.empty());
-    }
 
     /** Creates a file that must not exist and may have several writers. */
     public Create(
@@ -197,7 +162,8 @@ public final class SmallFiles {
         long chunkBytes,
         Durability durability,
         int mode) {
-      this(path, parents, replication, chunkBytes, durability, mode, false, false);
+      this(
+          path, parents, replication, chunkBytes, durability, mode, false, false, Optional.empty());
     }
 
     /** Returns a copy for an exclusive writer. */
@@ -276,24 +242,6 @@ public final class SmallFiles {
       boolean exclusive,
       Optional<Long> writtenMillis)
       implements Change {
-    /** Closes an opening without the time of {@link MasterApi#closeWritten}. */
-    public Close(
-        FileId file,
-        long openNumber,
-        Optional<Content> content,
-        Optional<MasterApi.Publication> publication,
-        boolean exclusive) {
-      this(file, openNumber, content, publication, exclusive, Optional.empty());
-    }
-
-    /** Closes an opening that is not exclusive. */
-    public Close(
-        FileId file,
-        long openNumber,
-        Optional<Content> content,
-        Optional<MasterApi.Publication> publication) {
-      this(file, openNumber, content, publication, false);
-    }
 
     @Override
     public int pathChars() {
@@ -311,10 +259,6 @@ public final class SmallFiles {
       Optional<Long> modifiedMillis,
       PublishOptions options)
       implements Change {
-    public Put(
-        Create file, Optional<Content> content, boolean replace, Optional<Long> modifiedMillis) {
-      this(file, content, replace, modifiedMillis, PublishOptions.NONE);
-    }
 
     @Override
     public int pathChars() {

@@ -63,17 +63,6 @@ public interface SnapshotApi {
       long lengthBytes,
       long storedBytes,
       long lockedMillis) {
-    /** A snapshot that is not locked. */
-    public SnapshotStatus(
-        FilePath directory,
-        String name,
-        long createdMillis,
-        long files,
-        long directories,
-        long lengthBytes,
-        long storedBytes) {
-      this(directory, name, createdMillis, files, directories, lengthBytes, storedBytes, 0);
-    }
 
     /** Where the snapshot can be read. */
     public FilePath path() {
@@ -127,32 +116,7 @@ public interface SnapshotApi {
       long lockedMillis,
       long snapshotLockMillis,
       SnapshotTiers tiers,
-      Optional<FilePath> formerPath) {
-    /** A schedule with one tier that has not moved. */
-    public ScheduleStatus(
-        FilePath directory,
-        SnapshotSchedule schedule,
-        int snapshots,
-        long lastMillis,
-        long lockedMillis,
-        long snapshotLockMillis) {
-      this(
-          directory,
-          schedule,
-          snapshots,
-          lastMillis,
-          lockedMillis,
-          snapshotLockMillis,
-          SnapshotTiers.of(schedule),
-          Optional.empty());
-    }
-
-    /** A schedule without locks. */
-    public ScheduleStatus(
-        FilePath directory, SnapshotSchedule schedule, int snapshots, long lastMillis) {
-      this(directory, schedule, snapshots, lastMillis, 0, 0);
-    }
-  }
+      Optional<FilePath> formerPath) {}
 
   /**
    * A request to set or replace a directory's schedule.

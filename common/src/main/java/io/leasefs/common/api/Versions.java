@@ -49,11 +49,8 @@ public final class Versions {
   @Internal
   public record Store(
       long entry, FilePath root, long untilMillis, boolean expendable, boolean own, boolean kept) {
-    public static final Store LIVE = new Store(0, FilePath.ROOT, Long.MAX_VALUE, false, false);
-
-    public Store(long entry, FilePath root, long untilMillis, boolean expendable, boolean own) {
-      this(entry, root, untilMillis, expendable, own, false);
-    }
+    public static final Store LIVE =
+        new Store(0, FilePath.ROOT, Long.MAX_VALUE, false, false, /* kept= */ false);
 
     public boolean isTrash() {
       return entry != 0;

@@ -33,31 +33,6 @@ public record ChunkLayout(
     fallbacks = List.copyOf(fallbacks);
   }
 
-  /** A layout without fallbacks. */
-  public ChunkLayout(
-      ChunkSpec spec,
-      int index,
-      long fileOffset,
-      Configuration configuration,
-      List<Location> locations,
-      Optional<ChunkSeal> seal,
-      long token,
-      boolean recovering) {
-    this(spec, index, fileOffset, configuration, locations, seal, token, recovering, List.of());
-  }
-
-  /** The layout of a chunk that is not recovering. */
-  public ChunkLayout(
-      ChunkSpec spec,
-      int index,
-      long fileOffset,
-      Configuration configuration,
-      List<Location> locations,
-      Optional<ChunkSeal> seal,
-      long token) {
-    this(spec, index, fileOffset, configuration, locations, seal, token, false);
-  }
-
   /** Returns this layout at another's position. A handle alone does not identify a position. */
   public ChunkLayout atPositionOf(ChunkLayout other) {
     return new ChunkLayout(
@@ -92,7 +67,15 @@ public record ChunkLayout(
   public ChunkLayout withoutPlaceholder() {
     return seal.isPresent() && seal.get().isPlaceholder()
         ? new ChunkLayout(
-            spec, index, fileOffset, configuration, locations, Optional.empty(), token)
+            spec,
+            index,
+            fileOffset,
+            configuration,
+            locations,
+            Optional.empty(),
+            token,
+            /* recovering= */ false,
+            List.of())
         : this;
   }
 }

@@ -48,110 +48,19 @@ public record FileDetails(
 
   /** The details in the replies of older masters. */
   public static final FileDetails UNKNOWN =
-      new FileDetails(0, UNSETTLED, Optional.empty(), Xattrs.NONE);
-
-  /** The details of a file with one name, no exact times and no holes. */
-  public FileDetails(
-      long changedMillis, long contentVersion, Optional<String> linkTarget, Xattrs xattrs) {
-    this(
-        changedMillis,
-        contentVersion,
-        linkTarget,
-        xattrs,
-        1,
-        ExactTimes.NONE,
-        OptionalLong.empty());
-  }
-
-  /** Details of which nothing is hidden. */
-  public FileDetails(
-      long changedMillis,
-      long contentVersion,
-      Optional<String> linkTarget,
-      Xattrs xattrs,
-      int links,
-      ExactTimes times,
-      OptionalLong holeBytes) {
-    this(changedMillis, contentVersion, linkTarget, xattrs, links, times, holeBytes, false, false);
-  }
-
-  /** Details without an ACL. */
-  public FileDetails(
-      long changedMillis,
-      long contentVersion,
-      Optional<String> linkTarget,
-      Xattrs xattrs,
-      int links,
-      ExactTimes times,
-      OptionalLong holeBytes,
-      boolean xattrsHidden,
-      boolean timeSetSinceWrite) {
-    this(
-        changedMillis,
-        contentVersion,
-        linkTarget,
-        xattrs,
-        links,
-        times,
-        holeBytes,
-        xattrsHidden,
-        timeSetSinceWrite,
-        Acl.NONE);
-  }
-
-  /** The details of something outside a versioned bucket. */
-  public FileDetails(
-      long changedMillis,
-      long contentVersion,
-      Optional<String> linkTarget,
-      Xattrs xattrs,
-      int links,
-      ExactTimes times,
-      OptionalLong holeBytes,
-      boolean xattrsHidden,
-      boolean timeSetSinceWrite,
-      Acl acl) {
-    this(
-        changedMillis,
-        contentVersion,
-        linkTarget,
-        xattrs,
-        links,
-        times,
-        holeBytes,
-        xattrsHidden,
-        timeSetSinceWrite,
-        acl,
-        VersionDetails.NONE);
-  }
-
-  /** Details without a time of arrival. */
-  public FileDetails(
-      long changedMillis,
-      long contentVersion,
-      Optional<String> linkTarget,
-      Xattrs xattrs,
-      int links,
-      ExactTimes times,
-      OptionalLong holeBytes,
-      boolean xattrsHidden,
-      boolean timeSetSinceWrite,
-      Acl acl,
-      VersionDetails versions) {
-    this(
-        changedMillis,
-        contentVersion,
-        linkTarget,
-        xattrs,
-        links,
-        times,
-        holeBytes,
-        xattrsHidden,
-        timeSetSinceWrite,
-        acl,
-        versions,
-        0);
-  }
+      new FileDetails(
+          0,
+          UNSETTLED,
+          Optional.empty(),
+          Xattrs.NONE,
+          1,
+          ExactTimes.NONE,
+          OptionalLong.empty(),
+          /* xattrsHidden= */ false,
+          /* timeSetSinceWrite= */ false,
+          Acl.NONE,
+          VersionDetails.NONE,
+          0);
 
   public FileDetails withArrivedMillis(long millis) {
     return new FileDetails(
@@ -251,6 +160,7 @@ public record FileDetails(
         false,
         false,
         acl,
-        versions);
+        versions,
+        0);
   }
 }

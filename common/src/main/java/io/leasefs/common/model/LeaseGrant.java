@@ -25,12 +25,6 @@ public record LeaseGrant(
     peers = Collections.unmodifiableMap(new TreeMap<>(peers));
   }
 
-  /** A grant for a chunk that may grow, in a file without a fencing token. */
-  public LeaseGrant(
-      ChunkSpec spec, long token, Configuration configuration, Map<ServerId, ServerAddress> peers) {
-    this(spec, token, configuration, peers, 0, 0);
-  }
-
   public ChunkHandle handle() {
     return spec.handle();
   }

@@ -5,8 +5,4 @@ package io.leasefs.common.model;
  *
  * @param slow whether its server is much slower than the others
  */
-public record Location(Member member, ServerAddress address, String rack, boolean slow) {
-  public Location(Member member, ServerAddress address, String rack) {
-    this(member, address, rack, false);
-  }
-}
+public record Location(Member member, ServerAddress address, String rack, boolean slow) {}

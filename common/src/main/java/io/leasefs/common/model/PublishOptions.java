@@ -23,18 +23,8 @@ public record PublishOptions(
     ObjectLock lock,
     long clientMillis) {
   public static final PublishOptions NONE =
-      new PublishOptions(Optional.empty(), false, Xattrs.NONE);
-
-  /** Options without a lock. */
-  public PublishOptions(
-      Optional<Expected> expected, boolean skipTrash, Xattrs xattrs, boolean expendable) {
-    this(expected, skipTrash, xattrs, expendable, ObjectLock.NONE, 0);
-  }
-
-  /** Options under which a replaced file stays in the trash until it expires. */
-  public PublishOptions(Optional<Expected> expected, boolean skipTrash, Xattrs xattrs) {
-    this(expected, skipTrash, xattrs, false);
-  }
+      new PublishOptions(
+          Optional.empty(), false, Xattrs.NONE, /* expendable= */ false, ObjectLock.NONE, 0);
 
   /** A file with a {@link FileDetails#contentVersion}. */
   public record Expected(FileId file, long contentVersion) {}

@@ -10,9 +10,4 @@ import java.util.Optional;
  * @param retained empty if the master is too old to count it
  */
 public record QuotaUsage(
-    Quota quota, long usedBytes, long usedFiles, Optional<RetainedBytes> retained) {
-  /** A usage whose retained bytes are unknown. */
-  public QuotaUsage(Quota quota, long usedBytes, long usedFiles) {
-    this(quota, usedBytes, usedFiles, Optional.empty());
-  }
-}
+    Quota quota, long usedBytes, long usedFiles, Optional<RetainedBytes> retained) {}

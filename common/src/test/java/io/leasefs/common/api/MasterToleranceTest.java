@@ -6,8 +6,11 @@ import static io.leasefs.common.api.MastersApi.MasterState.LEADER;
 import static io.leasefs.common.api.MastersApi.MasterState.UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.MastersApi.BackupStatus;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.api.MastersApi.Vitals;
+import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.util.Optional;
@@ -29,7 +32,20 @@ class MasterToleranceTest {
     return Tolerance.ofMasters(
         Stream.of(states)
             .map(state ->
-                new MasterStatus(id, state, Optional.empty(), Optional.empty(), raft, 1, 0, 0, 0))
+                new MasterStatus(
+                    id,
+                    state,
+                    Optional.empty(),
+                    Optional.empty(),
+                    raft,
+                    1,
+                    0,
+                    0,
+                    0,
+                    Release.UNKNOWN,
+                    /* stuck= */ false,
+                    BackupStatus.NONE,
+                    Vitals.UNKNOWN))
             .toList());
   }
 }

@@ -10,6 +10,7 @@ import io.leasefs.proto.v1.FileStatusProto;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -201,7 +202,23 @@ class AclTest {
             0,
             0,
             name,
-            name)
-        .withDetails(new FileDetails(0, 0, Optional.empty(), xattrs).withAcl(acl));
+            name,
+            /* lengthIncomplete= */ false,
+            FileDetails.UNKNOWN)
+        .withDetails(
+            new FileDetails(
+                    0,
+                    0,
+                    Optional.empty(),
+                    xattrs,
+                    1,
+                    ExactTimes.NONE,
+                    OptionalLong.empty(),
+                    /* xattrsHidden= */ false,
+                    /* timeSetSinceWrite= */ false,
+                    Acl.NONE,
+                    VersionDetails.NONE,
+                    0)
+                .withAcl(acl));
   }
 }

@@ -7,6 +7,7 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.fuse.kernel.Operations;
+import java.util.Optional;
 
 /** Answers {@code statfs}, in bytes before replication. */
 final class Capacity {
@@ -36,6 +37,6 @@ final class Capacity {
   /** Without a quota, a user may see the totals only of a tree that it can read entirely. */
   private static QuotaUsage usage(LeaseFs fs, Inode root) {
     return Tolerated.get(() -> fs.quota(root.address()), ErrorCode.PERMISSION)
-        .orElse(new QuotaUsage(Quota.NONE, 0, 0));
+        .orElse(new QuotaUsage(Quota.NONE, 0, 0, Optional.empty()));
   }
 }

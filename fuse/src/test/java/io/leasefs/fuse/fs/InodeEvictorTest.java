@@ -3,6 +3,7 @@ package io.leasefs.fuse.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -92,6 +93,10 @@ class InodeEvictorTest implements KernelCache {
         0,
         0,
         0,
-        0);
+        0,
+        "",
+        "",
+        /* lengthIncomplete= */ false,
+        FileDetails.UNKNOWN);
   }
 }

@@ -52,7 +52,8 @@ class ReadOnlyMirrorsTest {
             Optional.empty(),
             Progress.NONE,
             0,
-            false);
+            false,
+            List.of());
     return new Status(state, false, false, 0, List.of(), 0, Optional.empty(), 0);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.FileHandles.PendingWrites;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -48,6 +49,10 @@ class SparseSizesTest {
         0,
         0,
         writers,
-        1);
+        1,
+        "",
+        "",
+        /* lengthIncomplete= */ false,
+        FileDetails.UNKNOWN);
   }
 }

@@ -225,7 +225,15 @@ public final class CacheLeases {
             term.number(), client, name, ttl, caller, /* delegates= */ false),
         maxLeases,
         reply,
-        entry -> reply.complete(new Caching.Session(entry.session(), client, ttl, 1)));
+        entry ->
+            reply.complete(
+                new Caching.Session(
+                    entry.session(),
+                    client,
+                    ttl,
+                    1,
+                    /* cooperative= */ false,
+                    /* knowsAcls= */ false)));
   }
 
   /** Opens a session of delegations. It has the TTL of a lock, because its holder grants locks. */

@@ -108,10 +108,6 @@ public sealed interface Operation {
     public String user() {
       return caller.map(Identity::name).orElse("");
     }
-
-    public ClientCall(RequestId id, long ttlNanos) {
-      this(id, ttlNanos, 0);
-    }
   }
 
   /** A location for a replica, with the server's incarnation and session when it was chosen. */

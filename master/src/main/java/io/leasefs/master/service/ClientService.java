@@ -352,7 +352,13 @@ public final class ClientService implements MasterApi {
       boolean endSession) {
     return names.of(
         openFiles.close(id, file, openNumber, sealed, publication, Optional.empty(), endSession),
-        new SmallFiles.Close(file, openNumber, Optional.empty(), publication));
+        new SmallFiles.Close(
+            file,
+            openNumber,
+            Optional.empty(),
+            publication,
+            /* exclusive= */ false,
+            Optional.empty()));
   }
 
   @Override

@@ -84,7 +84,8 @@ public final class Layouts {
         layout.locations(),
         layout.seal(),
         0,
-        layout.recovering() || queued);
+        layout.recovering() || queued,
+        List.of());
   }
 
   /** A chunk at a position that it has or had in a file. One file can hold a chunk twice. */
@@ -203,7 +204,8 @@ public final class Layouts {
             .filter(change ->
                 change.step() == ChunkEntry.Step.RECOVERING
                     && change.version() == entry.active().version() + 1)
-            .isPresent());
+            .isPresent(),
+        List.of());
   }
 
   /**

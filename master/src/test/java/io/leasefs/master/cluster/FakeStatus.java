@@ -1,5 +1,6 @@
 package io.leasefs.master.cluster;
 
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
@@ -16,11 +17,14 @@ import java.util.Optional;
 public final class FakeStatus {
   static final long NOW = 100_000_000_000L;
   static final long MAINTENANCE_NANOS = 60_000_000_000L;
-  static final DiskReport WORKING = new DiskReport(new DiskId("a"), 100, 200, false, false);
-  public static final DiskReport STALLED = new DiskReport(new DiskId("b"), 100, 200, false, true);
+  static final DiskReport WORKING =
+      new DiskReport(new DiskId("a"), 100, 200, false, false, DiskDetails.UNKNOWN);
+  public static final DiskReport STALLED =
+      new DiskReport(new DiskId("b"), 100, 200, false, true, DiskDetails.UNKNOWN);
 
   /** This is how a chunkserver reports a disk that has failed since it started. */
-  static final DiskReport FAILED = new DiskReport(new DiskId("c"), 0, 0, true, true);
+  static final DiskReport FAILED =
+      new DiskReport(new DiskId("c"), 0, 0, true, true, DiskDetails.UNKNOWN);
 
   private static final ServerId ID = new ServerId("cs1");
   private static final long ALLOWED_SILENCE_NANOS = 3_000_000_000L;

@@ -3,6 +3,7 @@ package io.leasefs.master.cluster;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
@@ -43,10 +44,10 @@ class ServerRegistryTest {
         ID,
         0,
         List.of(
-            new DiskReport(DISKS.get(0), 100, 200, false, false),
-            new DiskReport(DISKS.get(1), 95, 200, false, false),
-            new DiskReport(DISKS.get(2), 50, 200, false, false),
-            new DiskReport(DISKS.get(3), 0, 0, true, true)));
+            new DiskReport(DISKS.get(0), 100, 200, false, false, DiskDetails.UNKNOWN),
+            new DiskReport(DISKS.get(1), 95, 200, false, false, DiskDetails.UNKNOWN),
+            new DiskReport(DISKS.get(2), 50, 200, false, false, DiskDetails.UNKNOWN),
+            new DiskReport(DISKS.get(3), 0, 0, true, true, DiskDetails.UNKNOWN)));
     List<String> chosen = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       chosen.add(requireNonNull(server.nextDisk()).disk().text());
@@ -76,10 +77,10 @@ class ServerRegistryTest {
         ID,
         0,
         List.of(
-            new DiskReport(DISKS.get(0), total, total, false, false),
-            new DiskReport(DISKS.get(1), total / 5, total, false, false),
-            new DiskReport(DISKS.get(2), total / 10, total, false, false),
-            new DiskReport(DISKS.get(3), total / 50, total, false, false)));
+            new DiskReport(DISKS.get(0), total, total, false, false, DiskDetails.UNKNOWN),
+            new DiskReport(DISKS.get(1), total / 5, total, false, false, DiskDetails.UNKNOWN),
+            new DiskReport(DISKS.get(2), total / 10, total, false, false, DiskDetails.UNKNOWN),
+            new DiskReport(DISKS.get(3), total / 50, total, false, false, DiskDetails.UNKNOWN)));
     StringBuilder chosen = new StringBuilder();
     for (int i = 0; i < 14; i++) {
       chosen.append(requireNonNull(server.nextDisk()).disk().text());

@@ -45,7 +45,7 @@ class EndedSessionsTest {
             entries,
             1,
             new Operation.ChangePath(
-                new ClientCall(id, 1), path, new PathChange.Mkdir(false, 0755), 0));
+                new ClientCall(id, 1, 0), path, new PathChange.Mkdir(false, 0755), 0));
   }
 
   private SessionId endOldest() {

@@ -15,6 +15,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -193,14 +194,16 @@ class AppliedChangeTest {
 
   private CompletableFuture<FileStatus> put(RequestId id) {
     var file = new SmallFiles.Create(NEXT, true, 3, 0, Durability.SYNCED, 0644);
-    var put = new SmallFiles.Put(file, Optional.empty(), false, Optional.empty());
+    var put =
+        new SmallFiles.Put(file, Optional.empty(), false, Optional.empty(), PublishOptions.NONE);
     return client
         .writeFiles(id, new SmallFiles.Batch(List.of(put), List.of(), false))
         .thenApply(result -> ((SmallFiles.Succeeded) result.outcomes().getFirst()).status());
   }
 
   private static MasterApi.CreateFile newFile(boolean withChunk) {
-    return new MasterApi.CreateFile(NEXT, true, 3, 0, Durability.REPLICATED, 0644, withChunk);
+    return new MasterApi.CreateFile(
+        NEXT, true, 3, 0, Durability.REPLICATED, 0644, withChunk, Optional.empty());
   }
 
   private void purge(FileId file) {

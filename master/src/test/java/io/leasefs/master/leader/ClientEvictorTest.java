@@ -157,7 +157,9 @@ class ClientEvictorTest {
   @Test
   void exclusiveOpeningLastsUntilItsSessionExpires() {
     FilePath path = FilePath.parse("/f");
-    var create = new MasterApi.CreateFile(path, false, 1, 0, Durability.REPLICATED, 0644, false);
+    var create =
+        new MasterApi.CreateFile(
+            path, false, 1, 0, Durability.REPLICATED, 0644, false, Optional.empty());
     var made = world.get(world.client.create(world.request(), create));
     world.get(
         world.client.close(

@@ -191,7 +191,14 @@ class ClientListTest {
       var hold = new PathChange.HoldOpen().at(FilePath.parse("/f" + i));
       var create =
           new MasterApi.CreateFile(
-              FilePath.parse("/f" + i), false, 3, 0, Durability.REPLICATED, 0644, false);
+              FilePath.parse("/f" + i),
+              false,
+              3,
+              0,
+              Durability.REPLICATED,
+              0644,
+              false,
+              Optional.empty());
       OpenFile open = world.get(world.client.create(world.request(), create));
       world.get(
           world.client.writeFiles(
@@ -229,7 +236,8 @@ class ClientListTest {
                 0,
                 Durability.REPLICATED,
                 0644,
-                false)));
+                false,
+                Optional.empty())));
     assertThat(world.get(world.operator.getClient(key)).holdings())
         .containsExactly(new Holding(Kind.PUT, "/app.log"));
   }

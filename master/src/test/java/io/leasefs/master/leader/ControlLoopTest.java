@@ -1830,7 +1830,8 @@ class ControlLoopTest {
     World world = World.with("cs1", "cs2", "cs3");
     RequestId request = world.request();
     CreateFile file =
-        new CreateFile(FilePath.parse("/f"), false, 3, 0, Durability.REPLICATED, 0644, true);
+        new CreateFile(
+            FilePath.parse("/f"), false, 3, 0, Durability.REPLICATED, 0644, true, Optional.empty());
 
     OpenFile first = world.get(world.client.create(request, file));
     world.servers.values().forEach(FakeServer::kill);

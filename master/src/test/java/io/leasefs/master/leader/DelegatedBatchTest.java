@@ -15,6 +15,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -225,7 +226,7 @@ class DelegatedBatchTest {
 
   private static SmallFiles.Put put(Optional<SmallFiles.Content> content) {
     var file = new SmallFiles.Create(FILE, false, 3, 0, Durability.REPLICATED, 0644);
-    return new SmallFiles.Put(file, content, false, Optional.empty());
+    return new SmallFiles.Put(file, content, false, Optional.empty(), PublishOptions.NONE);
   }
 
   private static SmallFiles.Batch batch(SmallFiles.Change change) {

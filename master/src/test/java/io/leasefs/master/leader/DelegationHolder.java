@@ -34,7 +34,14 @@ final class DelegationHolder {
     this.world = world;
     this.client = new ClientId(number, 1);
     var opened = world.get(world.client.openDelegationSession(client, "mount" + number));
-    var older = new Caching.Session(opened.leases().id(), client, opened.leases().ttlNanos());
+    var older =
+        new Caching.Session(
+            opened.leases().id(),
+            client,
+            opened.leases().ttlNanos(),
+            0,
+            /* cooperative= */ false,
+            /* knowsAcls= */ false);
     this.session = cooperative ? opened : new Delegating.Session(older, opened.firstId());
   }
 

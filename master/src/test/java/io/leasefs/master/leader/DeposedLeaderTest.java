@@ -55,7 +55,14 @@ class DeposedLeaderTest {
 
   @Test
   void unknownCacheSessionIsNotReportedAsEnded() {
-    Caching.Session session = new Caching.Session(new SessionId(999_999), world.clientId, SECOND);
+    Caching.Session session =
+        new Caching.Session(
+            new SessionId(999_999),
+            world.clientId,
+            SECOND,
+            0,
+            /* cooperative= */ false,
+            /* knowsAcls= */ false);
     assertThat(confirmed(() -> master.renewCacheSession(session, 0)))
         .isCompletedWithValue(Caching.Renewal.ENDED);
     assertRedirected(() -> master.renewCacheSession(session, 0));

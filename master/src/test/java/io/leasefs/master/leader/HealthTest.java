@@ -174,7 +174,8 @@ class HealthTest {
   void replicaOnAFailedDiskIsMissingAndNotCorrupt() {
     world.closed("/f");
     World.FakeServer a = world.server("a");
-    a.diskReports = Optional.of(List.of(new DiskReport(a.disk, 0, 0, true, false)));
+    a.diskReports =
+        Optional.of(List.of(new DiskReport(a.disk, 0, 0, true, false, DiskDetails.UNKNOWN)));
     a.copies.values().forEach(copy -> copy.state = ReplicaState.DAMAGED);
 
     world.pass(2 * SECOND);

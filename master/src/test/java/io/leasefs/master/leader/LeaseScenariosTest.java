@@ -105,7 +105,7 @@ class LeaseScenariosTest {
                 .log
                 .follow(
                     new Operation.CreateFile(
-                        new Operation.ClientCall(world.request(), first.call().ttlNanos()),
+                        new Operation.ClientCall(world.request(), first.call().ttlNanos(), 0),
                         FilePath.parse("/by-another"),
                         false,
                         3,
@@ -248,7 +248,8 @@ class LeaseScenariosTest {
     World world = World.with("cs1", "cs2", "cs3");
     RequestId request = world.request();
     CreateFile file =
-        new CreateFile(FilePath.parse("/f"), false, 3, 0, Durability.REPLICATED, 0644, true);
+        new CreateFile(
+            FilePath.parse("/f"), false, 3, 0, Durability.REPLICATED, 0644, true, Optional.empty());
     CompletableFuture<OpenFile> lost = world.client.create(request, file);
     world.pass(SECOND);
     assertThat(lost).isCompleted();

@@ -139,7 +139,7 @@ class MirrorRolesTest {
   void theMirrorsSnapshotsAreProtectedUntilItEnds() {
     mirror.pair(Role.STANDBY, UNLEASED);
     mirror.complete(0);
-    mirror.take(new MirrorStep.Save(new Progress("", List.of("next"))));
+    mirror.take(new MirrorStep.Save(new Progress("", List.of("next")), /* knowsAcls= */ true));
 
     assertInUse(world.client.deleteSnapshot(other.request(), DATA, "round"));
     assertInUse(world.client.renameSnapshot(other.request(), DATA, "round", "mine"));
@@ -220,7 +220,7 @@ class MirrorRolesTest {
 
   @Test
   void aScheduledSnapshotFallsBetweenRoundsThatRunBackToBack() {
-    var copying = new MirrorStep.Save(new Progress("copying", List.of()));
+    var copying = new MirrorStep.Save(new Progress("copying", List.of()), /* knowsAcls= */ true);
     mirror.pair(Role.STANDBY, UNLEASED);
     mirror.take(copying);
     var hourly = new SnapshotSchedule(3_600_000, 7_200_000);

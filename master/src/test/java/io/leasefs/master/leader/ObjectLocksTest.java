@@ -199,7 +199,8 @@ class ObjectLocksTest {
     var to = Optional.of(new MasterApi.Publication(KEY, true, empty(), options));
     return List.of(
         new SmallFiles.Put(file, empty(), true, empty(), options),
-        new SmallFiles.Close(world.state.lookUp(KEY), 1, empty(), to),
+        new SmallFiles.Close(
+            world.state.lookUp(KEY), 1, empty(), to, /* exclusive= */ false, Optional.empty()),
         new ChangeGroup(List.of(publish.at(KEY))),
         new PathChange.Whiteout(publish, empty()).at(KEY));
   }

@@ -15,6 +15,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -88,7 +89,8 @@ class PrivateNamesTest {
     var opened = reply(id -> master.openForWrite(id, open, 0), open.text()).join();
     world.get(master.rename(world.request(), open, FILE, false));
     FileId file = opened.status().id();
-    var publication = Optional.of(new MasterApi.Publication(open, false, Optional.empty()));
+    var publication =
+        Optional.of(new MasterApi.Publication(open, false, Optional.empty(), PublishOptions.NONE));
 
     answers(_ -> master.layout(file, 0, 9), FilePath.ofId(file).text());
     answers(

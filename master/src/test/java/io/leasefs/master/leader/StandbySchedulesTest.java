@@ -28,7 +28,8 @@ class StandbySchedulesTest {
   private static final FilePath DB = DATA.child("db");
   private static final FilePath ASIDE = FilePath.PUT_ASIDE.child("1-db");
   private static final SnapshotSchedule OFTEN = new SnapshotSchedule(5_000, 20_000);
-  private static final MirrorStep COPYING = new MirrorStep.Save(new Progress("copying", List.of()));
+  private static final MirrorStep COPYING =
+      new MirrorStep.Save(new Progress("copying", List.of()), /* knowsAcls= */ true);
 
   private final World world = World.with("a", "b", "c");
   private final ScriptedMirror mirror = new ScriptedMirror(world, 1);

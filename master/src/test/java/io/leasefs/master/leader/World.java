@@ -7,6 +7,7 @@ import com.google.common.collect.Maps;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
 import io.leasefs.common.api.Copies;
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.CloseCommand;
@@ -48,6 +49,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -318,7 +320,14 @@ final class World {
         client.create(
             request(),
             new MasterApi.CreateFile(
-                FilePath.parse(path), true, replication, 0, Durability.REPLICATED, 0644, true)));
+                FilePath.parse(path),
+                true,
+                replication,
+                0,
+                Durability.REPLICATED,
+                0644,
+                true,
+                Optional.empty())));
   }
 
   /** The chunk of a file that was created and closed: sealed, with three copies. */
@@ -352,7 +361,9 @@ final class World {
                 new ChunkHandle(reserved.firstChunk().value() + puts.size()), 1, 5);
         var file =
             new SmallFiles.Create(FilePath.parse(path), true, 3, 0, Durability.REPLICATED, 0644);
-        puts.add(new SmallFiles.Put(file, Optional.of(content), false, Optional.empty()));
+        puts.add(
+            new SmallFiles.Put(
+                file, Optional.of(content), false, Optional.empty(), PublishOptions.NONE));
       }
       get(
           client.writeFiles(
@@ -771,7 +782,9 @@ final class World {
               reports,
               List.copyOf(gone),
               diskReports.orElse(
-                  List.of(new Heartbeat.DiskReport(disk, freeBytes, 1L << 41, false, false))),
+                  List.of(
+                      new Heartbeat.DiskReport(
+                          disk, freeBytes, 1L << 41, false, false, DiskDetails.UNKNOWN))),
               copies.size(),
               0,
               highestOrdinal,

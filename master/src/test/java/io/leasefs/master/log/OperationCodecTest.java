@@ -38,7 +38,7 @@ class OperationCodecTest {
 
   @Test
   void variantsThatAnOlderMasterWouldMisapplyHaveTheirOwnTags() throws Exception {
-    var call = new Operation.ClientCall(new RequestId(new ClientId(1, 1), 1, 1, 0), 60);
+    var call = new Operation.ClientCall(new RequestId(new ClientId(1, 1), 1, 1, 0), 60, 0);
     FilePath path = FilePath.parse("/a");
     Map<Operation, OperationCase> tags =
         Map.of(

@@ -36,6 +36,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
@@ -496,7 +497,7 @@ public final class RandomOperations {
     return wall % 16 == 0
         ? new ClientCall(
             id, 60_000_000_000L, wall % 64 == 0 ? 2 : 3, Optional.empty(), true, wall % 256 == 16)
-        : new ClientCall(id, 60_000_000_000L);
+        : new ClientCall(id, 60_000_000_000L, 0);
   }
 
   // ---------------------------------------------------------------- files
@@ -514,7 +515,13 @@ public final class RandomOperations {
           default -> {
             FilePath target = path();
             PublishOptions options =
-                new PublishOptions(Optional.empty(), random.nextBoolean(), xattr, wall % 2 == 0);
+                new PublishOptions(
+                    Optional.empty(),
+                    random.nextBoolean(),
+                    xattr,
+                    wall % 2 == 0,
+                    ObjectLock.NONE,
+                    0);
             yield new PathChange.Publish(
                 target,
                 random.nextBoolean(),
@@ -847,7 +854,9 @@ public final class RandomOperations {
               close.publication(),
               false,
               close.writtenMillis());
-      default -> new SmallFiles.Put(create, content, random.nextBoolean(), Optional.of(wall - 5));
+      default ->
+          new SmallFiles.Put(
+              create, content, random.nextBoolean(), Optional.of(wall - 5), PublishOptions.NONE);
     };
   }
 
@@ -923,7 +932,8 @@ public final class RandomOperations {
                 new Publication(
                     path(),
                     random.nextBoolean(),
-                    random.nextBoolean() ? Optional.of(wall) : Optional.empty()))
+                    random.nextBoolean() ? Optional.of(wall) : Optional.empty(),
+                    PublishOptions.NONE))
             : Optional.empty(),
         random.nextInt(6) == 0,
         wall,
@@ -947,7 +957,8 @@ public final class RandomOperations {
         floor = floors.merge(client.get(), floor, Math::max);
         return new ClientCall(
             new RequestId(client.get(), Math.max(sequence, floor), floor, state.lastApplied()),
-            60_000_000_000L);
+            60_000_000_000L,
+            0);
       }
     }
     return call();

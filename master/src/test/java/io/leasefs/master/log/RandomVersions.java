@@ -8,6 +8,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Versioning;
 import io.leasefs.master.state.StateView;
 import java.util.List;
@@ -43,7 +44,8 @@ final class RandomVersions {
         var next = flag ? Versioning.State.ENABLED : Versioning.State.SUSPENDED;
         yield new PathChange.SetVersioning(Optional.of(next), false, Optional.empty()).at(BUCKET);
       }
-      case 2, 3, 4, 5 -> new SmallFiles.Put(file, Optional.empty(), true, Optional.empty());
+      case 2, 3, 4, 5 ->
+          new SmallFiles.Put(file, Optional.empty(), true, Optional.empty(), PublishOptions.NONE);
       case 6 -> new PathChange.Delete(true, flag, false).at(key);
       case 7, 8 -> new PathChange.Rename(key, true).at(flag ? key() : other);
       case 9 -> new PathChange.Exchange(key()).at(key);

@@ -3,6 +3,7 @@ package io.leasefs.master.placer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
@@ -286,7 +287,10 @@ class ReplicaPlacerTest {
 
   private void beat(int server) {
     registry.heard(
-        id(server), now, List.of(new DiskReport(disk(server), free[server], DISK, false, false)));
+        id(server),
+        now,
+        List.of(
+            new DiskReport(disk(server), free[server], DISK, false, false, DiskDetails.UNKNOWN)));
   }
 
   private List<Integer> place() {

@@ -74,7 +74,18 @@ class MirrorProblemsTest {
     return MirrorProblems.of(
         new MirrorApi.Status(
             new MirrorApi.State(
-                path, "p", peer, role, 1, 1, settings, round, MirrorApi.Progress.NONE, 0, restored),
+                path,
+                "p",
+                peer,
+                role,
+                1,
+                1,
+                settings,
+                round,
+                MirrorApi.Progress.NONE,
+                0,
+                restored,
+                List.of()),
             writable,
             false,
             0,

@@ -19,6 +19,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.Retention;
@@ -621,7 +622,9 @@ class BucketVersionsTest {
             .mapToObj(i ->
                 new SmallFiles.Create(
                     path(prefix + i), true, 1, StateClient.CHUNK, Durability.REPLICATED, 0644))
-            .map(file -> new SmallFiles.Put(file, Optional.empty(), true, Optional.empty()))
+            .map(file ->
+                new SmallFiles.Put(
+                    file, Optional.empty(), true, Optional.empty(), PublishOptions.NONE))
             .toArray(SmallFiles.Change[]::new);
     for (int from = 0; from < count; from += 100) {
       assertThat(admin.batch(Arrays.copyOfRange(puts, from, from + 100))).containsOnly("OK");

@@ -362,7 +362,9 @@ class LockedContentTest {
       all.add(
           new SmallFiles.Put(
               create, content, true, empty(), PublishOptions.NONE.withSkipTrash(true)));
-      all.add(new SmallFiles.Close(file, 1, content, empty()));
+      all.add(
+          new SmallFiles.Close(
+              file, 1, content, empty(), /* exclusive= */ false, Optional.empty()));
       all.add(rewrite);
       all.add(new ChangeGroup(List.of(newFile("/out/new"), rewrite)));
       all.add(
@@ -373,7 +375,7 @@ class LockedContentTest {
 
     private List<Operation> onFiles(ClientCall call) {
       ChunkSeal seal = chunk.seal().orElseThrow();
-      var away = Optional.of(new Publication(OTHER, true, empty()));
+      var away = Optional.of(new Publication(OTHER, true, empty(), PublishOptions.NONE));
       List<Long> ordinals = LongStream.rangeClosed(1, state.lastApplied()).boxed().toList();
       return List.of(
           new ChangePath(call, name, new PathChange.Delete(true, true, false), NOW),

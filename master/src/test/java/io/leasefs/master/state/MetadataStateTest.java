@@ -21,6 +21,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -145,7 +146,7 @@ class MetadataStateTest {
 
   private ClientCall call(ClientId client) {
     sequence++;
-    return new ClientCall(new RequestId(client, sequence, sequence, state.lastApplied()), 60);
+    return new ClientCall(new RequestId(client, sequence, sequence, state.lastApplied()), 60, 0);
   }
 
   private Operation creation(ClientCall call, FilePath path, ServerId... servers) {
@@ -609,7 +610,7 @@ class MetadataStateTest {
         opened.file(),
         opened.openNumber(),
         Optional.of(new SealedChunk(opened.chunk().orElseThrow(), seal)),
-        Optional.of(new Publication(FILE, replace, Optional.of(77L))),
+        Optional.of(new Publication(FILE, replace, Optional.of(77L), PublishOptions.NONE)),
         false,
         5,
         Optional.empty());
@@ -1022,7 +1023,8 @@ class MetadataStateTest {
   @Test
   void lateSealKeepsTheTimeOfAPublication() {
     Opened opened = create(new FilePath("/" + FilePath.HIDDEN_PREFIX + "7"), A, B, C);
-    closeWithoutSeal(opened, Optional.of(new Publication(FILE, false, Optional.of(7L))));
+    closeWithoutSeal(
+        opened, Optional.of(new Publication(FILE, false, Optional.of(7L), PublishOptions.NONE)));
     done(lateSeal(opened));
     assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(7);
   }

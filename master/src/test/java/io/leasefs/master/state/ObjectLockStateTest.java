@@ -159,7 +159,14 @@ class ObjectLockStateTest {
     FileId file = ann.stat("/out/new").id();
     var to = Optional.of(new Publication(path(KEY), true, empty(), locking(COMPLIANCE, 9)));
     List<FileEntry.Opening> openings = state.file(file).orElseThrow().openings();
-    var close = new SmallFiles.Close(file, openings.getFirst().openNumber(), empty(), to);
+    var close =
+        new SmallFiles.Close(
+            file,
+            openings.getFirst().openNumber(),
+            empty(),
+            to,
+            /* exclusive= */ false,
+            Optional.empty());
 
     assertThat(ann.batch(close)).containsExactly("FILE_IN_USE");
     ok(admin.run(_ -> new Operation.EndSessions(1, List.of(openings.getLast().session()), NOW)));
@@ -235,9 +242,23 @@ class ObjectLockStateTest {
     FileId file = ann.stat(KEY).id();
     List<FileEntry.Opening> openings = state.file(file).orElseThrow().openings();
 
-    ann.batch(new SmallFiles.Close(file, openings.getFirst().openNumber(), empty(), empty()));
+    ann.batch(
+        new SmallFiles.Close(
+            file,
+            openings.getFirst().openNumber(),
+            empty(),
+            empty(),
+            /* exclusive= */ false,
+            Optional.empty()));
     assertThat(lockOf(KEY)).isEqualTo(ObjectLock.NONE);
-    bob.batch(new SmallFiles.Close(file, openings.getLast().openNumber(), empty(), empty()));
+    bob.batch(
+        new SmallFiles.Close(
+            file,
+            openings.getLast().openNumber(),
+            empty(),
+            empty(),
+            /* exclusive= */ false,
+            Optional.empty()));
     assertThat(lockOf(KEY)).isEqualTo(BY_DEFAULT);
 
     ok(ann.run(call -> new Operation.OpenExclusive(call, path("/b/recovered"))));

@@ -159,7 +159,7 @@ class PathChangeApplierTest {
 
   @Test
   void olderMastersDoNotRecognizeAnOperationWithAPathById() throws Exception {
-    var call = new Operation.ClientCall(new RequestId(new ClientId(1, 1), 1, 1, 0), 1);
+    var call = new Operation.ClientCall(new RequestId(new ClientId(1, 1), 1, 1, 0), 1, 0);
     Operation delete =
         new Operation.ChangePath(
             call, path(byId("/open")), new PathChange.Delete(true, true, false), 0);

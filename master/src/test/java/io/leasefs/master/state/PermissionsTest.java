@@ -12,6 +12,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.master.log.Operation;
 import java.util.List;
@@ -96,7 +97,8 @@ class PermissionsTest {
         guest.concat("/tmp/g", "/tmp/f"));
     ok(guest.create("/tmp/h", 0644, false));
     var publication =
-        Optional.of(new MasterApi.Publication(path("/tmp/f"), true, Optional.empty()));
+        Optional.of(
+            new MasterApi.Publication(path("/tmp/f"), true, Optional.empty(), PublishOptions.NONE));
     denied(
         guest.run(call ->
             new Operation.CloseFile(

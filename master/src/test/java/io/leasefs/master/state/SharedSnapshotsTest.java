@@ -168,7 +168,7 @@ class SharedSnapshotsTest extends SnapshotStateTest {
   @Test
   void snapshotBegunBelowTheLevelStaysAFullCopy() {
     StateClient old = StateClient.admin();
-    var call = new Operation.ClientCall(new RequestId(new ClientId(9, 9), 1, 1, 0), 1000);
+    var call = new Operation.ClientCall(new RequestId(new ClientId(9, 9), 1, 1, 0), 1000, 0);
     var copy = new CopyTree(call, CopyTree.Kind.SNAPSHOT, path("/a"), path("/a/.snapshot/1"), 1, 0);
     ok(old.put("/a/f", 0644, 1), old.run(_ -> new Operation.StageCopy(copy)));
     ok(old.run(_ -> new Operation.RaiseFeatureLevel(FeatureLevel.NEWEST)), old.run(_ -> copy));

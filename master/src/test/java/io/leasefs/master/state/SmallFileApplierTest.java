@@ -18,6 +18,7 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -184,7 +185,12 @@ class SmallFileApplierTest {
   private Close createForClose(String path) {
     var created = (FilesWritten) apply(batch("", List.of(), create(path))).valueOrThrow();
     return new Close(
-        stat(path).id(), created.openNumber(), content(reserve(1), 0), Optional.empty());
+        stat(path).id(),
+        created.openNumber(),
+        content(reserve(1), 0),
+        Optional.empty(),
+        /* exclusive= */ false,
+        Optional.empty());
   }
 
   private FileStatus stat(String path) {
@@ -196,7 +202,8 @@ class SmallFileApplierTest {
   }
 
   private static Put put(String path, Reserved reserved, int index) {
-    return new Put(create(path), content(reserved, index), true, Optional.of(42L));
+    return new Put(
+        create(path), content(reserved, index), true, Optional.of(42L), PublishOptions.NONE);
   }
 
   private static Optional<Content> content(Reserved reserved, int index) {
@@ -229,7 +236,7 @@ class SmallFileApplierTest {
 
   private ClientCall call(int client) {
     sequence++;
-    return new ClientCall(new RequestId(new ClientId(0, client), sequence, sequence, 0), 1_000);
+    return new ClientCall(new RequestId(new ClientId(0, client), sequence, sequence, 0), 1_000, 0);
   }
 
   private Placement register(String name, long incarnation) {

@@ -8,6 +8,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -78,7 +79,8 @@ final class SmallFileLoad {
                     new SmallFiles.Content(
                         new ChunkHandle(reserved.firstChunk() + i), 4096, random.nextInt())),
                 false,
-                Optional.empty()));
+                Optional.empty(),
+                PublishOptions.NONE));
       }
       apply(
           new Operation.WriteFiles(
@@ -92,6 +94,6 @@ final class SmallFileLoad {
 
   ClientCall call() {
     sequence++;
-    return new ClientCall(new RequestId(new ClientId(1, 1), sequence, sequence, 0), 60);
+    return new ClientCall(new RequestId(new ClientId(1, 1), sequence, sequence, 0), 60, 0);
   }
 }

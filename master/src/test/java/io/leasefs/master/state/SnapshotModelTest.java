@@ -161,7 +161,7 @@ class SnapshotModelTest {
 
   /** Copies at once or in slices, between which other things happen. It may give up. */
   private boolean copy(Kind kind, FilePath source, FilePath target) {
-    var call = new Operation.ClientCall(new RequestId(new ClientId(9, ++copies), 1, 1, 0), 1000);
+    var call = new Operation.ClientCall(new RequestId(new ClientId(9, ++copies), 1, 1, 0), 1000, 0);
     int slice = random.nextBoolean() ? 1000 : 1 + random.nextInt(3);
     CopyTree copy = new CopyTree(call, kind, source, target, slice, admin.wallMillis);
     boolean staging = slice < 1000 && !state.snapshots().hasStagedCopy();

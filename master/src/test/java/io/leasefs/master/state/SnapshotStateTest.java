@@ -118,7 +118,7 @@ class SnapshotStateTest {
             + "0000020002000000000101000000000000000000000000feffffffffffffffff0100000000000000"
             + "0000000000b1f6c521000000000000008d";
     MetadataState old = Checkpoint.read(new ByteArrayInputStream(HexFormat.of().parseHex(written)));
-    ClientCall call = new ClientCall(new RequestId(new ClientId(9, 9), 1, 1, 0), 1000);
+    ClientCall call = new ClientCall(new RequestId(new ClientId(9, 9), 1, 1, 0), 1000, 0);
     old.apply(
             old.nextOrdinal(1),
             1,
@@ -200,7 +200,7 @@ class SnapshotStateTest {
 
   @Test
   void stagedSourceIsFrozenAndSurvivesACheckpoint() throws IOException {
-    ClientCall call = new ClientCall(new RequestId(new ClientId(9, 9), 1, 1, 0), 1000);
+    ClientCall call = new ClientCall(new RequestId(new ClientId(9, 9), 1, 1, 0), 1000, 0);
     CopyTree copy = new CopyTree(call, Kind.SNAPSHOT, path("/a"), path("/a/.snapshot/s"), 1, 0);
     ok(admin.run(_ -> new StageCopy(copy)));
     assertThat(alice.delete("/a/sub/g")).isEqualTo("TIMED_OUT");

@@ -14,6 +14,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
@@ -131,7 +132,9 @@ final class StateClient {
   }
 
   String put(String path, int mode, int length) {
-    return write(new SmallFiles.Put(newFile(path, mode), content(length), true, Optional.empty()));
+    return write(
+        new SmallFiles.Put(
+            newFile(path, mode), content(length), true, Optional.empty(), PublishOptions.NONE));
   }
 
   String overwrite(String path) {
@@ -144,7 +147,9 @@ final class StateClient {
 
   /** Closes a file whose opening has ended, adding this much content. */
   String closeLate(FileId file, int length) {
-    return write(new SmallFiles.Close(file, 1, content(length), Optional.empty()));
+    return write(
+        new SmallFiles.Close(
+            file, 1, content(length), Optional.empty(), /* exclusive= */ false, Optional.empty()));
   }
 
   String rename(String from, String to) {

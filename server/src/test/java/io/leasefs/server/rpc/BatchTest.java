@@ -11,6 +11,7 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -103,7 +104,22 @@ class BatchTest {
     }
     return CompletableFuture.completedFuture(
         new FileStatus(
-            path, new FileId(1), false, 0, 3, 1 << 20, Durability.REPLICATED, 0644, 0, 0, 0, 0));
+            path,
+            new FileId(1),
+            false,
+            0,
+            3,
+            1 << 20,
+            Durability.REPLICATED,
+            0644,
+            0,
+            0,
+            0,
+            0,
+            "",
+            "",
+            /* lengthIncomplete= */ false,
+            FileDetails.UNKNOWN));
   }
 
   /** Calls until one call goes over the stream, where it gets no reply. */

@@ -42,7 +42,9 @@ final class ChunkFixture implements AutoCloseable {
   static final ServerAddress ANY = new ServerAddress("127.0.0.1", 0);
   static final long PATIENT = TimeUnit.SECONDS.toNanos(60);
   static final ChunkHandle CHUNK = new ChunkHandle(8);
-  static final ChunkApi.CopyRequest COPY = new ChunkApi.CopyRequest(CHUNK, 2, new ReplicaId(3), 4);
+  static final ChunkApi.CopyRequest COPY =
+      new ChunkApi.CopyRequest(
+          CHUNK, 2, new ReplicaId(3), 4, /* omitsZeros= */ false, 0, 0, /* partial= */ false);
 
   final boolean direct;
   final Channels channels;

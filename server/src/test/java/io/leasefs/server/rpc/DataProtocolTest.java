@@ -260,7 +260,10 @@ class DataProtocolTest {
               Durability.SYNCED);
       batch.add(
           new SmallFiles.Chunk(
-              spec, i, ByteBuffer.allocate(SmallFiles.MAX_BATCH_BYTES / SmallFiles.MAX_BATCH)));
+              spec,
+              i,
+              ByteBuffer.allocate(SmallFiles.MAX_BATCH_BYTES / SmallFiles.MAX_BATCH),
+              /* sync= */ false));
     }
     ChunkApi remote = fixture.remote(server);
     Await.until(

@@ -15,6 +15,7 @@ import io.leasefs.simulator.runtime.Exemption;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -35,7 +36,7 @@ public final class AllowanceRules implements Checks.LogObserver {
 
   /** The totals in the log. Unlike a lookup, this makes no holder flush. */
   QuotaUsage logged(FilePath directory) {
-    return totals.getOrDefault(directory, new QuotaUsage(Quota.NONE, 0, 0));
+    return totals.getOrDefault(directory, new QuotaUsage(Quota.NONE, 0, 0, Optional.empty()));
   }
 
   @Override
@@ -72,7 +73,8 @@ public final class AllowanceRules implements Checks.LogObserver {
         && changes.size() == 1
         && changes.getFirst() instanceof SmallFiles.Put put) {
       long bytes = usage.usedBytes() + put.content().map(SmallFiles.Content::lengthBytes).orElse(0);
-      if (!QuotaRules.exceeds(usage, new QuotaUsage(usage.quota(), bytes, usage.usedFiles() + 1))) {
+      if (!QuotaRules.exceeds(
+          usage, new QuotaUsage(usage.quota(), bytes, usage.usedFiles() + 1, Optional.empty()))) {
         violated(put + " is refused although it fits: " + rejected.message());
       }
     }

@@ -10,6 +10,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
@@ -175,8 +176,11 @@ public final class CacheWorkload {
 
   /** If publishing fails, the hidden file stays until this client's session expires. */
   private CompletableFuture<?> put(FilePath hidden, FilePath target) {
-    var create = new MasterApi.CreateFile(hidden, true, 0, 0, swarm.durability(), 0644, false);
-    var publication = Optional.of(new MasterApi.Publication(target, true, Optional.empty()));
+    var create =
+        new MasterApi.CreateFile(
+            hidden, true, 0, 0, swarm.durability(), 0644, false, Optional.empty());
+    var publication =
+        Optional.of(new MasterApi.Publication(target, true, Optional.empty(), PublishOptions.NONE));
     return router
         .change("create", (master, id) -> master.create(id, create))
         .thenCompose(open ->

@@ -248,7 +248,14 @@ public final class ClientStack {
   /** The same for a file that begins with an open chunk. */
   CreateFile streamedFile(FilePath path, boolean parents, int chunkBytes) {
     return new CreateFile(
-        path, parents, swarm.replication(), chunkBytes, swarm.durability(), 0644, true);
+        path,
+        parents,
+        swarm.replication(),
+        chunkBytes,
+        swarm.durability(),
+        0644,
+        true,
+        Optional.empty());
   }
 
   /** Opens an editor, runs the change, and closes the editor even if the change fails. */

@@ -754,7 +754,14 @@ final class RawWriter implements ChunkWrites.Listener {
   private void create() {
     CreateFile request =
         new CreateFile(
-            file.path(), true, swarm.replication(), 1 << 20, swarm.durability(), 0644, true);
+            file.path(),
+            true,
+            swarm.replication(),
+            1 << 20,
+            swarm.durability(),
+            0644,
+            true,
+            Optional.empty());
     Futures.onDone(
         router.change("create " + file.path(), (master, id) -> master.create(id, request)),
         open -> run(() -> opened(open, true)),

@@ -292,7 +292,14 @@ public final class SimulatedClient {
   private void open(Work work) {
     CreateFile request =
         new CreateFile(
-            work.path, true, swarm.replication(), 1 << 20, swarm.durability(), 0644, true);
+            work.path,
+            true,
+            swarm.replication(),
+            1 << 20,
+            swarm.durability(),
+            0644,
+            true,
+            Optional.empty());
     Futures.onDone(
         openFiles.openForWrite(work.path, work.token),
         appender -> opened(work, appender),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -68,7 +69,11 @@ class LayoutRulesTest {
             0,
             0,
             0,
-            0);
+            0,
+            "",
+            "",
+            /* lengthIncomplete= */ false,
+            FileDetails.UNKNOWN);
     LocationCache cache = new LocationCache(1);
     cache.put(new FileLayout(FILE, status, List.of(), true), 0, askedAt);
     rules.hasRead(host, FILE, cache);

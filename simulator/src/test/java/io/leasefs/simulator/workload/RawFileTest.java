@@ -33,7 +33,9 @@ class RawFileTest {
           new Configuration(1, Optional.empty(), List.of(), 0),
           List.of(),
           Optional.empty(),
-          0);
+          0,
+          /* recovering= */ false,
+          List.of());
   private long sequence = 1;
 
   private Op submit(MutationKind kind, long offset, int length) {

@@ -41,7 +41,8 @@ class ObserverTest {
             List.of(),
             sealed ? Optional.of(new ChunkSeal(1, 10, 0)) : Optional.empty(),
             0,
-            false);
+            false,
+            List.of());
     return new FileLayout(file, null, List.of(chunk), true);
   }
 }

@@ -439,7 +439,8 @@ public final class JournalCodec {
                 detail,
                 Fragments.pieces(offset, payloadBytes, fragments),
                 ByteBuffer.allocate(0),
-                payloadBytes)
+                payloadBytes,
+                /* forced= */ false)
             .withoutPayload();
     return new Mutated(mutation, place, committed, fragments);
   }

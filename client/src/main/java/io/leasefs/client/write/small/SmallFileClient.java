@@ -183,7 +183,12 @@ public final class SmallFileClient {
   public CompletableFuture<FileStatus> closeLater(AsyncAppender appender) {
     Close close =
         new Close(
-            appender.status().id(), appender.openNumber(), Optional.empty(), Optional.empty());
+            appender.status().id(),
+            appender.openNumber(),
+            Optional.empty(),
+            Optional.empty(),
+            /* exclusive= */ false,
+            Optional.empty());
     appender.closedInBatch();
     CompletableFuture<FileStatus> closed = new CompletableFuture<>();
     deferred.put(close.file(), closed);

@@ -92,6 +92,8 @@ class WritableChunksTest {
         new Configuration(2, Optional.empty(), List.of(), 0),
         List.of(),
         Optional.of(ChunkSeal.placeholder(length)),
-        0);
+        0,
+        /* recovering= */ false,
+        List.of());
   }
 }

@@ -37,6 +37,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -370,7 +371,21 @@ class SmallFileClientTest {
   private final class Master extends FakeMaster {
     @Override
     public CompletableFuture<Greeting> greet(ClientId id) {
-      return later(new Greeting("c", "v", new ServerId("m"), 1, 0, 0, SECOND, 1 << 20, 3, true));
+      return later(
+          new Greeting(
+              "c",
+              "v",
+              new ServerId("m"),
+              1,
+              0,
+              0,
+              SECOND,
+              1 << 20,
+              3,
+              true,
+              /* fileDetails= */ false,
+              FeatureLevel.INITIAL,
+              ""));
     }
 
     @Override

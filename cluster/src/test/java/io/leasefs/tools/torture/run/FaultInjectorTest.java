@@ -3,6 +3,7 @@ package io.leasefs.tools.torture.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.testkit.Hosts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RaftLinks;
@@ -26,7 +27,7 @@ class FaultInjectorTest {
     MiniConfig config =
         MiniConfig.in(folder, 1, List.of(), List.of()).withJvmFlags("-XX:TieredStopAtLevel=1");
     List<String> story = new CopyOnWriteArrayList<>();
-    try (RaftLinks links = new RaftLinks();
+    try (RaftLinks links = new RaftLinks(Hosts.LOOPBACK);
         MiniCluster cluster = MiniCluster.start(config)) {
       Files.writeString(folder.resolve("master/VERSION"), "rubbish");
       LeaseTerms terms = LeaseTerms.ofTtl(3 * SECOND);

@@ -55,7 +55,15 @@ class TortureTest {
         new Torture(1, 3_000_000_000L, 1, 1, false, false, List.of(), (_, line) -> lines.add(line));
     MiniConfig temporary =
         new MiniConfig(
-            directory, true, 1, List.of(), List.of(), Map.of(), List.of("-XX:TieredStopAtLevel=1"));
+            directory,
+            true,
+            1,
+            List.of(),
+            List.of(),
+            Map.of(),
+            List.of("-XX:TieredStopAtLevel=1"),
+            1,
+            /* secure= */ false);
     try (MiniCluster cluster = MiniCluster.startMasterOnly(temporary)) {
       var _ = torture.keepUnlessPassed(cluster, () -> verdict(List.of()));
       assertThat(lines).isEmpty();

@@ -127,7 +127,8 @@ class PeerStreamCodecTest {
                 0,
                 Checksums.of(payload, 1),
                 payload,
-                1));
+                1,
+                /* forced= */ false));
     Envelope<PeerHeaderProto> sent = sender.encode(message);
     assertThat(receiver.decode(sent)).isEqualTo(message);
     return sent.header();

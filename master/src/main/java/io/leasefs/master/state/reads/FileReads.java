@@ -103,7 +103,8 @@ public final class FileReads {
                   false,
                   false,
                   inode.attributes.acl(),
-                  versions(directory)));
+                  versions(directory),
+                  0));
       case Inode.File file -> {
         FileIndex index = namespace.tree.index(file);
         long length = index.lengthBytes();
@@ -140,7 +141,8 @@ public final class FileReads {
                 false,
                 namespace.writers().isTimeSetSinceWrite(id),
                 inode.attributes.acl(),
-                versions(file)));
+                versions(file),
+                0));
       }
     };
   }

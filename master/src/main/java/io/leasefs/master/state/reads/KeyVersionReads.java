@@ -7,6 +7,8 @@ import com.google.common.primitives.Longs;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.KeyVersions.Page;
 import io.leasefs.common.api.KeyVersions.Query;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -30,6 +32,7 @@ import io.leasefs.master.state.trash.Trash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Builds one page of the versions in a bucket that a caller may see.
@@ -258,7 +261,19 @@ public final class KeyVersionReads {
         below.owner(),
         below.group(),
         false,
-        new FileDetails(millis, 0, Optional.empty(), Xattrs.NONE)
+        new FileDetails(
+                millis,
+                0,
+                Optional.empty(),
+                Xattrs.NONE,
+                1,
+                ExactTimes.NONE,
+                OptionalLong.empty(),
+                /* xattrsHidden= */ false,
+                /* timeSetSinceWrite= */ false,
+                Acl.NONE,
+                VersionDetails.NONE,
+                0)
             .withVersions(new VersionDetails(marker.id(), ObjectLock.NONE, Versioning.OFF)));
   }
 }

@@ -105,7 +105,7 @@ public final class VersionReads {
     }
     FilePath path = at == null || names.isEmpty() ? root : inside(root, names);
     if (path != null) {
-      add(new Store(0, root, snapshot.createdMillis, false, false), path, at);
+      add(new Store(0, root, snapshot.createdMillis, false, false, /* kept= */ false), path, at);
     }
   }
 

@@ -2,6 +2,7 @@ package io.leasefs.master.state.session;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDetails;
@@ -248,7 +249,12 @@ final class ResultCodec {
             Xattrs.NONE,
             links,
             TimesCodec.read(source),
-            readHoleBytes(source))
+            readHoleBytes(source),
+            /* xattrsHidden= */ false,
+            /* timeSetSinceWrite= */ false,
+            Acl.NONE,
+            VersionDetails.NONE,
+            0)
         .withVersions(versions);
   }
 

@@ -62,7 +62,7 @@ class BackupScheduleTest {
     tickAt(130);
     schedule.tick(minute(180), "c", false);
     assertThat(files()).containsExactly(file("0100"), file("0200"), foreign);
-    assertThat(status()).isEqualTo(new BackupStatus(3_600_000, minute(120).toEpochMilli()));
+    assertThat(status()).isEqualTo(new BackupStatus(3_600_000, minute(120).toEpochMilli(), ""));
     Backups.restore(file("0200"), SELF, restored);
     assertThat(LogDirectory.hasLog(restored)).isTrue();
   }

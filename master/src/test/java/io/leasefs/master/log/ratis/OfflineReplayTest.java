@@ -133,7 +133,7 @@ class OfflineReplayTest {
       return new Operation.FoundCluster("c1", 0, FeatureLevel.NEWEST);
     }
     return new Operation.ChangePath(
-        new Operation.ClientCall(new RequestId(new ClientId(1, 2), index, index, 0), 60),
+        new Operation.ClientCall(new RequestId(new ClientId(1, 2), index, index, 0), 60, 0),
         new FilePath("/directory" + index),
         new PathChange.Mkdir(false, 0755),
         7);

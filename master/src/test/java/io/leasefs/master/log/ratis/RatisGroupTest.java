@@ -525,7 +525,7 @@ class RatisGroupTest {
 
   /** Tries each log until the leader applies the request; returns its ordinal. */
   private long mkdir(int number) throws InterruptedException {
-    ClientCall call = new ClientCall(new RequestId(new ClientId(1, number), 1, 1, 0), 60);
+    ClientCall call = new ClientCall(new RequestId(new ClientId(1, number), 1, 1, 0), 60, 0);
     Operation mkdir =
         new Operation.ChangePath(
             call, new FilePath("/d" + number), new PathChange.Mkdir(false, 0755), 7);

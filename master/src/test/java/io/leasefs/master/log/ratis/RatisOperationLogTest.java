@@ -151,7 +151,7 @@ class RatisOperationLogTest {
     sequence++;
     ClientCall call =
         new ClientCall(
-            new RequestId(new ClientId(1, 2), sequence, sequence, state.lastApplied()), 60);
+            new RequestId(new ClientId(1, 2), sequence, sequence, state.lastApplied()), 60, 0);
     return new Operation.ChangePath(call, new FilePath(path), new PathChange.Mkdir(false, 0755), 7);
   }
 
@@ -567,7 +567,7 @@ class RatisOperationLogTest {
     var _ =
         state.read(view -> {
           for (int i = 0; i < 100; i++) {
-            ClientCall call = new ClientCall(new RequestId(new ClientId(2, i), 1, 1, 0), 60);
+            ClientCall call = new ClientCall(new RequestId(new ClientId(2, i), 1, 1, 0), 60, 0);
             results.add(
                 log.append(
                     new Operation.ChangePath(

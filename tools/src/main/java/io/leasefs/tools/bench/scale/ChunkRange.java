@@ -8,6 +8,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,8 @@ record ChunkRange(long firstHandle, long firstFile, int count, int lengthBytes, 
         new SmallFiles.Create(path, true, REPLICATION, CHUNK_BYTES, Durability.REPLICATED, 0644),
         content,
         false,
-        Optional.empty());
+        Optional.empty(),
+        PublishOptions.NONE);
   }
 
   /** The batch that makes a small file of each chunk, and ends their reservation. */

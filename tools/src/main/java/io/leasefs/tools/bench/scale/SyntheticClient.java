@@ -71,7 +71,14 @@ final class SyntheticClient {
   private CompletableFuture<OpenFile> create(String path, boolean firstChunk) {
     var request =
         new MasterApi.CreateFile(
-            new FilePath(path), true, 0, 0, Durability.REPLICATED, 0644, firstChunk);
+            new FilePath(path),
+            true,
+            0,
+            0,
+            Durability.REPLICATED,
+            0644,
+            firstChunk,
+            Optional.empty());
     return change((master, id) -> master.create(id, request, edges.locality()))
         .thenApply(file -> {
           file.last().ifPresent(servers::create);

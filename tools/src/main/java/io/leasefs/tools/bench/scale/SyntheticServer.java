@@ -8,6 +8,7 @@ import io.leasefs.chunkserver.session.SessionCore;
 import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.edge.Scheduler;
@@ -107,7 +108,8 @@ final class SyntheticServer {
     core = new SessionCore(identity, clusterId, 0, 0, store);
     List<DiskReport> disks =
         identity.disks().stream()
-            .map(disk -> new DiskReport(disk, 1L << 44, 1L << 45, false, false))
+            .map(
+                disk -> new DiskReport(disk, 1L << 44, 1L << 45, false, false, DiskDetails.UNKNOWN))
             .toList();
     step(core, new SessionEvent.Start(Endpoints.of(address), disks));
   }

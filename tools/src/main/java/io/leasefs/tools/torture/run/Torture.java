@@ -185,7 +185,9 @@ public final class Torture {
                     ? List.of("--allow-faults")
                     : List.of("--allow-faults", "--direct-read-connections", "0"),
                 Map.of(),
-                List.of("-XX:TieredStopAtLevel=1"))
+                List.of("-XX:TieredStopAtLevel=1"),
+                1,
+                /* secure= */ false)
             .withMasters(masterCount)
             .withSecure(secure)
             .withOwnFlags(clocks.flags());
