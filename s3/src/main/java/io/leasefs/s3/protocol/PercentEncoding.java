@@ -1,38 +1,32 @@
 package io.leasefs.s3.protocol;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Ascii;
+import com.google.common.escape.Escaper;
+import com.google.common.net.PercentEscaper;
+import java.net.URLDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.util.HexFormat;
 
 /** Percent-encodes UTF-8 text as Signature Version 4 requires, and decodes it strictly. */
 public final class PercentEncoding {
-  private static final HexFormat HEX = HexFormat.of().withUpperCase();
+  private static final Escaper COMPONENT = new PercentEscaper("-._~", false);
+  private static final Escaper PATH = new PercentEscaper("-._~/", false);
+  private static final Escaper PRINTABLE =
+      new PercentEscaper(" !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~", false);
 
   private PercentEncoding() {}
 
   /** Encodes everything except the unreserved characters of RFC 3986. */
   public static String encode(String text) {
-    return encode(text, "-._~");
+    return COMPONENT.escape(text);
   }
 
   /** Like {@link #encode(String)}, but keeps slashes. */
   public static String encodePath(String text) {
-    return encode(text, "-._~/");
-  }
-
-  private static String encode(String text, String kept) {
-    StringBuilder encoded = new StringBuilder(text.length());
-    for (byte next : text.getBytes(UTF_8)) {
-      if (next > 0 && (Character.isLetterOrDigit(next) || kept.indexOf(next) >= 0)) {
-        encoded.append((char) next);
-      } else {
-        HEX.toHexDigits(encoded.append('%'), next);
-      }
-    }
-    return encoded.toString();
+    return PATH.escape(text);
   }
 
   /** Fails with InvalidURI on an incomplete escape or invalid UTF-8. A plus sign stays. */
@@ -44,15 +38,12 @@ public final class PercentEncoding {
     if (text.indexOf('%') < 0) {
       return text;
     }
-    ByteBuffer source = ByteBuffer.wrap(text.getBytes(UTF_8));
-    ByteBuffer decoded = ByteBuffer.allocate(source.remaining());
+    // URLDecoder would replace invalid UTF-8, so it gets and returns one character for each byte.
+    String escaped = new String(text.replace("+", "%2B").getBytes(UTF_8), ISO_8859_1);
     try {
-      while (source.hasRemaining()) {
-        byte next = source.get();
-        decoded.put(next == '%' ? (byte) (digit(source) << 4 | digit(source)) : next);
-      }
-      return UTF_8.newDecoder().decode(decoded.flip()).toString();
-    } catch (CharacterCodingException | NumberFormatException e) {
+      byte[] bytes = URLDecoder.decode(escaped, ISO_8859_1).getBytes(ISO_8859_1);
+      return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+    } catch (CharacterCodingException | IllegalArgumentException e) {
       throw invalid();
     }
   }
@@ -61,12 +52,9 @@ public final class PercentEncoding {
     return S3Error.INVALID_URI.exception("Couldn't parse the specified URI.");
   }
 
-  private static int digit(ByteBuffer source) {
-    return HexFormat.fromHexDigit(source.hasRemaining() ? source.get() : 0);
-  }
-
   /** Returns the start of a user's text in ASCII, for an error message. */
   public static String printable(String text) {
-    return encode(Ascii.truncate(text, 200, "..."), " !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~");
+    // The escaper refuses half of a surrogate pair, which the cut may leave. This makes it a '?'.
+    return PRINTABLE.escape(new String(Ascii.truncate(text, 200, "...").getBytes(UTF_8), UTF_8));
   }
 }

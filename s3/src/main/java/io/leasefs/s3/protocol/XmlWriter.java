@@ -2,11 +2,18 @@ package io.leasefs.s3.protocol;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.escape.Escaper;
+import com.google.common.escape.Escapers;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Builds the XML document of a response. */
+/**
+ * Builds the XML document of a response. Control characters become character references, as in S3.
+ * The JDK's StAX writer would leave them as they are, and a client would read a CR in a key as LF.
+ */
 public final class XmlWriter {
+  private static final Escaper ESCAPER = escaper();
+
   private final StringBuilder text =
       new StringBuilder("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
   private final Deque<String> open = new ArrayDeque<>();
@@ -51,21 +58,7 @@ public final class XmlWriter {
 
   /** Adds text to the current element. */
   public XmlWriter text(String content) {
-    for (int i = 0; i < content.length(); i++) {
-      char next = content.charAt(i);
-      switch (next) {
-        case '&' -> text.append("&amp;");
-        case '<' -> text.append("&lt;");
-        case '>' -> text.append("&gt;");
-        default -> {
-          if (next < ' ') {
-            text.append("&#").append((int) next).append(';');
-          } else {
-            text.append(next);
-          }
-        }
-      }
-    }
+    text.append(ESCAPER.escape(content));
     return this;
   }
 
@@ -84,5 +77,14 @@ public final class XmlWriter {
       end();
     }
     return text.toString().getBytes(UTF_8);
+  }
+
+  private static Escaper escaper() {
+    Escapers.Builder escapes =
+        Escapers.builder().addEscape('&', "&amp;").addEscape('<', "&lt;").addEscape('>', "&gt;");
+    for (char control = 0; control < ' '; control++) {
+      escapes.addEscape(control, "&#" + (int) control + ";");
+    }
+    return escapes.build();
   }
 }
