@@ -14,6 +14,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-proto</artifactId></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
+    <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>
     <!-- gRPC brings older versions of the next two. Applications get ours only if they are declared here. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId></dependency>

@@ -76,6 +76,7 @@
                   <includes>
                     <include>com/**</include>
                     <include>io/**</include>
+                    <include>org/snakeyaml/**</include>
                     <include>META-INF/license/*</include>
                     <include>META-INF/native/*.so</include>
                     <include>META-INF/services/io.*</include>
@@ -92,6 +93,7 @@
                 <relocation><pattern>io.grpc.</pattern><shadedPattern>io.leasefs.shaded.io.grpc.</shadedPattern></relocation>
                 <relocation><pattern>io.netty.</pattern><shadedPattern>io.leasefs.shaded.io.netty.</shadedPattern></relocation>
                 <relocation><pattern>io.perfmark.</pattern><shadedPattern>io.leasefs.shaded.io.perfmark.</shadedPattern></relocation>
+                <relocation><pattern>org.snakeyaml.</pattern><shadedPattern>io.leasefs.shaded.org.snakeyaml.</shadedPattern></relocation>
                 <!-- An application may use its own version of the client library. -->
                 <relocation><pattern>io.leasefs.client.</pattern><shadedPattern>io.leasefs.shaded.client.</shadedPattern></relocation>
                 <relocation><pattern>io.leasefs.common.</pattern><shadedPattern>io.leasefs.shaded.common.</shadedPattern></relocation>

@@ -8,6 +8,7 @@
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-common</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
+    <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
     <dependency>
       <groupId>io.grpc</groupId><artifactId>grpc-services</artifactId>
       <!-- Health and reflection do not use it. -->

@@ -82,8 +82,11 @@ public record ContextFile(
 
   /** Reads the file. A missing file counts as empty, and an unreadable one is an error. */
   public static ContextFile read(Path path) {
-    ContextParser parser = new ContextParser(path);
-    return parser.parse(parser.readText());
+    String text = ContextParser.readText(path);
+    // Without a file, a short command need not load the parser's classes.
+    return text.isEmpty()
+        ? new ContextFile(path, Optional.empty(), Optional.empty(), Map.of(), Map.of())
+        : new ContextParser(path, text).parse();
   }
 
   /** Returns a copy with a context added or replaced. */
@@ -168,8 +171,7 @@ public record ContextFile(
   }
 
   private void replace(Path file) throws IOException {
-    ContextParser parser = new ContextParser(path);
-    String text = ContextEditor.edit(parser, parser.readText(), this);
+    String text = ContextEditor.edit(ContextParser.readText(path), this);
     Path fresh = file.resolveSibling(file.getFileName() + "." + ProcessHandle.current().pid());
     try {
       Files.writeString(fresh, text);

@@ -2,8 +2,10 @@ package io.leasefs.cli.context;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.config.TextFiles;
+import io.leasefs.common.config.YamlText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -16,15 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
-import org.snakeyaml.engine.v2.exceptions.Mark;
-import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
-import org.snakeyaml.engine.v2.exceptions.ReaderException;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -39,22 +33,20 @@ final class ContextParser {
   private static final List<String> CONTEXT_KEYS =
       List.of("masters", "cluster", "folder", "tls-cert", "tls-key", "tls-ca");
 
-  /** Text copied from a web page may have one in the indentation or after a colon or dash. */
-  private static final Pattern NON_BREAKING_SPACE =
-      Pattern.compile("(?m)^ *(-|[\\w.-]+:)? *\u00A0");
-
   private final Path path;
+  private final YamlText yaml;
 
-  ContextParser(Path path) {
+  ContextParser(Path path, String text) {
     this.path = path;
+    this.yaml = YamlText.parse(path.toString(), text);
   }
 
   /** The text of the file without a byte order mark; empty if there is no file. */
-  String readText() {
+  static String readText(Path path) {
     try {
       return TextFiles.read(path);
     } catch (TextFiles.MalformedTextException e) {
-      throw error(e.line(), "the text is not UTF-8", "save the file as UTF-8");
+      throw invalid(path + ":" + e.line() + ": the text is not UTF-8", "save the file as UTF-8");
     } catch (NoSuchFileException e) {
       return "";
     } catch (IOException e) {
@@ -67,15 +59,12 @@ final class ContextParser {
     }
   }
 
-  ContextFile parse(String text) {
-    Matcher misplaced = NON_BREAKING_SPACE.matcher(text);
-    if (misplaced.find()) {
-      throw error(
-          lineAt(text, misplaced.end()),
-          "a non-breaking space (U+00A0) is used as a space",
-          "replace it with an ordinary space");
+  ContextFile parse() {
+    List<Node> documents = yaml.documents();
+    if (documents.size() > 1) {
+      throw yaml.error(documents.get(1), "a second document begins", "remove the '---' before it");
     }
-    Map<String, Node> top = mapping(compose(text), TOP_KEYS);
+    Map<String, Node> top = mapping(Iterables.getFirst(documents, null), TOP_KEYS);
     Map<String, ContextFile.Context> contexts = new TreeMap<>();
     mapping(top.get("contexts"), List.of())
         .forEach((name, node) -> contexts.put(name, context(name, node)));
@@ -83,35 +72,12 @@ final class ContextParser {
     top.forEach((key, node) -> {
       if (SETTINGS.contains(key)) {
         scalar(node)
-            .ifPresent(value -> settings.put(key, new ContextFile.Setting(value, line(node))));
+            .ifPresent(
+                value -> settings.put(key, new ContextFile.Setting(value, YamlText.line(node))));
       }
     });
     return new ContextFile(
         path, scalar(top.get("current")), scalar(top.get("previous")), contexts, settings);
-  }
-
-  @Nullable Node compose(String text) {
-    if (text.isEmpty()) {
-      return null;
-    }
-    try {
-      return new Compose(LoadSettings.builder().build()).composeString(text).orElse(null);
-    } catch (MarkedYamlEngineException e) {
-      int line = e.getProblemMark().map(Mark::getLine).orElse(0);
-      if (text.lines().skip(line).limit(1).anyMatch(found -> found.matches(" *\t.*"))) {
-        throw error(line + 1, "a tab is used for indentation", "indent with spaces");
-      }
-      throw error(
-          line + 1,
-          "invalid YAML: " + e.getProblem(),
-          "write 'key: value', and quote IPv6 addresses: \"[::1]:9800\"");
-    } catch (YamlEngineException e) {
-      int line =
-          e instanceof ReaderException bad
-              ? lineAt(text, Math.max(0, text.indexOf(bad.getCodePoint())))
-              : 1;
-      throw error(line, "invalid YAML: " + e.getMessage(), "fix or remove the file");
-    }
   }
 
   private ContextFile.Context context(String name, Node node) {
@@ -124,7 +90,7 @@ final class ContextParser {
       scalar(given).ifPresent(masters::add);
     }
     if (masters.isEmpty()) {
-      throw error(line(node), "context '" + name + "' has no masters", "add 'masters: HOST:PORT'");
+      throw yaml.error(node, "context '" + name + "' has no masters", "add 'masters: HOST:PORT'");
     }
     return new ContextFile.Context(
         masters,
@@ -145,8 +111,8 @@ final class ContextParser {
       case 0 -> Optional.empty();
       case 3 -> Optional.of(new Credentials(files.get(0), files.get(1), files.get(2)));
       default ->
-          throw error(
-              line(node),
+          throw yaml.error(
+              node,
               "context '" + name + "' has incomplete credentials",
               "set all of tls-cert, tls-key and tls-ca");
     };
@@ -159,46 +125,34 @@ final class ContextParser {
       return entries;
     }
     if (!(node instanceof MappingNode mapping)) {
-      throw error(line(node), "expected 'key: value'", "see 'leasefs config --help'");
+      throw yaml.error(
+          node,
+          "expected 'key: value'",
+          "put an ordinary space after the colon; see 'leasefs config --help'");
     }
     for (NodeTuple entry : mapping.getValue()) {
       String key = scalar(entry.getKeyNode()).orElse("null");
-      int line = line(entry.getKeyNode());
       if (!known.isEmpty() && !known.contains(key)) {
-        throw error(line, "unknown key '" + key + "'", "valid here: " + String.join(", ", known));
+        throw yaml.error(
+            entry.getKeyNode(),
+            "unknown key '" + key + "'",
+            "valid here: " + String.join(", ", known));
       }
       if (entries.put(key, entry.getValueNode()) != null) {
-        throw error(line, "duplicate key '" + key + "'", "remove one of the two");
+        throw yaml.error(
+            entry.getKeyNode(), "duplicate key '" + key + "'", "remove one of the two");
       }
     }
     return entries;
   }
 
   private Optional<String> scalar(@Nullable Node node) {
-    if (node == null || isNull(node)) {
-      return Optional.empty();
-    }
-    if (node instanceof ScalarNode scalar) {
-      return Optional.of(scalar.getValue());
-    }
-    throw error(line(node), "expected a single value", "quote it if it contains brackets or ': '");
+    return node == null || isNull(node) ? Optional.empty() : Optional.of(yaml.scalar(node));
   }
 
   private static boolean isNull(Node node) {
     return node instanceof ScalarNode scalar
         && scalar.isPlain()
         && List.of("", "null").contains(scalar.getValue());
-  }
-
-  private static int line(Node node) {
-    return node.getStartMark().orElseThrow().getLine() + 1;
-  }
-
-  private static int lineAt(String text, int index) {
-    return 1 + (int) text.chars().limit(index).filter(c -> c == '\n').count();
-  }
-
-  private LeaseFsException error(int line, String message, String hint) {
-    return invalid(path + ":" + line + ": " + message, hint);
   }
 }

@@ -41,7 +41,7 @@ class ContextFileTest {
   @Test
   void errorsNameTheLineAndTheCause() throws IOException {
     assertRefused("# mine\nCurrent: a\n", ":2: unknown key 'Current'");
-    assertRefused("contexts:\n\ta: b\n", ":2: a tab");
+    assertRefused("contexts:\n\ta: b\n", ":2: invalid YAML: found character '\\t(TAB)'");
     assertRefused("\n\n# café\n", ":3: the text is not UTF-8");
     assertRefused("contexts:\n  a:\n    masters:\n    - [::1]:21000\n", ":4: invalid YAML");
     assertRefused("contexts:\n  a:\n    master: h:1\n", ":3: unknown key 'master'");

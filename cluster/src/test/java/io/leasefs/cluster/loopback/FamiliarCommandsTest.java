@@ -167,9 +167,12 @@ class FamiliarCommandsTest {
   void nonBreakingSpaceInTheConfigurationIsNamed(@TempDir Path home) throws Exception {
     Path file = home.resolve("config.yaml");
     Shell shell = new Shell(Map.of("HOME", home.toString(), "LEASEFS_CONFIG", file.toString()));
-    for (String second : new String[] {"\u00A0 a:", "  a:\u00A0{}", "  \u00A0a: {}"}) {
+    for (String second : new String[] {"\u00A0 a:", "  a: {masters: \u00A0b}", "  \u00A0a: {}"}) {
       Files.writeString(file, "contexts:\n" + second + "\n");
       shell.run("context", "ls").mustFail(2, "config.yaml:2", "non-breaking space");
     }
+    Files.writeString(file, "contexts:\n  a:\u00A0{}\n");
+    assertThat(shell.run("context", "ls").mustBe(2).err())
+        .contains("config.yaml:2", "ordinary space");
   }
 }

@@ -1,17 +1,14 @@
 package io.leasefs.common.config;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.common.base.CharMatcher;
+import com.google.common.io.CharStreams;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.Charset;
-import java.nio.charset.CodingErrorAction;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /**
  * Reads the text files that users write, of at most 1 MiB. A file is in UTF-8, or in UTF-16 if it
@@ -44,46 +41,28 @@ public final class TextFiles {
    * @throws MalformedTextException if it is in another encoding
    */
   public static String read(Path file) throws IOException {
-    return read(file, CodingErrorAction.REPORT);
+    try (InputStream in = Files.newInputStream(file)) {
+      return read(in);
+    }
   }
 
   /** Like {@link #read(Path)}, for a stream, which stays open. */
   public static String read(InputStream in) throws IOException {
-    return decode(in, CodingErrorAction.REPORT);
-  }
-
-  /** Like {@link #read(Path)}, but replaces invalid bytes, for formats that use only ASCII. */
-  public static String readLeniently(Path file) throws IOException {
-    return read(file, CodingErrorAction.REPLACE);
-  }
-
-  private static String read(Path file, CodingErrorAction onMalformed) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
-      return decode(in, onMalformed);
-    }
-  }
-
-  private static String decode(InputStream in, CodingErrorAction onMalformed) throws IOException {
     byte[] bytes = in.readNBytes(MAX_BYTES + 1);
     if (bytes.length > MAX_BYTES) {
       throw new IOException("it is larger than 1 MiB");
     }
-    CharBuffer decoded = CharBuffer.allocate(bytes.length);
-    boolean malformed =
-        charset(bytes)
-            .newDecoder()
-            .onMalformedInput(onMalformed)
-            .decode(ByteBuffer.wrap(bytes), decoded, true)
-            .isError();
-    String text = decoded.flip().toString();
-    if (malformed) {
-      throw new MalformedTextException(1 + CharMatcher.is('\n').countIn(text));
+    YamlUnicodeReader reader = new YamlUnicodeReader(new ByteArrayInputStream(bytes));
+    try {
+      return CharStreams.toString(reader);
+    } catch (CharacterCodingException e) {
+      String replaced = new String(bytes, reader.getEncoding());
+      throw new MalformedTextException(lineAt(replaced, replaced.indexOf(0xFFFD)));
     }
-    return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
-  private static Charset charset(byte[] bytes) {
-    char first = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-    return first == 0xFEFF || first == 0xFFFE ? UTF_16 : UTF_8;
+  /** The line of the character at this index, counted from 1. */
+  static int lineAt(String text, int index) {
+    return 1 + CharMatcher.is('\n').countIn(text.substring(0, Math.max(0, index)));
   }
 }

@@ -1,4 +1,4 @@
-/** Parses the sizes, durations, local paths and credentials that users give as settings. */
+/** Parses the files, sizes, durations, local paths and credentials that users give as settings. */
 @NullMarked
 package io.leasefs.common.config;
 

@@ -1,63 +1,76 @@
 package io.leasefs.server.config;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
+import static java.util.stream.Collectors.joining;
 
 import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.config.TextFiles;
+import io.leasefs.common.config.YamlText;
+import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /**
- * Parses a server's configuration file into dotted names and text values.
+ * A server's configuration file, as dotted names and text values.
  *
- * <p>The syntax is that of YAML mappings, flat ({@code lease.ttl: 10s}) or nested. A list, in block
- * or bracket form, becomes its items joined by commas. A YAML library is not used because released
- * files may contain values that YAML rejects, such as an unquoted {@code [::1]:9800}.
+ * <p>The file is a YAML mapping, flat ({@code lease.ttl: 10s}) or nested. A list becomes its items
+ * joined by commas. A value is what stands in the file, so anything that YAML would drop or change,
+ * such as an anchor, a tag, an escape or a line break, is refused.
  */
 final class ConfigFile {
-  private static final Pattern SETTING = Pattern.compile("([^:]+?)\\s*:(?:\\s+(.*))?");
+  static final Pattern NULL_OR_VARIABLE = Pattern.compile("^(?i:null|~)$|\\$[A-Za-z_{(]");
 
-  /** Text copied from a web page may have one in the indentation or after a colon or dash. */
-  private static final Pattern NON_BREAKING_SPACE = Pattern.compile("(-|[\\w.-]+:)? *\u00A0");
-
-  private static final Pattern NULL_OR_VARIABLE = Pattern.compile("^(?i:null|~)$|\\$[A-Za-z_{(]");
+  /**
+   * Until release 0.7, {@code init} copied settings to a new host without their quotes. YAML takes
+   * {@code *.example.org} for an alias, and {@code fd00::} for a key.
+   */
+  private static final Pattern UNQUOTED_BY_INIT =
+      Pattern.compile("(?m)^([a-z.-]+: )(\\*[^#'\n]*?|[\\w/:][^#'\n]*:)(?=[ \t]+#|[ \t]*$)");
 
   /** One setting; {@code where} is {@code file:line}. */
-  record Entry(String name, String value, String where) {}
+  record Entry(String name, String value, String where, NodeTuple nodes) {}
 
-  private record Line(int indent, String text, String where) {}
-
-  private final Deque<Line> lines = new ArrayDeque<>();
+  private final YamlText yaml;
   private final List<Entry> entries = new ArrayList<>();
 
-  private ConfigFile() {}
+  private ConfigFile(YamlText yaml) {
+    this.yaml = yaml;
+  }
 
-  static List<Entry> read(String file) {
-    ConfigFile parser = new ConfigFile();
-    int number = 0;
-    for (String line : content(file).lines().toList()) {
-      number++;
-      String text = line.strip();
-      if (NON_BREAKING_SPACE.matcher(text).lookingAt()) {
-        throw invalid(
-            file + ":" + number + ": a non-breaking space (U+00A0) is used as a space",
-            "replace it with an ordinary space");
-      }
-      if (!text.isEmpty() && !text.startsWith("#") && !text.equals("---")) {
-        parser.lines.add(new Line(line.indexOf(text), text, file + ":" + number));
+  static ConfigFile read(String file) {
+    String text = content(file).lines().map(line -> line + "\n").collect(joining());
+    YamlText yaml = YamlText.parse(file, UNQUOTED_BY_INIT.matcher(text).replaceAll("$1'$2'"));
+    ConfigFile config = new ConfigFile(yaml);
+    for (Node document : yaml.documents()) {
+      if (document instanceof MappingNode mapping) {
+        config.add("", mapping);
+      } else if (!(document instanceof ScalarNode scalar && scalar.getValue().isEmpty())) {
+        throw yaml.error(
+            document,
+            "is not 'name: value'",
+            "write one setting per line, such as 'lease.ttl: 10s', with ordinary spaces");
       }
     }
-    if (!parser.lines.isEmpty()) {
-      parser.mapping("", -1);
-    }
-    return parser.entries;
+    return config;
+  }
+
+  /** The settings in the order of the file. */
+  List<Entry> entries() {
+    return entries;
+  }
+
+  /** The file, in which every line ends with a line feed. */
+  YamlText yaml() {
+    return yaml;
   }
 
   private static String content(String file) {
@@ -78,77 +91,57 @@ final class ConfigFile {
     }
   }
 
-  private void mapping(String prefix, int parentIndent) {
-    int indent = nextIndent();
-    while (nextIndent() > parentIndent) {
-      Line line = lines.remove();
-      Matcher setting = SETTING.matcher(line.text);
-      if (line.indent != indent || !setting.matches()) {
-        throw invalid(
-            line.where + ": is not 'name: value', or is indented wrongly",
-            "write one setting per line, such as 'lease.ttl: 10s'");
-      }
-      String name = prefix + setting.group(1);
-      String value = setting.group(2) == null ? "" : value(setting.group(2), line.where);
-      if (value.isEmpty() && nextIsItem(indent)) {
-        entries.add(new Entry(name, blockList(indent), line.where));
-      } else if (value.isEmpty() && nextIndent() > indent) {
-        mapping(name + ".", indent);
+  private void add(String prefix, MappingNode mapping) {
+    checkPlainCollection(mapping);
+    for (NodeTuple entry : mapping.getValue()) {
+      String name = prefix + text(entry.getKeyNode());
+      if (entry.getValueNode() instanceof MappingNode nested) {
+        add(name + ".", nested);
       } else {
-        entries.add(new Entry(name, value, line.where));
+        entries.add(
+            new Entry(name, value(entry.getValueNode()), yaml.where(entry.getKeyNode()), entry));
       }
     }
   }
 
-  private int nextIndent() {
-    return lines.isEmpty() ? -1 : lines.element().indent;
-  }
-
-  private boolean nextIsItem(int indent) {
-    return nextIndent() >= indent && lines.element().text.startsWith("- ");
-  }
-
-  private String blockList(int indent) {
-    List<String> items = new ArrayList<>();
-    while (nextIsItem(indent)) {
-      Line item = lines.remove();
-      items.add(unquote(item.text.substring(2).strip(), item.where));
+  private String value(Node node) {
+    if (node instanceof SequenceNode list) {
+      checkPlainCollection(list);
+      return list.getValue().stream().map(this::text).collect(joining(","));
     }
-    return String.join(",", items);
+    return text(node);
   }
 
-  private static String value(String text, String where) {
-    String value = unquote(text, where);
-    if (!text.startsWith("[") || !value.endsWith("]")) {
+  /** Refuses an anchor, a tag and braces. */
+  private void checkPlainCollection(Node node) {
+    if ("&!{".indexOf(yaml.text().charAt(yaml.start(node))) >= 0) {
+      throw notLiteral(node);
+    }
+  }
+
+  private String text(Node node) {
+    String value = yaml.scalar(node);
+    String written = yaml.text().substring(yaml.start(node), yaml.end(node));
+    if (written.equals('"' + value + '"') || written.equals("'" + value.replace("'", "''") + "'")) {
       return value;
     }
-    List<String> items = new ArrayList<>();
-    for (String item : value.substring(1, value.length() - 1).split(",", -1)) {
-      items.add(unquote(item.strip(), where));
+    if (!written.equals(value) || !value.equals(value.strip())) {
+      throw notLiteral(node);
     }
-    return String.join(",", items);
-  }
-
-  /** Removes the quotes and any trailing comment. */
-  private static String unquote(String value, String where) {
-    if (value.startsWith("\"") || value.startsWith("'")) {
-      int end = value.indexOf(value.charAt(0), 1);
-      String rest = end < 0 ? "" : value.substring(end + 1).strip();
-      boolean escaped = value.charAt(0) == '"' && value.contains("\\");
-      if (end < 0 || escaped || !(rest.isEmpty() || rest.startsWith("#"))) {
-        throw invalid(
-            where + ": the quotes are unbalanced or contain a backslash",
-            "write \"text\" or 'text' without the same quote or a backslash inside");
-      }
-      return value.substring(1, end);
-    }
-    int comment = value.startsWith("#") ? 0 : value.replace('\t', ' ').indexOf(" #");
-    String plain = comment < 0 ? value : value.substring(0, comment).strip();
-    if (NULL_OR_VARIABLE.matcher(plain).find()) {
-      throw invalid(
-          where + ": '" + plain + "' is not understood: the file has no nulls and no variables",
+    if (NULL_OR_VARIABLE.matcher(value).find()) {
+      throw yaml.error(
+          node,
+          "'" + value + "' is not understood: the file has no nulls and no variables",
           "write the value itself, or leave the line out; to mean exactly this text, quote it");
     }
-    return plain;
+    return value;
+  }
+
+  private LeaseFsException notLiteral(Node node) {
+    return yaml.error(
+        node,
+        "the value has an anchor, a tag, braces, an escape or a special space, or continues on"
+            + " the next line",
+        "write it on one line and quote it, as in 'text'; check the next line's indentation");
   }
 }

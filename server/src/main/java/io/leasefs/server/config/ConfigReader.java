@@ -133,7 +133,7 @@ public final class ConfigReader {
 
   private Map<String, Found> readFile(String file) {
     Map<String, Found> found = new LinkedHashMap<>();
-    for (ConfigFile.Entry entry : ConfigFile.read(file)) {
+    for (ConfigFile.Entry entry : ConfigFile.read(file).entries()) {
       String name = entry.name();
       if (!byName.containsKey(name)) {
         throw invalid(

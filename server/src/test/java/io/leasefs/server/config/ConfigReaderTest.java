@@ -57,11 +57,12 @@ class ConfigReaderTest {
   }
 
   @Test
-  void nonBreakingSpaceIsNamed() throws IOException {
-    for (String line : List.of("data:\u00A0d", "\u00A0 data: d")) {
+  void nonBreakingSpaceIsRefused() throws IOException {
+    for (String line : List.of("data:\u00A0d", "data: \u00A0d", "\u00A0 data: d")) {
       String at = file(line + "\n").toString();
-      assertThatThrownBy(() -> READER.read(List.of("--config", at), Map.of()))
-          .hasMessageStartingWith(at + ":1: a non-breaking space");
+      LeaseFsException e = refused("--config", at);
+      assertThat(e).hasMessageStartingWith(at + ":1: ");
+      assertThat(e.hint()).contains("ordinary space");
     }
   }
 
@@ -138,11 +139,11 @@ class ConfigReaderTest {
       value = {
         "lease.tll: 3s          | unknown setting 'lease.tll'     | did you mean lease.ttl?",
         "colour: red            | unknown setting 'colour'        | known here: data lease.ttl",
-        "lease.ttl=3s           | is not 'name: value'            | one setting per line",
-        "'  lease.ttl: 3s'      | is not 'name: value'            | one setting per line",
-        "lease.ttl:3s           | is not 'name: value'            | one setting per line",
+        "lease.ttl=3s           | could not find expected ':'     | 'name: value' per line",
+        "'  lease.ttl: 3s'      | mapping values are not allowed  | 'name: value' per line",
+        "lease.ttl:3s           | could not find expected ':'     | 'name: value' per line",
         "lease.ttl: soon        | lease.ttl: 'soon' is not a dura | lease.ttl is: time to live",
-        "data: \"half           | quotes are unbalanced           | write \"text\"",
+        "data: \"half           | unexpected end of stream        | quote a value",
         "data: /second          | 'data' is set already at        | leave one of them out",
         "id: 10                 | '10' is not a whole number from | id is: number of the master",
       })
@@ -157,7 +158,7 @@ class ConfigReaderTest {
   void byteOrderMarkNestingAndHomeDirectoryAreUnderstood() throws IOException {
     Path file =
         file(
-            "\uFEFF# note: x\n---\nlease:\n  ttl: 3\nlisten: # both\n\texternal: [::1]:9\ndata: ~/lfs\t# home\nallow-faults: Yes\n");
+            "\uFEFF# note: x\n---\nlease:\n  ttl: 3\nlisten: # both\n  external: '[::1]:9'\ndata: ~/lfs\t# home\nallow-faults: Yes\n");
     Config config = READER.read(List.of("--config=" + file), Map.of());
     assertThat(config.get(TTL)).isEqualTo(Duration.ofSeconds(3));
     assertThat(config.find(EXTERNAL)).contains(ServerAddress.parse("[::1]:9"));

@@ -36,7 +36,11 @@ public record Pem(Path file, String text) {
   public static Pem read(Path file) {
     String why;
     try {
-      return new Pem(file, TextFiles.readLeniently(file));
+      return new Pem(file, TextFiles.read(file));
+    } catch (TextFiles.MalformedTextException e) {
+      throw LeaseFsException.invalid(
+          file + ": cannot read the PEM file: " + e.getMessage(),
+          "save it as UTF-8, or convert a DER or PKCS #12 file to PEM with openssl");
     } catch (NoSuchFileException e) {
       why = "no such file";
     } catch (AccessDeniedException e) {
