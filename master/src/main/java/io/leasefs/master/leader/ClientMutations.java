@@ -311,7 +311,7 @@ final class ClientMutations {
     var rejected = new OperationResult.Rejected(refusal);
     propose(
         attempt,
-        new Operation.RefuseRequest(call, rejected, /* ownTag= */ true),
+        new Operation.RefuseRequest(call, rejected),
         committed -> {
           if (committed.result().equals(rejected)) {
             attempt.result.completeExceptionally(refusal); // The stored result has no hint.

@@ -2,6 +2,7 @@ package io.leasefs.master.log;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
@@ -9,6 +10,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.FileDefaultsCodec;
+import io.leasefs.common.rpc.codec.PathChangeCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.proto.v1.OperationProto;
@@ -35,7 +37,7 @@ final class FileOperationCodec {
       case Operation.RecoverLease o -> to.setRecoverLease(toProto(o)).build();
       case Operation.Concat o when o.countsMoves() -> to.setCountedConcat(toProto(o)).build();
       case Operation.Concat o -> to.setConcat(toProto(o)).build();
-      case Operation.ChangePath o -> ChangePathCodec.toProto(o);
+      case Operation.ChangePath o -> to.setChangePath(toProto(o)).build();
     };
   }
 
@@ -187,6 +189,26 @@ final class FileOperationCodec {
         from.getEndSession(),
         from.getWallMillis(),
         from.hasWrittenMillis() ? Optional.of(from.getWrittenMillis()) : Optional.empty());
+  }
+
+  private static OperationProto.ChangePath toProto(Operation.ChangePath o) {
+    return OperationProto.ChangePath.newBuilder()
+        .setCall(SharedFieldsCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .setChange(PathChangeCodec.toProto(o.change()))
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.ChangePath from) {
+    PathChange change = PathChangeCodec.toModel(from.getChange());
+    // A master of release 0.7 ignores the time of a single quota change, and all must agree.
+    long wallMillis = change instanceof PathChange.SetQuota ? 0 : from.getWallMillis();
+    return new Operation.ChangePath(
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        change,
+        wallMillis);
   }
 
   static OperationProto.ReserveChunks toProto(Operation.ReserveChunks o) {

@@ -83,8 +83,8 @@ public sealed interface Operation {
    * @param caller empty without TLS
    * @param onlyInTerm whether it is rejected in any other term, because a later leader may have
    *     refused the request without logging anything; false in older entries
-   * @param upgradesRules whether the state is at feature level 1 from this call on; a leader sets
-   *     it until the state does
+   * @param upgradesRules whether the state is at feature level 1 from this call on; only entries of
+   *     old releases have it
    */
   record ClientCall(
       RequestId id,
@@ -866,11 +866,8 @@ public sealed interface Operation {
   /**
    * Stores the leader's refusal as the result of a request, so that no other attempt of it is
    * applied once the cause has gone.
-   *
-   * @param ownTag whether it is logged under its own tag, which needs feature level 3; the effect
-   *     is the same
    */
-  record RefuseRequest(ClientCall call, OperationResult.Rejected result, boolean ownTag)
+  record RefuseRequest(ClientCall call, OperationResult.Rejected result)
       implements NamespaceOperation {}
 
   /** Changes nothing. Once it is applied, the state includes every earlier entry. */

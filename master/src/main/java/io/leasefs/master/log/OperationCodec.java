@@ -3,6 +3,7 @@ package io.leasefs.master.log;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.master.state.upgrade.OldTagCodec;
 import io.leasefs.proto.v1.OperationProto;
 
 /**
@@ -13,22 +14,13 @@ public final class OperationCodec {
   private OperationCodec() {}
 
   public static byte[] encode(Operation operation) {
-    OperationProto plain = OperationTagCodec.toProto(operation);
-    if (ExtendedOperations.hasWriteTime(operation)) {
-      plain = OperationProto.newBuilder().setWithWriteTime(plain).build();
-    }
-    if (ExtendedOperations.upgradesRules(operation)) {
-      return OperationProto.newBuilder().setUpgrading(plain).build().toByteArray();
-    }
-    return ExtendedOperations.isExtended(operation)
-        ? OperationProto.newBuilder().setExtended(plain).build().toByteArray()
-        : plain.toByteArray();
+    return OperationTagCodec.toProto(operation).toByteArray();
   }
 
   /** Throws CORRUPT unless the bytes are an operation that this version knows. */
   public static Operation decode(byte[] bytes) {
     try {
-      return OperationTagCodec.toModel(OperationProto.parseFrom(bytes));
+      return OperationTagCodec.toModel(OldTagCodec.toCurrent(OperationProto.parseFrom(bytes)));
     } catch (InvalidProtocolBufferException | IllegalArgumentException | LeaseFsException e) {
       if (e instanceof LeaseFsException known && known.code() == ErrorCode.CORRUPT) {
         throw known;

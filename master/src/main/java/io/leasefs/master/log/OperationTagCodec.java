@@ -137,38 +137,24 @@ final class OperationTagCodec {
       case CREATE_FILE -> FileOperationCodec.toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getOpenForWrite());
       case REOPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getReopenForWrite());
-      case ADD_CHUNK ->
-          from.getAddChunk().hasRefusal()
-              ? RefusalCodec.toModel(from.getAddChunk())
-              : FileOperationCodec.toModel(from.getAddChunk());
+      case ADD_CHUNK -> FileOperationCodec.toModel(from.getAddChunk());
       case ALLOCATE_SPARE -> FileOperationCodec.toModel(from.getAllocateSpare());
       case ATTACH_SPARE -> FileOperationCodec.toModel(from.getAttachSpare());
       case CLOSE_FILE -> FileOperationCodec.toModel(from.getCloseFile());
       case RESERVE_CHUNKS -> FileOperationCodec.toModel(from.getReserveChunks());
       case WRITE_FILES -> FileOperationCodec.toModel(from.getWriteFiles());
-      case MKDIR -> ChangePathCodec.toModel(from.getMkdir());
-      case RENAME -> ChangePathCodec.toModel(from.getRename());
-      case DELETE -> ChangePathCodec.toModel(from.getDelete());
-      case RESTORE -> ChangePathCodec.toModel(from.getRestore());
-      case SET_ATTRIBUTES -> ChangePathCodec.toModel(from.getSetAttributes());
       case MAKE_HOLE -> FileOperationCodec.toModel(from.getMakeHole());
       case TRUNCATE -> FileOperationCodec.toModel(from.getTruncate());
       case OPEN_EXCLUSIVE -> FileOperationCodec.toModel(from.getOpenExclusive());
       case RECOVER_LEASE -> FileOperationCodec.toModel(from.getRecoverLease());
       case CONCAT -> FileOperationCodec.toModel(from.getConcat(), false);
       case COUNTED_CONCAT -> FileOperationCodec.toModel(from.getCountedConcat(), true);
-      case MOVE -> ChangePathCodec.toModel(from.getMove());
-      case SET_OWNER -> ChangePathCodec.toModel(from.getSetOwner());
-      case CHANGE_PATH -> ChangePathCodec.toModel(from.getChangePath());
-      case WITH_WRITE_TIME -> toModel(from.getWithWriteTime());
-      case EXTENDED -> toModel(from.getExtended());
-      case UPGRADING -> toModel(from.getUpgrading());
+      case CHANGE_PATH -> FileOperationCodec.toModel(from.getChangePath());
       case DELETE_TRASH_ENTRIES ->
           new Operation.EvictVersions(from.getDeleteTrashEntries().getDeletionsList(), true);
       case EVICT_VERSIONS ->
           new Operation.EvictVersions(
               from.getEvictVersions().getDeletionsList(), /* anyKind= */ false);
-      case SET_QUOTA -> ChangePathCodec.toModel(from.getSetQuota());
       case EMPTY_TRASH -> FileOperationCodec.toModel(from.getEmptyTrash());
       case PURGE_FILES -> FileOperationCodec.toModel(from.getPurgeFiles());
       case BEGIN_CHANGE -> ChunkOperationCodec.toModel(from.getBeginChange());
@@ -195,6 +181,19 @@ final class OperationTagCodec {
       case DRAIN_MIRROR -> new Operation.DrainMirror(new FilePath(from.getDrainMirror()));
       case REFUSE_REQUEST -> RefusalCodec.toModel(from.getRefuseRequest());
       case BARRIER -> new Operation.Barrier();
+      case MKDIR,
+          RENAME,
+          MOVE,
+          DELETE,
+          RESTORE,
+          SET_ATTRIBUTES,
+          SET_OWNER,
+          SET_QUOTA,
+          WITH_WRITE_TIME,
+          EXTENDED,
+          UPGRADING ->
+          throw new IllegalStateException(
+              "an old tag was not converted: " + from.getOperationCase());
       case OPERATION_NOT_SET ->
           throw new IllegalArgumentException("its type is unknown to this version");
     };

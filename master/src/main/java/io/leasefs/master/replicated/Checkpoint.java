@@ -30,13 +30,13 @@ public final class Checkpoint {
 
   private Checkpoint() {}
 
-  /** The format that is written at this level, which every release with the level can read. */
+  /**
+   * The format that is written at this level. A state that an old log has left below level 4 is
+   * written like one at level 4, and its content has its own level.
+   */
   static int formatAt(FeatureLevel level) {
     return switch (level.number()) {
-      case 0, 1 -> 10;
-      case 2 -> 11;
-      case 3 -> 12;
-      case 4 -> 13;
+      case 0, 1, 2, 3, 4 -> 13;
       case 5 -> 14;
       default -> throw new IllegalArgumentException("feature level " + level + " has no format");
     };

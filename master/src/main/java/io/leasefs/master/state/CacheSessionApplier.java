@@ -3,7 +3,6 @@ package io.leasefs.master.state;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
@@ -14,6 +13,7 @@ import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.open.WriterTable;
 import io.leasefs.master.state.quota.Quotas;
 import io.leasefs.master.state.session.RequestHistory;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 
 /** Applies the operations on cache sessions, with their effects on the holders' openings. */
@@ -80,7 +80,7 @@ final class CacheSessionApplier {
 
   Value setAllowance(Operation.SetAllowance operation) {
     SessionId session = operation.session();
-    if (!namespace.has(Feature.ALLOWANCES) || sessions.find(session).isEmpty()) {
+    if (!namespace.has(RuleChange.ALLOWANCES) || sessions.find(session).isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.FENCED, "session " + session + " cannot have allowances");
     }

@@ -8,7 +8,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -49,6 +48,7 @@ import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
 import io.leasefs.master.state.session.Spare;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -195,7 +195,7 @@ final class ChunkApplier {
     Inode.File file = namespace.lookup.requireFile(chunk.spec().file());
     boolean last = file.chunks.value(file.chunks.size() - 1) == chunk.handle().value();
     boolean keepsLength =
-        !last || (namespace.has(Feature.REVISED_RULES) && quotaErrorOnReopen(chunk).isPresent());
+        !last || (namespace.has(RuleChange.REVISED_RULES) && quotaErrorOnReopen(chunk).isPresent());
     OptionalLong fixedLength =
         keepsLength
                 && operation.reason() == ReconfigurationReason.OVERWRITE
@@ -238,7 +238,7 @@ final class ChunkApplier {
         && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
       long growth = chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow();
       namespace.quotas().checkOpenChunk(file, growth);
-      if (namespace.has(Feature.REVISED_RULES)
+      if (namespace.has(RuleChange.REVISED_RULES)
           && growth > 0
           && !ChunkSizing.mayReserve(growth, namespace.quotas().room(file))) {
         throw new LeaseFsException(
@@ -636,7 +636,7 @@ final class ChunkApplier {
     Member displaced = chunk.active().memberAt(returned.server()).orElse(null);
     if ((displaced != null
             && (displaced.isSameReplica(returned)
-                || !namespace.featureLevel().has(Feature.READMISSION_ANYWHERE)))
+                || !namespace.has(RuleChange.READMISSION_ANYWHERE)))
         || chunk.learnerAt(returned.server()).isPresent()
         || !StripeReads.mayReadmit(chunks, namespace.featureLevel(), chunk, returned.server())) {
       throw stale(chunk, returned.server() + " has a replica of it or of its stripe already");

@@ -4,7 +4,6 @@ import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.OperationResult;
@@ -16,6 +15,7 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.RequestHistory;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
@@ -102,7 +102,7 @@ public final class EvictedClients {
   }
 
   Value begin(ClientKey client, long ordinal) {
-    namespace.featureLevel().require(Feature.CLIENT_EVICTION);
+    namespace.level.require(RuleChange.CLIENT_EVICTION);
     if (contains(client)) {
       return new OperationResult.Counted(0);
     }
@@ -145,7 +145,7 @@ public final class EvictedClients {
   }
 
   void closed(FileId file, ClientKey client) {
-    if (namespace.has(Feature.CLIENT_EVICTION)) {
+    if (namespace.has(RuleChange.CLIENT_EVICTION)) {
       formerWriters.add(file, client);
     }
   }

@@ -10,7 +10,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -44,6 +43,7 @@ import io.leasefs.master.state.open.WriterTable;
 import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.removal.Purges;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.List;
 import java.util.Optional;
 
@@ -138,7 +138,7 @@ final class FileApplier {
     boolean withChunk =
         !firstChunk.isEmpty()
             && create.replication() == request.replication() // The servers were chosen for that.
-            && (!namespace.has(Feature.REVISED_RULES)
+            && (!namespace.has(RuleChange.REVISED_RULES)
                 || ChunkSizing.mayReserve(
                     create.chunkBytes(), namespace.quotas().room(slot.existing())));
     if (withChunk) {
@@ -263,7 +263,7 @@ final class FileApplier {
   long checkedCapacity(Inode.File file, Optional<ChunkSeal> seal, int neededBytes) {
     Optional<ChunkHandle> last = lastChunk(file);
     long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
-    if (!namespace.has(Feature.REVISED_RULES)) {
+    if (!namespace.has(RuleChange.REVISED_RULES)) {
       namespace.quotas().checkOpenChunk(file, file.chunkBytes() - released);
       return file.chunkBytes();
     }

@@ -7,7 +7,6 @@ import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
@@ -60,6 +59,8 @@ import io.leasefs.master.state.snapshot.ScheduleApplier;
 import io.leasefs.master.state.snapshot.SnapshotApplier;
 import io.leasefs.master.state.snapshot.SnapshotGuard;
 import io.leasefs.master.state.snapshot.SnapshotLockApplier;
+import io.leasefs.master.state.upgrade.RuleChange;
+import io.leasefs.master.state.upgrade.migration.Migrations;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -371,7 +372,7 @@ public final class MetadataState extends StateView {
   private OperationResult once(
       ClientCall call, long ordinal, long entryTerm, Function<SessionId, Value> body) {
     if (call.upgradesRules()) {
-      namespace.raiseFeatureLevel(FeatureLevel.AUTOMATIC);
+      var _ = raise(RuleChange.REVISED_RULES.level());
     }
     if (call.onlyInTerm()) {
       SessionApplier.checkTerm(call.term(), entryTerm);
@@ -402,26 +403,20 @@ public final class MetadataState extends StateView {
   }
 
   private Value raise(FeatureLevel level) {
-    boolean hadOrigins = namespace.has(Feature.CHUNK_ORIGINS);
-    boolean hadTiers = namespace.has(Feature.SCHEDULE_TIERS);
-    boolean hadEvictions = namespace.has(Feature.CLIENT_EVICTION);
-    namespace.raiseFeatureLevel(level);
-    if (!hadEvictions && namespace.has(Feature.CLIENT_EVICTION)) {
-      evicted.enabled();
-    }
-    if (!hadTiers && namespace.has(Feature.SCHEDULE_TIERS)) {
-      namespace.schedules().recordLockedPaths();
-    }
-    if (!hadOrigins && namespace.has(Feature.CHUNK_ORIGINS)) {
-      // Unfinished copies and parity have no origin, so restoring a later backup would not find
-      // them.
-      reservedCopies().forEach(copy -> copyOnWrite.abandon(new AbandonCopy(copy)));
+    FeatureLevel former = featureLevel();
+    if (former.isBelow(level)) {
+      namespace.level.set(level);
+      new Migrations(namespace, evicted::enabled, this::abandonCopies).runSince(former);
     }
     return Done.DONE;
   }
 
+  private void abandonCopies() {
+    reservedCopies().forEach(copy -> copyOnWrite.abandon(new AbandonCopy(copy)));
+  }
+
   private Value recordRebalance(Operation.RecordRebalance operation, long entryTerm) {
-    namespace.featureLevel().require(Feature.LOGGED_REBALANCE);
+    namespace.level.require(RuleChange.LOGGED_REBALANCE);
     SessionApplier.checkTerm(operation.term(), entryTerm);
     rebalance = operation.running();
     return Done.DONE;
@@ -484,28 +479,14 @@ public final class MetadataState extends StateView {
     snapshot.add(cacheSessions::write);
     snapshot.add(identities::write);
     restores().capture(snapshot);
-    if (namespace.has(Feature.MAINTENANCE)) {
-      snapshot.add(sessions.maintenance()::write);
-    }
-    if (namespace.has(Feature.ALLOWANCES)) {
-      snapshot.add(namespace.quotas().allowances()::write);
-    }
-    if (namespace.has(Feature.LOGGED_REBALANCE)) {
-      snapshot.add(this::writeRebalance);
-    }
-    if (namespace.has(Feature.DELETION_IN_STEPS)) {
-      chunks.captureDetached(snapshot);
-      namespace.purges.capturePartlyPurged(snapshot);
-    }
-    if (namespace.has(Feature.MIRRORS)) {
-      mirrors().capture(snapshot);
-    }
-    if (namespace.has(Feature.CLIENTS_OF_LOCKS)) {
-      snapshot.add(locks::writeClients);
-    }
-    if (namespace.has(Feature.CLIENT_EVICTION)) {
-      snapshot.add(evicted::write);
-    }
+    snapshot.add(sessions.maintenance()::write);
+    snapshot.add(namespace.quotas().allowances()::write);
+    snapshot.add(this::writeRebalance);
+    chunks.captureDetached(snapshot);
+    namespace.purges.capturePartlyPurged(snapshot);
+    mirrors().capture(snapshot);
+    snapshot.add(locks::writeClients);
+    snapshot.add(evicted::write);
     return snapshot;
   }
 
@@ -523,9 +504,7 @@ public final class MetadataState extends StateView {
     sink.number(generation);
     sink.number(forgotten);
     sessions.write(sink);
-    if (namespace.has(Feature.CLEAN_STOPS)) {
-      sessions.writeStops(sink);
-    }
+    sessions.writeStops(sink);
     history.write(sink);
   }
 

@@ -1,11 +1,11 @@
 package io.leasefs.master.state;
 
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.open.WriterTable;
+import io.leasefs.master.state.upgrade.RuleChange;
 
 /**
  * Decides whether the seal of a chunk changes its file's modification time.
@@ -54,7 +54,7 @@ final class ModificationTimes {
     FileId id = new FileId(inode.id);
     if (inode instanceof Inode.File file && openChunks(file) > 0) {
       namespace.writers().setFinalTime(id, true);
-    } else if (namespace.has(Feature.TIMES_SET_WHILE_OPEN)
+    } else if (namespace.has(RuleChange.TIMES_SET_WHILE_OPEN)
         && !namespace.writers().openings(id).isEmpty()) {
       namespace.writers().markTimeSetSinceWrite(id, true);
     }
@@ -81,7 +81,8 @@ final class ModificationTimes {
   void contentChanged(Inode.File file, long wallMillis) {
     FileId id = new FileId(file.id);
     mayBeWritten(id);
-    if (namespace.has(Feature.PROVISIONAL_TIMES) && !namespace.writers().openings(id).isEmpty()) {
+    if (namespace.has(RuleChange.PROVISIONAL_TIMES)
+        && !namespace.writers().openings(id).isEmpty()) {
       Times former = settled(file);
       namespace
           .writers()

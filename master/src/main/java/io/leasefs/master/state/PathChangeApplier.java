@@ -29,6 +29,7 @@ import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Recoveries;
 import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.removal.IfExists;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -96,7 +97,7 @@ final class PathChangeApplier {
     if (mkdir.parents() && namespace.lookup.findOrNull(path) instanceof Inode.Directory existing) {
       return existing;
     }
-    if (path.equals(FilePath.PUT_ASIDE) && namespace.has(Feature.MIRRORS) && in.isSuperuser()) {
+    if (path.equals(FilePath.PUT_ASIDE) && namespace.has(RuleChange.MIRRORS) && in.isSuperuser()) {
       return namespace.createPutAside(mkdir.mode(), in.user(), in.ids(namespace), in.wallMillis());
     }
     InodeLookup.Slot slot = namespace.lookup.slotFor(path, mkdir.parents());
@@ -236,7 +237,7 @@ final class PathChangeApplier {
   }
 
   Inode setAcl(FilePath path, PathChange.SetAcl set, ChangeContext in) {
-    namespace.featureLevel().require(Feature.ACLS);
+    namespace.level.require(RuleChange.ACLS);
     Inode inode = namespace.lookup.require(path);
     if (inode.linkTarget().isPresent()) {
       throw LeaseFsException.at(
@@ -254,7 +255,7 @@ final class PathChangeApplier {
   }
 
   Inode setFileDefaults(FilePath path, FileDefaults defaults, ChangeContext in) {
-    namespace.featureLevel().require(Feature.FILE_DEFAULTS);
+    namespace.level.require(RuleChange.FILE_DEFAULTS);
     Inode.Directory directory = namespace.lookup.requireDirectory(path);
     // Below that level, all files that are not synced are replicated, and a directory cannot say
     // so.

@@ -7,7 +7,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -31,6 +30,7 @@ import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -140,7 +140,7 @@ final class SessionApplier {
   }
 
   Value recordStop(Operation.RecordStop operation) {
-    if (namespace.has(Feature.CLEAN_STOPS)
+    if (namespace.has(RuleChange.CLEAN_STOPS)
         && require(operation.server()).incarnation() == operation.incarnation()) {
       sessions.stopped(operation.server(), operation.wallMillis());
     }
@@ -214,7 +214,7 @@ final class SessionApplier {
   }
 
   Value setMaintenance(Operation.SetMaintenance operation) {
-    namespace.featureLevel().require(Feature.MAINTENANCE);
+    namespace.level.require(RuleChange.MAINTENANCE);
     operation.servers().forEach(this::require);
     var window = new MaintenanceTable.Window(operation.wallMillis(), operation.durationMillis());
     operation.servers().forEach(server -> sessions.maintenance().set(server, window));

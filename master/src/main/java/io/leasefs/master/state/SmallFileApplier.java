@@ -14,7 +14,6 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
@@ -32,6 +31,7 @@ import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionTable;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -308,7 +308,8 @@ final class SmallFileApplier {
   /** An unfinished drain also moves the new replica, which costs less than storing all again. */
   private boolean isDrained(ServerEntry server) {
     return server.draining()
-        && (chunks.countAt(server.server()) == 0 || !namespace.has(Feature.COMMITS_DURING_DRAINS));
+        && (chunks.countAt(server.server()) == 0
+            || !namespace.has(RuleChange.COMMITS_DURING_DRAINS));
   }
 
   private static LeaseFsException stale(ChunkHandle chunk, String reason) {

@@ -6,7 +6,6 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.inode.Inode;
@@ -14,6 +13,7 @@ import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.mirror.MirrorEntry;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -68,7 +68,7 @@ final class SnapshotNameGuard {
   }
 
   private boolean isActive() {
-    return !mirrors.all().isEmpty() && namespace.has(Feature.MIRROR_GAPS);
+    return !mirrors.all().isEmpty() && namespace.has(RuleChange.MIRROR_GAPS);
   }
 
   /** The change may also create the missing parents. */

@@ -16,7 +16,6 @@ import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -598,7 +597,6 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   public Checksums.Page checksums(Checksums.Request request, Optional<Identity> caller) {
-    featureLevel().require(Feature.CONTENT_CHECKSUMS);
     return new ChecksumReads(namespace, chunks, files, access(caller)).page(request);
   }
 

@@ -5,7 +5,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -14,6 +13,7 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -104,7 +104,7 @@ public final class StripeReads {
   static boolean mayReadmit(
       ChunkTable chunks, FeatureLevel level, ChunkEntry chunk, ServerId server) {
     return !excludedServers(chunks, chunk).contains(server)
-        || (level.has(Feature.READMISSION_ANYWHERE)
+        || (RuleChange.READMISSION_ANYWHERE.appliesAt(level)
             && chunks.stripes().of(chunk.handle()).filter(Stripe::dissolving).isPresent());
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.leasefs.master.state.MetadataState;
+import io.leasefs.master.state.upgrade.OldTagCodec;
 import io.leasefs.proto.v1.OperationProto;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -58,11 +59,15 @@ class OperationBytesTest {
   }
 
   @Test
-  void pinnedBytesDecodeToTheSameValuesAndEncodeToTheSameBytes() throws Exception {
+  void pinnedBytesDecodeToTheSameValuesAndEncodeToTheSameBytesUnderTheirCurrentTag()
+      throws Exception {
     for (Pin pinned : pins()) {
       Pin now = Pin.of(OperationCodec.decode(pinned.bytes()));
       assertThat(now.type()).isEqualTo(pinned.type());
-      assertThat(now.hex()).as(pinned.type()).isEqualTo(pinned.hex());
+      OperationProto current = OldTagCodec.toCurrent(OperationProto.parseFrom(pinned.bytes()));
+      assertThat(now.hex())
+          .as(pinned.type())
+          .isEqualTo(HexFormat.of().formatHex(current.toByteArray()));
       // A record may gain components without invalidating its pins.
       assertThat(pinned.values()).as(pinned.type()).isSubsetOf(now.values());
     }

@@ -4,7 +4,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectLock;
@@ -14,6 +13,7 @@ import io.leasefs.common.model.RetentionMode;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ final class RandomObjectLocks {
   }
 
   boolean isDue() {
-    return state.featureLevel().has(Feature.OBJECT_VERSIONS) && random.nextInt(12) == 0;
+    return RuleChange.OBJECT_VERSIONS.appliesAt(state.featureLevel()) && random.nextInt(12) == 0;
   }
 
   /** {@code other} is any path, and lends its name to the key. */

@@ -26,7 +26,6 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ExactTimes;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
@@ -75,6 +74,7 @@ import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.FileEntry.Opening;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -176,7 +176,7 @@ public final class RandomOperations {
               new PathChange.Delete(
                   random.nextInt(3) > 0,
                   random.nextBoolean(),
-                  state.featureLevel().has(Feature.REVISED_RULES) && wall % 2 == 0),
+                  RuleChange.REVISED_RULES.appliesAt(state.featureLevel()) && wall % 2 == 0),
               wall);
       case 19 -> new Operation.ChangePath(call(), trashedPath(), new PathChange.Restore(), wall);
       case 20 -> random.nextBoolean() ? setAttributes() : truncate();
@@ -254,7 +254,7 @@ public final class RandomOperations {
                 "feature level 2 is needed",
                 ErrorReason.UNSUPPORTED,
                 "");
-    return new Operation.RefuseRequest(call(), result, wall % 4 < 2);
+    return new Operation.RefuseRequest(call(), result);
   }
 
   /** Any level above the automatic one. */
@@ -1261,7 +1261,7 @@ public final class RandomOperations {
   }
 
   private Operation lockOperation() {
-    if (wall % 7 == 0 && state.featureLevel().has(Feature.CLIENT_EVICTION)) {
+    if (wall % 7 == 0 && RuleChange.CLIENT_EVICTION.appliesAt(state.featureLevel())) {
       return new Operation.BeginEviction(new ClientKey(1 + wall % 3));
     }
     List<LockTable.Session> sessions = state.locks().sessions();
@@ -1272,7 +1272,8 @@ public final class RandomOperations {
           random.nextBoolean(),
           Optional.empty(),
           Optional.of(new ClientKey(wall))
-              .filter(_ -> wall % 2 == 1 && state.featureLevel().has(Feature.CLIENTS_OF_LOCKS)));
+              .filter(_ ->
+                  wall % 2 == 1 && RuleChange.CLIENTS_OF_LOCKS.appliesAt(state.featureLevel())));
     }
     List<LockUpdate> changes = new ArrayList<>();
     for (int left = 1 + random.nextInt(4); left > 0; left--) {
@@ -1285,7 +1286,7 @@ public final class RandomOperations {
             case 10, 11, 12 -> new LockUpdate.SetRange(new RangeRequest(claim, name, lockRange()));
             case 0 -> new LockUpdate.EndSession(session);
             case 9 ->
-                state.featureLevel().has(Feature.CLIENTS_OF_LOCKS)
+                RuleChange.CLIENTS_OF_LOCKS.appliesAt(state.featureLevel())
                     ? new LockUpdate.SetClient(session, new ClientKey(1 + wall % 3))
                     : new LockUpdate.Elapsed(session, 0);
             case 1 -> new LockUpdate.Elapsed(session, random.nextInt(1_000));

@@ -5,12 +5,12 @@ import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Versioning;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -28,7 +28,7 @@ final class RandomVersions {
   }
 
   boolean isDue() {
-    return state.featureLevel().has(Feature.OBJECT_VERSIONS) && random.nextInt(16) == 0;
+    return RuleChange.OBJECT_VERSIONS.appliesAt(state.featureLevel()) && random.nextInt(16) == 0;
   }
 
   /** {@code other} is any path, which may be outside the bucket. */

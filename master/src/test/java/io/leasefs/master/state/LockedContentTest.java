@@ -535,7 +535,7 @@ class LockedContentTest {
           new SetRevoked("ann", true, NOW),
           new BeginEviction(new ClientKey(client.value() + 1)),
           new FinishEviction(client),
-          new RefuseRequest(call, new OperationResult.Rejected(ErrorCode.NO_SPACE, "full"), true),
+          new RefuseRequest(call, new OperationResult.Rejected(ErrorCode.NO_SPACE, "full")),
           new Barrier());
     }
 

@@ -3,10 +3,14 @@ package io.leasefs.master.state;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.replicated.Checkpoint;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HexFormat;
@@ -22,10 +26,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ReleasedLogTest {
   private static final long TERM = 3;
+  private static final int CHECKPOINT_INTERVAL = 400;
 
   @ParameterizedTest
   @ValueSource(strings = {"plain", "users"})
-  void replaysToTheSameOutcomesAndTree(String name) throws IOException {
+  void replaysToTheSameOutcomesAndTreeAcrossCheckpoints(String name) throws IOException {
     MetadataState state = new MetadataState();
     List<String> lines = read("/released-log-" + name + ".tsv.gz");
     assertThat(lines).hasSize(2000);
@@ -36,8 +41,20 @@ class ReleasedLogTest {
       assertThat(describe(result, state))
           .as("entry %d: %s", i + 1, operation)
           .isEqualTo(columns[1]);
+      if (i % CHECKPOINT_INTERVAL == 0) {
+        state = restarted(state);
+      }
     }
     state.invariant();
+  }
+
+  /** A master may take a checkpoint before it reaches the entry that raises the level. */
+  private static MetadataState restarted(MetadataState state) throws IOException {
+    var checkpoint = new ByteArrayOutputStream();
+    Checkpoint.write(state, checkpoint);
+    MetadataState loaded = Checkpoint.read(new ByteArrayInputStream(checkpoint.toByteArray()));
+    assertThat(loaded.featureLevel()).isEqualTo(FeatureLevel.INITIAL);
+    return loaded;
   }
 
   private static List<String> read(String resource) throws IOException {

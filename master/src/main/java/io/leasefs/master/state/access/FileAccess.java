@@ -27,6 +27,7 @@ import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import io.leasefs.master.state.trash.DeletedInodes;
 import io.leasefs.master.state.trash.FormerAncestors;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -321,7 +322,7 @@ public final class FileAccess {
       return false;
     }
     boolean deletedOrHeld = held || (deletion != null && deletion.user().equals(user));
-    if (!level.has(Feature.REVISED_RULES)) {
+    if (!level.has(RuleChange.REVISED_RULES)) {
       return deletedOrHeld || owns(inode);
     }
     FormerAncestors.Entry former = deleted.formerAncestors.of(top);

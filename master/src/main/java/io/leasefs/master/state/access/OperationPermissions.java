@@ -3,7 +3,6 @@ package io.leasefs.master.state.access;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.PathChange.Rename.Mode;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -17,6 +16,7 @@ import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.lookup.InodeLookup;
 import io.leasefs.master.state.trash.FormerAncestors;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +68,7 @@ public final class OperationPermissions {
   }
 
   public void checkXattrNames(FilePath path, Set<String> names) {
-    if (access.level.has(Feature.PRIVILEGED_XATTRS)
+    if (access.level.has(RuleChange.PRIVILEGED_XATTRS)
         && names.stream().anyMatch(Xattrs::isPrivileged)) {
       throw access.denied(
           path, "must be an administrator to change security.* or trusted.* attributes");

@@ -2,7 +2,6 @@ package io.leasefs.master.state.access;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
@@ -12,6 +11,7 @@ import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.open.WriterTable;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -33,12 +33,12 @@ public final class PrivilegedXattrs {
 
   /** What is stored of the attributes in a change. At a lower level, anyone could approve them. */
   public Xattrs admitted(Xattrs added) {
-    return level.has(Feature.PRIVILEGED_XATTRS) ? added : added.withoutApprovals();
+    return level.has(RuleChange.PRIVILEGED_XATTRS) ? added : added.withoutApprovals();
   }
 
   /** The attributes that a caller with read permission sees. */
   public Xattrs visible(Inode inode, boolean superuser) {
-    return superuser || !level.has(Feature.PRIVILEGED_XATTRS)
+    return superuser || !level.has(RuleChange.PRIVILEGED_XATTRS)
         ? inode.xattrs()
         : inode.xattrs().filter(name -> !Xattrs.isSecret(name));
   }
@@ -73,7 +73,7 @@ public final class PrivilegedXattrs {
   private void remove(Inode inode, Optional<Identity> caller, Predicate<String> names) {
     if (!inode.xattrs().isEmpty()
         && !caller.map(Identity::isSuperuser).orElse(true)
-        && level.has(Feature.PRIVILEGED_XATTRS)
+        && level.has(RuleChange.PRIVILEGED_XATTRS)
         && inode.xattrs().names().stream().anyMatch(names)) {
       tree.inodes.setXattrs(inode, inode.xattrs().filter(names.negate()));
     }

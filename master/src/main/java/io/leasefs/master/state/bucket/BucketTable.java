@@ -4,7 +4,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Versioning;
 import io.leasefs.master.state.format.StateSnapshot;
@@ -18,6 +17,7 @@ import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.lookup.InodeLookup;
 import io.leasefs.master.state.snapshot.history.SharedSnapshots;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -141,7 +141,7 @@ public final class BucketTable {
 
   /** Returns the bucket. A rejection has changed nothing. */
   public Inode set(FilePath path, PathChange.SetVersioning change, long wallMillis) {
-    level.get().require(Feature.OBJECT_VERSIONS);
+    level.require(RuleChange.OBJECT_VERSIONS);
     Inode.Directory bucket = lookup.requireDirectory(path);
     if (bucket.parent != lookup.root() || isOutside(bucket)) {
       throw notABucket(path);

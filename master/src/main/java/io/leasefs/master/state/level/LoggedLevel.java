@@ -2,6 +2,7 @@ package io.leasefs.master.state.level;
 
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.master.state.upgrade.RuleChange;
 
 /**
  * The feature level of the state. Logged entries keep their meaning, so a changed rule applies only
@@ -16,6 +17,14 @@ public final class LoggedLevel {
 
   public boolean has(Feature feature) {
     return level.has(feature);
+  }
+
+  public boolean has(RuleChange change) {
+    return change.appliesAt(level);
+  }
+
+  public void require(RuleChange change) {
+    change.requireAt(level);
   }
 
   /** A master must stop at a level that it does not know, because it would diverge. */

@@ -7,7 +7,6 @@ import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
@@ -19,6 +18,7 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.List;
 import java.util.Optional;
 
@@ -41,14 +41,14 @@ public final class MirrorApplier {
   public Value change(Operation.ChangeMirror operation, FileAccess access, long ordinal) {
     Transition transition = operation.transition();
     FilePath path = transition.directory();
-    namespace.featureLevel().require(Feature.MIRRORS);
+    namespace.level.require(RuleChange.MIRRORS);
     if (!access.isUnrestricted()) {
       throw access.denied(path, "must be an administrator to change a mirror");
     }
     if (transition.step() instanceof MirrorStep.Pair pair) {
       return store(pair(operation, pair, ordinal));
     }
-    namespace.featureLevel().require(MirrorRules.featureOf(transition.step()));
+    namespace.level.require(MirrorRules.ruleOf(transition.step()));
     MirrorEntry mirror = require(path);
     MirrorRules.checkCurrent(mirror, transition);
     if (transition.step() instanceof MirrorStep.End) {
@@ -66,7 +66,7 @@ public final class MirrorApplier {
           "has no snapshot " + next.lastRound().orElseThrow().snapshot());
     }
     return store(
-        namespace.has(Feature.ACLS) ? MirrorRules.guardAcls(next, transition.step()) : next);
+        namespace.has(RuleChange.ACLS) ? MirrorRules.guardAcls(next, transition.step()) : next);
   }
 
   public Value expire(Operation.ExpireSiteLease operation, long ordinal) {

@@ -18,11 +18,11 @@ import java.util.Optional;
 final class MirrorEntryCodec {
   private MirrorEntryCodec() {}
 
-  static void write(StateSink sink, MirrorEntry mirror, boolean format13) {
+  static void write(StateSink sink, MirrorEntry mirror) {
     writePairing(sink, mirror.pairing());
     sink.text(mirror.role().name());
     sink.number(mirror.epoch());
-    writeAdmission(sink, mirror.admission(), format13);
+    writeAdmission(sink, mirror.admission());
     sink.flag(mirror.lastRound().isPresent());
     mirror.lastRound().ifPresent(round -> writeRound(sink, round));
     sink.text(mirror.progress().value());
@@ -31,10 +31,8 @@ final class MirrorEntryCodec {
     writeLease(sink, mirror.lease());
     sink.number(mirror.stoppedAt());
     sink.flag(mirror.restored());
-    if (format13) {
-      sink.number(mirror.gaps().size());
-      mirror.gaps().forEach(sink::text);
-    }
+    sink.number(mirror.gaps().size());
+    mirror.gaps().forEach(sink::text);
   }
 
   static MirrorEntry read(StateSource source) {
@@ -69,7 +67,7 @@ final class MirrorEntryCodec {
         source.number());
   }
 
-  private static void writeAdmission(StateSink sink, Admission admission, boolean format13) {
+  private static void writeAdmission(StateSink sink, Admission admission) {
     sink.number(admission.token());
     sink.number(admission.client());
     sink.text(admission.user());
@@ -77,9 +75,7 @@ final class MirrorEntryCodec {
     sink.number(admission.settings().maxLagNanos());
     sink.number(admission.former().size());
     admission.former().forEach(sink::number);
-    if (format13) {
-      sink.flag(admission.needsAcls());
-    }
+    sink.flag(admission.needsAcls());
   }
 
   private static Admission readAdmission(StateSource source) {

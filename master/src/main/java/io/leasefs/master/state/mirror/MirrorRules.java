@@ -8,9 +8,9 @@ import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.List;
 import java.util.Optional;
 
@@ -54,12 +54,12 @@ public final class MirrorRules {
     }
   }
 
-  /** The feature that a step needs. */
-  public static Feature featureOf(MirrorStep step) {
+  /** The rule that admits a step. */
+  static RuleChange ruleOf(MirrorStep step) {
     return switch (step) {
-      case MirrorStep.SetGaps _ -> Feature.MIRROR_GAPS;
-      case MirrorStep.Restrict it when it.leaseNanos() == 0 -> Feature.SITE_LEASE_WITHDRAWAL;
-      default -> Feature.MIRRORS;
+      case MirrorStep.SetGaps _ -> RuleChange.MIRROR_GAPS;
+      case MirrorStep.Restrict it when it.leaseNanos() == 0 -> RuleChange.SITE_LEASE_WITHDRAWAL;
+      default -> RuleChange.MIRRORS;
     };
   }
 

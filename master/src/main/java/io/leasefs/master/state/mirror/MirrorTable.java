@@ -3,7 +3,6 @@ package io.leasefs.master.state.mirror;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.Touch;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.ClientCall;
@@ -149,9 +148,8 @@ public final class MirrorTable {
   }
 
   public void capture(StateSnapshot snapshot) {
-    boolean format13 = namespace.has(Feature.MIRROR_GAPS);
-    snapshot.addList(entries, (sink, one) -> MirrorEntryCodec.write(sink, one, format13));
-    snapshot.addList(ended, (sink, one) -> MirrorEntryCodec.write(sink, one, format13));
+    snapshot.addList(entries, MirrorEntryCodec::write);
+    snapshot.addList(ended, MirrorEntryCodec::write);
   }
 
   public void read(StateSource source) {

@@ -4,12 +4,12 @@ import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.function.IntPredicate;
 
 /**
@@ -97,7 +97,7 @@ final class PathHeadroom {
   }
 
   private boolean guardsSchedules() {
-    return namespace.schedules().count() > 0 && namespace.has(Feature.SNAPSHOT_SHARES);
+    return namespace.schedules().count() > 0 && namespace.has(RuleChange.SNAPSHOT_SHARES);
   }
 
   private static boolean fits(int bytes, IntPredicate entriesFit) {

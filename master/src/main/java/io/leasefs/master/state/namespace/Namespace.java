@@ -66,6 +66,7 @@ import io.leasefs.master.state.trash.DeletedInodes;
 import io.leasefs.master.state.trash.FormerAncestors;
 import io.leasefs.master.state.trash.RetainedChunks;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.Optional;
@@ -152,7 +153,7 @@ public final class Namespace {
     privileged = new PrivilegedXattrs(tree, writers, level);
     snapshots = new SnapshotTable(tree.links, shared);
     snapshotLocks = new SnapshotLocks(lookup, tree, snapshots, level, lockClock);
-    schedules = new ScheduleTable(lookup, tree, shared, snapshotLocks, level);
+    schedules = new ScheduleTable(lookup, tree, shared, snapshotLocks);
     references =
         new ChunkReferences(
             lookup, tree, chunks, shared, deleted, retainedChunks, writers, restores);
@@ -265,35 +266,12 @@ public final class Namespace {
     return level.get();
   }
 
+  public boolean has(RuleChange change) {
+    return level.has(change);
+  }
+
   public boolean has(Feature feature) {
     return level.has(feature);
-  }
-
-  /** Does nothing at or above that level. */
-  public void raiseFeatureLevel(FeatureLevel level) {
-    if (!featureLevel().isBelow(level)) {
-      return;
-    }
-    boolean hadOrigins = has(Feature.REVISED_RULES);
-    this.level.set(level);
-    if (!hadOrigins) {
-      chargeTrash();
-    }
-  }
-
-  /** Level 0 records no origins, so the trash is charged to what is left of its paths. */
-  private void chargeTrash() {
-    for (Trash.Entry entry : trash.before(Long.MAX_VALUE, Optional.empty())) {
-      Inode.Directory origin = root;
-      for (String name : entry.path().parent().names()) {
-        if (!(origin.children.get(Names.bytes(name)) instanceof Inode.Directory next)
-            || next.holdsSnapshots) {
-          break;
-        }
-        origin = next;
-      }
-      deleted.charge(lookup.known(entry.inode()), origin);
-    }
   }
 
   // ---------------------------------------------------------------- tables and features
@@ -486,7 +464,7 @@ public final class Namespace {
 
   /** The bits of a directory's mode that a new directory in it gets. */
   public int inheritedBits(InodeAttributes parent) {
-    return has(Feature.INHERITED_SETGID) ? parent.mode() & FileMode.SETGID : 0;
+    return has(RuleChange.INHERITED_SETGID) ? parent.mode() & FileMode.SETGID : 0;
   }
 
   private Inode.Directory addDirectory(
@@ -508,7 +486,7 @@ public final class Namespace {
 
   public Inode.File createFile(
       Slot slot, Create create, SessionId session, String user, LongSupplier ids, long wallMillis) {
-    if (slot.name().equals(FilePath.PUT_ASIDE.name()) && has(Feature.MIRRORS)) {
+    if (slot.name().equals(FilePath.PUT_ASIDE.name()) && has(RuleChange.MIRRORS)) {
       Names.checkNotReserved(slot.name());
     }
     Inode.Directory parent = make(slot, user, ids, wallMillis);
@@ -650,23 +628,19 @@ public final class Namespace {
     trash.capture(snapshot);
     snapshot.addList(
         new ArrayList<>(deleted.pendingDeletion), (sink, inode) -> sink.number(inode.id));
-    snapshot.add(sink -> writers.write(sink, featureLevel()));
+    snapshot.add(writers::write);
     snapshot.add(holdTable::write);
     snapshots.capture(snapshot);
     retainedChunks.capture(snapshot);
-    if (has(Feature.SHARED_SNAPSHOTS)) {
-      HistoryCodec.captureAll(shared, snapshot);
-    }
+    HistoryCodec.captureAll(shared, snapshot);
     deleted.formerAncestors.capture(snapshot);
     erasurePolicies.capture(snapshot);
     schedules.capture(snapshot);
     snapshotLocks.capture(snapshot);
     evicted.capture(snapshot);
-    if (has(Feature.OBJECT_VERSIONS)) {
-      buckets.capture(snapshot);
-      trash.captureKept(snapshot);
-      objectLocks.capture(snapshot);
-    }
+    buckets.capture(snapshot);
+    trash.captureKept(snapshot);
+    objectLocks.capture(snapshot);
     if (has(Feature.ARRIVAL_TIMES)) {
       arrivals.capture(snapshot);
     }

@@ -4,8 +4,6 @@ import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
@@ -269,7 +267,7 @@ public final class WriterTable {
     }
   }
 
-  public void write(StateSink sink, FeatureLevel level) {
+  public void write(StateSink sink) {
     sink.number(openings.size());
     openings.forEach((file, list) -> {
       sink.number(file);
@@ -297,19 +295,15 @@ public final class WriterTable {
     finalTimes.forEach(sink::number);
     sink.number(expired.size());
     expired.forEach(sink::number);
-    if (level.has(Feature.PROVISIONAL_TIMES)) {
-      sink.number(provisionalTimes.size());
-      provisionalTimes.forEach((file, time) -> {
-        sink.number(file);
-        sink.number(time.millis());
-        sink.number(time.formerModifiedMillis());
-        sink.number(time.formerChangedMillis());
-      });
-    }
-    if (level.has(Feature.TIMES_SET_WHILE_OPEN)) {
-      sink.number(timesSetSinceWrite.size());
-      timesSetSinceWrite.forEach(sink::number);
-    }
+    sink.number(provisionalTimes.size());
+    provisionalTimes.forEach((file, time) -> {
+      sink.number(file);
+      sink.number(time.millis());
+      sink.number(time.formerModifiedMillis());
+      sink.number(time.formerChangedMillis());
+    });
+    sink.number(timesSetSinceWrite.size());
+    timesSetSinceWrite.forEach(sink::number);
   }
 
   public void read(StateSource source) {

@@ -8,7 +8,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -23,6 +22,7 @@ import io.leasefs.master.state.inode.RetainedTable.Kind;
 import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.lookup.InodeLookup;
 import io.leasefs.master.state.trash.DeletedInodes;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -227,8 +227,7 @@ public final class Quotas {
   /** No allowance covers retained bytes, because they depend on what other clients hold open. */
   public boolean mayDelegate(Inode.Directory directory) {
     return limitsOf(directory).stream()
-        .allMatch(
-            at -> level.has(Feature.ALLOWANCES) && at.quota.maxRetainedBytes() == Quota.UNLIMITED);
+        .allMatch(at -> at.quota.maxRetainedBytes() == Quota.UNLIMITED);
   }
 
   private Allowance allowed(Inode.Directory directory) {
@@ -345,7 +344,7 @@ public final class Quotas {
         directory.reservedBytes
             - settledBytes
             + (incoming == null ? 0 : tree.reservedBytes(incoming));
-    if (level.has(Feature.REVISED_RULES)
+    if (level.has(RuleChange.REVISED_RULES)
         && exceeds(quota.maxBytes(), bytes(directory), bytes)
         && (bytes(directory) + bytes - reserved <= quota.maxBytes())) {
       throw awaitSeals(

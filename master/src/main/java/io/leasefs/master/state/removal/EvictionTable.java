@@ -1,6 +1,5 @@
 package io.leasefs.master.state.removal;
 
-import io.leasefs.common.model.Feature;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.FileEntry.Place;
@@ -10,6 +9,7 @@ import io.leasefs.master.state.inode.RetainedTable;
 import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.lookup.InodeLookup;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -41,7 +41,7 @@ public final class EvictionTable {
 
   /** Call before the entry leaves the trash. */
   void add(Trash.Entry entry) {
-    if (!level.has(Feature.UNDOABLE_REMOVAL)) {
+    if (!level.has(RuleChange.UNDOABLE_REMOVAL)) {
       return;
     }
     RetainedTable retained = tree.retained;
@@ -86,9 +86,6 @@ public final class EvictionTable {
   }
 
   public void capture(StateSnapshot snapshot) {
-    if (!level.has(Feature.UNDOABLE_REMOVAL)) {
-      return;
-    }
     snapshot.addList(
         new ArrayList<>(hours.values()),
         (sink, hour) -> {

@@ -4,7 +4,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.Names;
@@ -15,6 +14,7 @@ import io.leasefs.master.state.snapshot.table.SnapshotLocks;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import io.leasefs.master.state.trash.DeletedInodes;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.List;
 import java.util.Optional;
 
@@ -81,7 +81,7 @@ public final class Removals {
       return inode;
     }
     moves.checkRetention(inode, IfExists.DELETE);
-    if (level.has(Feature.UNDOABLE_REMOVAL) && inode.isListed()) {
+    if (level.has(RuleChange.UNDOABLE_REMOVAL) && inode.isListed()) {
       moves.moveToTrash(inode, new Trash.Entry(ordinal, inode.id, path, wallMillis, user, true));
       // It may be evicted at once, before another mount that has it open can hold it.
       deleted.recent.add(inode);
@@ -98,7 +98,7 @@ public final class Removals {
     }
     // The caller of a delete that is not recursive may be unable to list the subdirectories.
     if (recursive
-        || !level.has(Feature.PRIVATE_NAMES)
+        || !level.has(RuleChange.PRIVATE_NAMES)
         || !(inode instanceof Inode.Directory top && lookup.unreservedChildren(top) > 0)) {
       snapshotLocks.checkNoneWithin(inode);
       snapshots.checkNoneWithin(inode, path, lookup::pathOf);

@@ -2,7 +2,6 @@ package io.leasefs.master.state.removal;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.master.state.bucket.BucketTable;
 import io.leasefs.master.state.bucket.ObjectLockGuard;
 import io.leasefs.master.state.inode.FileEntry.Place;
@@ -15,6 +14,7 @@ import io.leasefs.master.state.quota.Quotas;
 import io.leasefs.master.state.trash.DeletedInodes;
 import io.leasefs.master.state.trash.FormerAncestors;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Objects;
 
 /**
@@ -113,7 +113,7 @@ public final class TrashMoves {
   private boolean wouldExpose(Inode inode, Inode.Directory parent) {
     FormerAncestors.Entry former = deleted.formerAncestors.of(inode);
     InodeAttributes attributes = inode.named().attributes;
-    return level.has(Feature.RESTORE_BY_VERSION)
+    return level.has(RuleChange.RESTORE_BY_VERSION)
         && former != null
         && (attributes.mode() & FormerAncestors.GROUP_AND_OTHERS) != 0
         && !FormerAncestors.keepsOut(parent, former.restricted(), attributes.owner());

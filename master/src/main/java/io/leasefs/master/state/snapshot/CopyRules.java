@@ -8,7 +8,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -24,6 +23,7 @@ import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.snapshot.table.ScheduleTable;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +98,7 @@ final class CopyRules {
   void checkSharedEntries(Inode.Directory top) {
     Inode tooLong = InodeTree.firstTooLong(top, targetBytes, Inode::isListed);
     if (tooLong != null) {
-      throw namespace.has(Feature.SNAPSHOT_SHARES)
+      throw namespace.has(RuleChange.SNAPSHOT_SHARES)
           ? tooLong(top, tooLong)
           : InodeTree.tooLong(target);
     }
@@ -173,7 +173,7 @@ final class CopyRules {
       throw limit("a directory has at most " + SnapshotApi.MAX_PER_DIRECTORY + " snapshots");
     }
     // With shares, the limit follows the leader's heap, so the leader checks it before it logs.
-    if (!namespace.has(Feature.SNAPSHOT_SHARES)
+    if (!namespace.has(RuleChange.SNAPSHOT_SHARES)
         && namespace.snapshots().count() >= SnapshotApi.MAX_SNAPSHOTS) {
       throw limit("a cluster has at most " + SnapshotApi.MAX_SNAPSHOTS + " snapshots");
     }
@@ -203,7 +203,7 @@ final class CopyRules {
           ErrorCode.INVALID_ARGUMENT,
           "overlaps a versioned bucket; use 'leasefs restore', which keeps the versions of its files");
     }
-    if (!namespace.has(Feature.PRIVATE_NAMES)) {
+    if (!namespace.has(RuleChange.PRIVATE_NAMES)) {
       checkNoSnapshotsBelow(directory);
     }
     if (!access.isUnrestricted()) {
@@ -273,7 +273,7 @@ final class CopyRules {
   }
 
   private Inode checkPreservingClone() {
-    namespace.featureLevel().require(Feature.PRESERVING_CLONES);
+    namespace.level.require(RuleChange.PRESERVING_CLONES);
     if (!access.isUnrestricted()) {
       throw access.denied(target, "must be an administrator to keep the owners of a clone");
     }

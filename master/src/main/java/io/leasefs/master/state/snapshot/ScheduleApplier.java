@@ -3,7 +3,6 @@ package io.leasefs.master.state.snapshot;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.model.SnapshotTiers;
@@ -15,6 +14,7 @@ import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.snapshot.table.ScheduleTable;
 import io.leasefs.master.state.snapshot.table.SnapshotLocks;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 
 /** Applies the operations on snapshot schedules. A rejection has changed nothing. */
@@ -52,7 +52,7 @@ public final class ScheduleApplier {
   }
 
   public Inode change(ChangeSchedule operation, FileAccess access, long ordinal) {
-    namespace.featureLevel().require(Feature.SCHEDULE_TIERS);
+    namespace.level.require(RuleChange.SCHEDULE_TIERS);
     operation.lockMillis().ifPresent(locks::checkDuration);
     Inode.Directory directory = requireDirectory(operation.directory(), access);
     checkReplacement(directory, operation.tiers(), operation.mode());
@@ -71,7 +71,7 @@ public final class ScheduleApplier {
   }
 
   public Inode acknowledge(Operation.AcknowledgeScheduleMove operation, FileAccess access) {
-    namespace.featureLevel().require(Feature.SCHEDULE_TIERS);
+    namespace.level.require(RuleChange.SCHEDULE_TIERS);
     FilePath path = operation.directory();
     Inode.Directory directory = requireDirectory(path, access);
     if (schedules.of(directory).isEmpty()) {
@@ -85,7 +85,7 @@ public final class ScheduleApplier {
   }
 
   private Inode.Directory requireDirectory(FilePath path, FileAccess access) {
-    namespace.featureLevel().require(Feature.SNAPSHOT_SCHEDULES);
+    namespace.level.require(RuleChange.SNAPSHOT_SCHEDULES);
     access.check(path, 0);
     Inode.Directory directory = namespace.lookup.requireDirectory(path);
     CopyRules.requireOwner(access, path, directory);
@@ -108,7 +108,7 @@ public final class ScheduleApplier {
           ErrorCode.QUOTA_EXCEEDED,
           MAX_SCHEDULES + " directories have a schedule already; set one on a common ancestor");
     }
-    if (namespace.has(Feature.SCHEDULE_TIERS)) {
+    if (namespace.has(RuleChange.SCHEDULE_TIERS)) {
       schedules.set(directory, tiers, userOf(directory, call, access), /* shorten= */ false);
     } else {
       schedules.set(directory, tiers, Optional.empty(), /* shorten= */ true);
@@ -143,7 +143,7 @@ public final class ScheduleApplier {
 
   /** Extending a lock does not acknowledge a move. */
   private void lock(Inode.Directory directory, long millis, long ordinal) {
-    if (locks.leftMillis(directory) == 0 && namespace.has(Feature.SCHEDULE_TIERS)) {
+    if (locks.leftMillis(directory) == 0 && namespace.has(RuleChange.SCHEDULE_TIERS)) {
       schedules.recordPath(directory);
     }
     locks.lockSchedule(directory, millis, ordinal);

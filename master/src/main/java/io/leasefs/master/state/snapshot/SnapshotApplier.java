@@ -30,6 +30,7 @@ import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import io.leasefs.master.state.snapshot.table.TreeCopy;
 import io.leasefs.master.state.trash.Trash;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -328,7 +329,7 @@ public final class SnapshotApplier {
     namespace.tree.unlink(holder);
     namespace.tree.exchangeEntries(directory, former);
     namespace.tree.link(directory, holder);
-    if (namespace.has(Feature.RESTORE_KEEPS_SETTINGS)) {
+    if (namespace.has(RuleChange.RESTORE_KEEPS_SETTINGS)) {
       namespace.settings.passOn(former, directory);
     }
     former.name = Names.bytes(CopyRules.FORMER_ENTRIES);

@@ -7,6 +7,7 @@ import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.snapshot.table.SnapshotLocks;
+import io.leasefs.master.state.upgrade.RuleChange;
 
 /** Applies the operations on the locks of snapshots. A rejection has changed nothing. */
 public final class SnapshotLockApplier {
@@ -26,7 +27,7 @@ public final class SnapshotLockApplier {
   }
 
   public OperationResult.Value advance(Operation.AdvanceLockClock operation) {
-    namespace.featureLevel().require(Feature.LOCKED_SNAPSHOTS);
+    namespace.level.require(RuleChange.LOCKED_SNAPSHOTS);
     namespace.lockClock().advance(operation.readingMillis(), operation.readAfter());
     if (namespace.has(Feature.ELAPSED_EXPIRY)) {
       namespace.lockClock().mark(operation.readAfter());

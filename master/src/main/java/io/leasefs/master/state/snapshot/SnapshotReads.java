@@ -9,7 +9,6 @@ import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -25,6 +24,7 @@ import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.reads.ScheduleReads;
 import io.leasefs.master.state.snapshot.table.ScheduleTable;
 import io.leasefs.master.state.snapshot.table.SnapshotLocks;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -199,7 +199,7 @@ public final class SnapshotReads {
   }
 
   boolean shares(CopyTree copy) {
-    return copy.kind().isSnapshot() && namespace.has(Feature.SHARED_SNAPSHOTS);
+    return copy.kind().isSnapshot() && namespace.has(RuleChange.SHARED_SNAPSHOTS);
   }
 
   /** The chunks that keep a file or tree from being copied. */

@@ -1,6 +1,5 @@
 package io.leasefs.master.state.trash;
 
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.inode.Inode;
@@ -9,6 +8,7 @@ import io.leasefs.master.state.inode.RetainedTable.Charge;
 import io.leasefs.master.state.inode.RetainedTable.Kind;
 import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.open.HoldTable;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Comparator;
 import java.util.NavigableSet;
 import java.util.Set;
@@ -58,7 +58,7 @@ public final class DeletedInodes {
   /** Charges a snapshot, or an inode without a parent, to a directory. */
   public void charge(Inode top, Inode.@Nullable Directory origin) {
     Kind kind = kindOf(top);
-    if (origin != null && (level.has(Feature.REVISED_RULES) || kind == Kind.SNAPSHOT)) {
+    if (origin != null && (level.has(RuleChange.REVISED_RULES) || kind == Kind.SNAPSHOT)) {
       Trash.Entry entry = trash.ofInode(top.id);
       long ordinal = entry == null ? 0 : entry.ordinal();
       boolean shortLived =
@@ -99,7 +99,7 @@ public final class DeletedInodes {
 
   /** Whether this is a removed name of a file, which must not be in the way of its other names. */
   public boolean isExpendableName(Inode entry) {
-    return level.has(Feature.UNDOABLE_REMOVAL)
+    return level.has(RuleChange.UNDOABLE_REMOVAL)
         && entry instanceof Inode.Link
         && (isEvictable(entry) || pendingDeletion.contains(entry));
   }
@@ -132,6 +132,6 @@ public final class DeletedInodes {
 
   /** Whether this many chunks or charges are spread over several log entries. */
   public boolean takesSteps(int count) {
-    return count > Trash.STEP && level.has(Feature.DELETION_IN_STEPS);
+    return count > Trash.STEP && level.has(RuleChange.DELETION_IN_STEPS);
   }
 }

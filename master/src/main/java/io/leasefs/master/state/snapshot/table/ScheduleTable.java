@@ -2,7 +2,6 @@ package io.leasefs.master.state.snapshot.table;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -16,7 +15,6 @@ import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeCodec;
 import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
-import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.lookup.InodeLookup;
 import io.leasefs.master.state.snapshot.history.SharedSnapshots;
 import io.leasefs.master.state.snapshot.table.ScheduleRow.Taken;
@@ -64,19 +62,13 @@ public final class ScheduleTable {
   private final InodeTree tree;
   private final SharedSnapshots shared;
   private final SnapshotLocks snapshotLocks;
-  private final LoggedLevel level;
 
   public ScheduleTable(
-      InodeLookup lookup,
-      InodeTree tree,
-      SharedSnapshots shared,
-      SnapshotLocks snapshotLocks,
-      LoggedLevel level) {
+      InodeLookup lookup, InodeTree tree, SharedSnapshots shared, SnapshotLocks snapshotLocks) {
     this.lookup = lookup;
     this.tree = tree;
     this.shared = shared;
     this.snapshotLocks = snapshotLocks;
-    this.level = level;
   }
 
   // ---------------------------------------------------------------- reading
@@ -223,14 +215,6 @@ public final class ScheduleTable {
     put(directory.id, row(directory).lockedAt(lookup.pathOf(directory)));
   }
 
-  /** Records the paths of the schedules that were locked below feature level 4. */
-  public void recordLockedPaths() {
-    List.copyOf(rows.keySet()).stream()
-        .map(lookup::known)
-        .filter(directory -> snapshotLocks.leftMillis(directory) > 0)
-        .forEach(this::recordPath);
-  }
-
   /** Records a scheduled snapshot, and returns the age at which it expires. */
   public long add(Inode.Directory directory, Inode snapshot, long wallMillis) {
     ScheduleRow row = row(directory);
@@ -284,22 +268,17 @@ public final class ScheduleTable {
   // ---------------------------------------------------------------- checkpoint
 
   public void capture(StateSnapshot snapshot) {
-    if (level.has(Feature.SNAPSHOT_SCHEDULES)) {
-      boolean tiered = level.has(Feature.SCHEDULE_TIERS);
-      snapshot.addList(
-          new ArrayList<>(new TreeMap<>(rows).entrySet()),
-          (sink, entry) -> {
-            sink.number(entry.getKey());
-            write(sink, entry.getValue(), tiered);
-          });
-    }
+    snapshot.addList(
+        new ArrayList<>(new TreeMap<>(rows).entrySet()),
+        (sink, entry) -> {
+          sink.number(entry.getKey());
+          write(sink, entry.getValue());
+        });
   }
 
-  private static void write(StateSink sink, ScheduleRow row, boolean tiered) {
+  private static void write(StateSink sink, ScheduleRow row) {
     List<SnapshotSchedule> tiers = row.tiers().tiers();
-    if (tiered) {
-      sink.number(tiers.size());
-    }
+    sink.number(tiers.size());
     for (SnapshotSchedule tier : tiers) {
       sink.number(tier.intervalMillis());
       sink.number(tier.expiryMillis());
@@ -310,23 +289,20 @@ public final class ScheduleTable {
         row.snapshots(),
         taken -> {
           sink.number(taken.id());
-          if (tiered) {
-            sink.number(taken.expiryMillis());
-          }
+          sink.number(taken.expiryMillis());
         });
-    if (tiered) {
-      ChunkEntryCodec.writeOptional(sink, row.user(), sink::text);
-      ChunkEntryCodec.writeOptional(sink, row.lockedPath(), path -> sink.text(path.text()));
-    }
+    ChunkEntryCodec.writeOptional(sink, row.user(), sink::text);
+    ChunkEntryCodec.writeOptional(sink, row.lockedPath(), path -> sink.text(path.text()));
   }
 
   public void read(StateSource source) {
     for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
-      put(readDirectory(source).id, readRow(source, source.format() >= 13));
+      put(readDirectory(source).id, readRow(source));
     }
   }
 
-  private ScheduleRow readRow(StateSource source, boolean tiered) {
+  private ScheduleRow readRow(StateSource source) {
+    boolean tiered = source.format() >= 13;
     List<SnapshotSchedule> list = new ArrayList<>();
     for (long left = tiered ? source.number() : 1; left > 0; left--) {
       list.add(new SnapshotSchedule(source.number(), source.number()));

@@ -20,6 +20,7 @@ import io.leasefs.master.state.inode.InodeCodec;
 import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.upgrade.RuleChange;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.NavigableMap;
@@ -75,7 +76,7 @@ public final class SnapshotLocks {
 
   /** Throws unless a lock can last this long. */
   public void checkDuration(long millis) {
-    level.get().require(Feature.LOCKED_SNAPSHOTS);
+    level.require(RuleChange.LOCKED_SNAPSHOTS);
     if (millis < 1_000 || millis > MAX.toMillis()) {
       throw LeaseFsException.invalid("a lock must last 1s to " + DurationText.print(MAX));
     }
@@ -172,11 +173,9 @@ public final class SnapshotLocks {
   // ---------------------------------------------------------------- checkpoint
 
   public void capture(StateSnapshot snapshot) {
-    if (level.has(Feature.LOCKED_SNAPSHOTS)) {
-      snapshot.add(sink -> sink.number(clock.millis()));
-      deadlines.capture(snapshot);
-      snapshot.add(this::writeSchedules);
-    }
+    snapshot.add(sink -> sink.number(clock.millis()));
+    deadlines.capture(snapshot);
+    snapshot.add(this::writeSchedules);
     if (level.has(Feature.ELAPSED_EXPIRY)) {
       clock.captureMarks(snapshot);
     }
