@@ -36,7 +36,10 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.FeatureGate;
@@ -92,7 +95,8 @@ class ArchitectureTest {
   };
 
   /**
-   * Leaves out what lies where this very test does, and the connector, which only tests use here.
+   * Leaves out what lies where this very test does, the connector, which only tests use here, and
+   * the generated messages, which take longest to import. The rules need only their names.
    */
   static final class ProductionCode implements ImportOption {
     private static final String TESTS =
@@ -100,7 +104,9 @@ class ArchitectureTest {
 
     @Override
     public boolean includes(Location location) {
-      return !location.contains(TESTS) && !location.contains("/io/leasefs/hadoop/");
+      return !location.contains(TESTS)
+          && !location.contains("/io/leasefs/hadoop/")
+          && !location.contains("/io/leasefs/proto/");
     }
   }
 
@@ -225,7 +231,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .haveNameMatching(
-              ".*\\.master\\.state\\..*\\.(Namespace|Inode|Inode(Table|Tree)|TreeCopy|(Chunk|Link|Session|Writer)Table)");
+              ".*\\.master\\.state\\..*\\.(Namespace|Inode|Inode(Lookup|Table|Tree)|TreeCopy|(Chunk|Link|Session|Writer)Table)");
 
   /** Rule 9: the conditions of a chunkserver are read through its status. */
   @ArchTest
@@ -322,6 +328,38 @@ class ArchitectureTest {
           .onlyBeCalled()
           .byClassesThat()
           .belongToAnyOf(RemovalGate.class, ReplicaDeleter.class);
+
+  /** Rule 15: a feature of the namespace gets the tables that it uses, and never all of them. */
+  @ArchTest
+  static final ArchRule onlyAppliersAndReadersSeeTheWholeNamespace =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "..master.state",
+              "..master.state.namespace",
+              "..master.state.reads",
+              "..master.state.snapshot",
+              "..master.state.mirror",
+              "..master.state.upgrade.migration")
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(Namespace.class);
+
+  /** Rule 16: only replay and loading know what the stored data of earlier releases needs. */
+  @ArchTest
+  static final ArchRule onlyReplayKnowsEarlierReleases =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("..master.state..")
+          .and()
+          .doNotBelongToAnyOf(OperationCodec.class)
+          .or()
+          .resideInAPackage("..master.state.reads")
+          .or()
+          .belongToAnyOf(StateView.class)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("..master.state.upgrade..");
 
   private static boolean createsARemoval(JavaClass type) {
     var removals =
