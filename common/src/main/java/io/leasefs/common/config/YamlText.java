@@ -49,6 +49,10 @@ public record YamlText(String file, String text, List<Node> documents) {
       throw LeaseFsException.invalid(
           file + ":" + TextFiles.lineAt(text, index) + ": invalid YAML: " + e.getMessage(),
           "save the file as UTF-8 text without control characters");
+    } catch (StackOverflowError e) { // The library has no limit for the depth.
+      throw LeaseFsException.invalid(
+          file + ": invalid YAML: its lists or mappings are nested too deeply",
+          "write one 'name: value' per line");
     }
     return new YamlText(file, text, List.copyOf(documents));
   }
