@@ -9,10 +9,10 @@
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-mirror</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
-    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <!-- src/test/java/io/leasefs/client/fake links to the client's fake servers. A test-jar dependency cannot be

@@ -8,5 +8,6 @@
 
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
   </dependencies>
 </project>

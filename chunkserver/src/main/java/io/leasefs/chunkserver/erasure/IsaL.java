@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import com.google.common.primitives.Bytes;
 import io.leasefs.common.checksum.ReedSolomon;
+import io.leasefs.server.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -35,33 +36,20 @@ final class IsaL implements ReedSolomon.Combiner {
   private final MethodHandle multiplyAdd;
   private final MemorySegment tables = Arena.ofAuto().allocate(FACTORS * TABLE_BYTES, TABLE_BYTES);
 
-  @SuppressWarnings("restricted") // The JVM is started with enable-native-access.
   IsaL(SymbolLookup library) {
-    Linker linker = Linker.nativeLinker();
     multiplyAdd =
-        linker.downcallHandle(
-            library.findOrThrow("gf_vect_mad"),
-            FunctionDescriptor.ofVoid(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, ADDRESS),
-            Linker.Option.critical(true));
-    MethodHandle createTable =
-        linker.downcallHandle(
-            library.findOrThrow("gf_vect_mul_init"), FunctionDescriptor.ofVoid(JAVA_INT, ADDRESS));
-    try {
-      for (int factor = 0; factor < FACTORS; factor++) {
-        createTable.invokeExact(factor, table(factor));
-      }
-    } catch (Throwable e) {
-      throw new LinkageError("cannot call gf_vect_mul_init", e);
+        NativeFunction.link(
+                FunctionDescriptor.ofVoid(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, ADDRESS),
+                Linker.Option.critical(/* allowHeapAccess= */ true))
+            .bindTo(library.findOrThrow("gf_vect_mad"));
+    NativeFunction createTable = new NativeFunction(library, "gf_vect_mul_init", 2);
+    for (int factor = 0; factor < FACTORS; factor++) {
+      createTable.call(factor, table(factor).address());
     }
   }
 
-  @SuppressWarnings("restricted")
   static Optional<SymbolLookup> findLibrary() {
-    try {
-      return Optional.of(SymbolLookup.libraryLookup("libisal.so.2", Arena.global()));
-    } catch (IllegalArgumentException notInstalled) {
-      return Optional.empty();
-    }
+    return NativeFunction.findLibrary("libisal.so.2");
   }
 
   private static ReedSolomon.Combiner choose() {

@@ -1,5 +1,6 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.server.linux.NativeFunction.memoryAt;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -70,7 +71,7 @@ final class AccountTable {
   // These two are synchronized, because the C library returns a buffer that its next call reuses.
   private static synchronized String findName(String function, int id) {
     long entry = NativeCalls.call(function, Integer.toUnsignedLong(id));
-    String name = entry == 0 ? "" : NativeCalls.string(NativeCalls.memory(entry).get(JAVA_LONG, 0));
+    String name = entry == 0 ? "" : memoryAt(memoryAt(entry).get(JAVA_LONG, 0)).getString(0);
     return AccountNames.isValid(name) ? name : Integer.toUnsignedString(id);
   }
 
@@ -78,7 +79,7 @@ final class AccountTable {
     try (Arena arena = Arena.ofConfined()) {
       long entry = NativeCalls.call(function, arena.allocateFrom(name).address());
       return entry != 0
-          ? Optional.of(NativeCalls.memory(entry).get(JAVA_INT, ID_OFFSET))
+          ? Optional.of(memoryAt(entry).get(JAVA_INT, ID_OFFSET))
           : Optional.ofNullable(Longs.tryParse(name))
               .filter(id -> id >= 0 && id < Integer.toUnsignedLong(-1))
               .map(Long::intValue);

@@ -1,15 +1,9 @@
 package io.leasefs.cli.transfer;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
+import io.leasefs.cli.command.NativeCalls;
+import io.leasefs.server.linux.NativeFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -38,38 +32,15 @@ record LocalHoles(Path path) implements SparseInput.HoleMap {
       return -1;
     }
     try (Arena arena = Arena.ofConfined()) {
-      int descriptor =
-          (int) Libc.OPEN.invokeExact(arena.allocateFrom(path.toString()), O_NONBLOCK_CLOEXEC);
+      long name = arena.allocateFrom(path.toString()).address();
+      int descriptor = (int) NativeCalls.call("open", name, O_NONBLOCK_CLOEXEC);
       if (descriptor < 0) {
         return -1;
       }
-      MemorySegment errno = arena.allocate(Linker.Option.captureStateLayout());
-      long found = (long) Libc.LSEEK.invokeExact(errno, descriptor, offset, whence);
-      Libc.CLOSE.invokeExact(descriptor);
-      return found < 0 ? -errno.get(JAVA_INT, 0) : found;
-    } catch (Throwable e) {
-      throw new IllegalStateException("lseek cannot be called", e);
-    }
-  }
-
-  private static final class Libc {
-    static final MethodHandle OPEN =
-        link(
-            "open",
-            FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT),
-            Linker.Option.firstVariadicArg(2));
-    static final MethodHandle LSEEK =
-        link(
-            "lseek",
-            FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_INT),
-            Linker.Option.captureCallState("errno"));
-    static final MethodHandle CLOSE = link("close", FunctionDescriptor.ofVoid(JAVA_INT));
-
-    @SuppressWarnings("restricted") // the JVM is started with enable-native-access
-    private static MethodHandle link(
-        String name, FunctionDescriptor type, Linker.Option... options) {
-      Linker linker = Linker.nativeLinker();
-      return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), type, options);
+      NativeFunction.Result found =
+          NativeFunction.libc("lseek", 3).callWithErrno(descriptor, offset, whence);
+      long _ = NativeCalls.call("close", descriptor);
+      return found.value() < 0 ? -found.errno() : found.value();
     }
   }
 }

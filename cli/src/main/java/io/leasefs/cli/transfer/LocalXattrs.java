@@ -30,7 +30,7 @@ final class LocalXattrs {
     String prefix = options.length == 0 ? "" : "l";
     try (Arena arena = Arena.ofConfined()) {
       long file = arena.allocateFrom(path.toString()).address();
-      if (NativeCalls.call(prefix + "listxattr", file) <= 0) {
+      if (NativeCalls.call(prefix + "listxattr", file, 0, 0) <= 0) {
         return all;
       }
       MemorySegment buffer = arena.allocate(MAX_BYTES);
@@ -58,7 +58,12 @@ final class LocalXattrs {
     try (Arena arena = Arena.ofConfined()) {
       long bytes = arena.allocateFrom(JAVA_BYTE, value).address();
       NativeCalls.onPath(
-          "lsetxattr", path, arena.allocateFrom(name).address(), bytes, value.length);
+          "lsetxattr",
+          path,
+          arena.allocateFrom(name).address(),
+          bytes,
+          value.length, /* flags */
+          0);
     }
   }
 

@@ -1,21 +1,12 @@
 package io.leasefs.csi.mount;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import io.leasefs.fuse.kernel.Libc;
+import io.leasefs.server.linux.NativeFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 
 /** The system call mount. Unlike the program, it never accesses the mounted file system. */
-@SuppressWarnings("restricted")
 final class MountCall {
   static final long MS_RDONLY = 1;
   static final long MS_NOSUID = 2;
@@ -24,15 +15,7 @@ final class MountCall {
   static final long MS_REMOUNT = 32;
   static final long MS_BIND = 4096;
 
-  private static final Linker LINKER = Linker.nativeLinker();
-  private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
-  private static final long ERRNO =
-      STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
-  private static final MethodHandle MOUNT =
-      LINKER.downcallHandle(
-          LINKER.defaultLookup().findOrThrow("mount"),
-          FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS),
-          Linker.Option.captureCallState("errno"));
+  private static final NativeFunction MOUNT = NativeFunction.libc("mount", 5);
 
   private MountCall() {}
 
@@ -53,21 +36,17 @@ final class MountCall {
 
   private static void mount(String source, Path target, String type, long flags, String options)
       throws IOException {
-    int errno;
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      MemorySegment from = arena.allocateFrom(source);
-      MemorySegment to = arena.allocateFrom(target.toString());
-      int result =
-          (int)
-              MOUNT.invokeExact(
-                  state, from, to, arena.allocateFrom(type), flags, arena.allocateFrom(options));
-      errno = result == 0 ? 0 : state.get(JAVA_INT, ERRNO);
-    } catch (Throwable failure) {
-      throw new IllegalStateException("native call failed", failure);
-    }
-    if (errno != 0) {
-      throw new IOException(target + ": mount failed with errno " + errno);
+      NativeFunction.Result result =
+          MOUNT.callWithErrno(
+              arena.allocateFrom(source).address(),
+              arena.allocateFrom(target.toString()).address(),
+              arena.allocateFrom(type).address(),
+              flags,
+              arena.allocateFrom(options).address());
+      if (result.intValue() != 0) {
+        throw new IOException(target + ": mount failed with errno " + result.errno());
+      }
     }
   }
 }

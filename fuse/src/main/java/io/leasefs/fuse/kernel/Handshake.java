@@ -1,5 +1,6 @@
 package io.leasefs.fuse.kernel;
 
+import io.leasefs.server.linux.NativeFunction;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -68,7 +69,7 @@ final class Handshake {
     int wanted = kernelChecksAccess ? WANTED | POSIX_ACL : WANTED;
     long id = NativeMemory.getLong(request + REQUEST_ID);
     NativeMemory.putLong(request + REQUEST_ID, UNUSED_ID);
-    int pageBytes = Libc.function("getpagesize", 0).callForInt();
+    int pageBytes = NativeFunction.libc("getpagesize", 0).callForInt();
     return ByteBuffer.allocate(REPLY_BYTES)
         .order(ByteOrder.nativeOrder())
         .putInt(REPLY_BYTES)

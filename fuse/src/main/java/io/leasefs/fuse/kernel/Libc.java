@@ -1,23 +1,18 @@
 package io.leasefs.fuse.kernel;
 
+import io.leasefs.server.linux.NativeFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /** The system calls that the JDK does not offer. */
-@SuppressWarnings("restricted")
 public final class Libc {
-  private static final SymbolLookup LIBRARY = Linker.nativeLinker().defaultLookup();
-  private static final NativeFunction WRITE = new NativeFunction(LIBRARY, "write", 3);
-  private static final NativeFunction WRITEV = new NativeFunction(LIBRARY, "writev", 3);
-  private static final NativeFunction FREE = new NativeFunction(LIBRARY, "free", 1);
+  private static final NativeFunction WRITE = NativeFunction.libc("write", 3);
+  private static final NativeFunction WRITEV = NativeFunction.libc("writev", 3);
+  private static final NativeFunction FREE = NativeFunction.libc("free", 1);
   private static final int MNT_DETACH = 2;
   private static final int UMOUNT_NOFOLLOW = 8;
   private static final int O_RDWR = 2;
@@ -27,14 +22,14 @@ public final class Libc {
 
   /** Leaves the process group and the terminal, unless this process leads that group. */
   public static void startSession() {
-    function("setsid", 0).call();
+    NativeFunction.libc("setsid", 0).call();
   }
 
   /** Opens an existing file for reading and writing, and returns the number of its descriptor. */
   public static int open(Path file) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       long path = arena.allocateFrom(file.toString()).address();
-      int descriptor = function("open", 2).callForInt(path, O_RDWR | O_CLOEXEC);
+      int descriptor = NativeFunction.libc("open", 2).callForInt(path, O_RDWR | O_CLOEXEC);
       if (descriptor < 0) {
         throw new IOException(file + ": cannot be opened");
       }
@@ -43,44 +38,27 @@ public final class Libc {
   }
 
   public static void close(int descriptor) {
-    function("close", 1).call(descriptor);
+    NativeFunction.libc("close", 1).call(descriptor);
   }
 
   /** Unmounts lazily, without a request to the file system. Returns whether it was permitted. */
   public static boolean detach(Path mountPoint) {
     try (Arena arena = Arena.ofConfined()) {
       long path = arena.allocateFrom(mountPoint.toString()).address();
-      return function("umount2", 2).callForInt(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0;
+      return NativeFunction.libc("umount2", 2).callForInt(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0;
     }
   }
 
   /** Whether the process of a FUSE mount has ended. Unlike stat, statfs is never cached. */
   public static boolean isDisconnected(Path mountPoint) {
-    MethodHandle statfs =
-        Linker.nativeLinker()
-            .downcallHandle(
-                LIBRARY.findOrThrow("statfs"),
-                FunctionDescriptor.of(
-                    ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.ADDRESS),
-                Linker.Option.captureCallState("errno"));
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
-      MemorySegment path = arena.allocateFrom(mountPoint.toString());
-      int result =
-          (int) statfs.invokeExact(state, path, arena.allocate(Structs.MAX_BYTES, Long.BYTES));
-      int errno = result == 0 ? 0 : state.get(ValueLayout.JAVA_INT, 0);
+      long path = arena.allocateFrom(mountPoint.toString()).address();
+      long statistics = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
+      NativeFunction.Result result =
+          NativeFunction.libc("statfs", 2).callWithErrno(path, statistics);
+      int errno = result.intValue() == 0 ? 0 : result.errno();
       return errno == Errno.ENOTCONN.number || errno == Errno.ECONNABORTED.number;
-    } catch (Throwable failure) {
-      throw new IllegalStateException("native call failed", failure);
     }
-  }
-
-  static NativeFunction function(String name, int arity) {
-    return new NativeFunction(LIBRARY, name, arity);
-  }
-
-  static long addressOf(String function) {
-    return LIBRARY.findOrThrow(function).address();
   }
 
   static void free(long address) {

@@ -2,9 +2,8 @@ package io.leasefs.fuse.kernel;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import java.lang.foreign.Arena;
+import io.leasefs.server.linux.NativeFunction;
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
@@ -13,14 +12,12 @@ import java.util.List;
 import java.util.Optional;
 
 /** The functions of libfuse 3 that a mount calls. */
-@SuppressWarnings("restricted")
 final class Libfuse {
   /** The library's name changed in version 3.17. */
   private static final List<String> NAMES = List.of("libfuse3.so.3", "libfuse3.so.4");
 
   private static final MethodHandle REPLY_ATTRIBUTES =
-      Linker.nativeLinker()
-          .downcallHandle(FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG, ValueLayout.JAVA_DOUBLE));
+      NativeFunction.link(FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG, ValueLayout.JAVA_DOUBLE));
 
   final NativeFunction newSession;
   final NativeFunction mount;
@@ -78,15 +75,10 @@ final class Libfuse {
 
   /** Loads the library; empty if it is not installed. */
   static Optional<Libfuse> load() {
-    return NAMES.stream().flatMap(name -> find(name).stream()).findFirst().map(Libfuse::new);
-  }
-
-  private static Optional<SymbolLookup> find(String name) {
-    try {
-      return Optional.of(SymbolLookup.libraryLookup(name, Arena.global()));
-    } catch (IllegalArgumentException missing) {
-      return Optional.empty();
-    }
+    return NAMES.stream()
+        .flatMap(name -> NativeFunction.findLibrary(name).stream())
+        .findFirst()
+        .map(Libfuse::new);
   }
 
   void replyAttributes(long request, long stat, double validSeconds) {

@@ -2,14 +2,12 @@ package io.leasefs.fuse.kernel;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.leasefs.server.linux.NativeFunction;
 import java.lang.foreign.Arena;
-import java.lang.foreign.Linker;
-import java.lang.foreign.SymbolLookup;
 import java.util.Optional;
 
 /** Looks up this machine's users and groups through the C library, and so through NSS. */
 public final class LocalAccounts {
-  private static final SymbolLookup LIBC = Linker.nativeLinker().defaultLookup();
 
   public static final LocalAccounts USERS = new LocalAccounts("getpwnam_r", "getpwuid_r", "getuid");
   public static final LocalAccounts GROUPS =
@@ -30,9 +28,9 @@ public final class LocalAccounts {
   private final NativeFunction own;
 
   private LocalAccounts(String byName, String byId, String own) {
-    this.byName = new NativeFunction(LIBC, byName, 5);
-    this.byId = new NativeFunction(LIBC, byId, 5);
-    this.own = new NativeFunction(LIBC, own, 0);
+    this.byName = NativeFunction.libc(byName, 5);
+    this.byId = NativeFunction.libc(byId, 5);
+    this.own = NativeFunction.libc(own, 0);
   }
 
   /** Returns the id of this process. */

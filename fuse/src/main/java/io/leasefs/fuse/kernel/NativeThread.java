@@ -1,17 +1,20 @@
 package io.leasefs.fuse.kernel;
 
+import io.leasefs.server.linux.NativeFunction;
+
 /** A thread whose blocking system call can be interrupted, which Java's interrupt does not do. */
 record NativeThread(long id) {
   /** A real-time signal that neither the C library nor the JDK uses. */
   private static final int SIGNAL = 60;
 
-  private static final NativeFunction SELF = Libc.function("pthread_self", 0);
-  private static final NativeFunction KILL = Libc.function("pthread_kill", 2);
+  private static final NativeFunction SELF = NativeFunction.libc("pthread_self", 0);
+  private static final NativeFunction KILL = NativeFunction.libc("pthread_kill", 2);
 
   static {
     // Any C function without an effect will do as the handler.
-    Libc.function("signal", 2).call(SIGNAL, Libc.addressOf("getpid"));
-    Libc.function("siginterrupt", 2).call(SIGNAL, 1);
+    NativeFunction.libc("signal", 2)
+        .call(SIGNAL, NativeFunction.LIBC.findOrThrow("getpid").address());
+    NativeFunction.libc("siginterrupt", 2).call(SIGNAL, 1);
   }
 
   static NativeThread current() {

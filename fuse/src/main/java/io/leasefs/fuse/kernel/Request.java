@@ -1,5 +1,6 @@
 package io.leasefs.fuse.kernel;
 
+import io.leasefs.server.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -1,14 +1,7 @@
 package io.leasefs.server.disk;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.common.base.Throwables;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
-import java.nio.charset.Charset;
+import io.leasefs.server.linux.NativeFunction;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.stream.Stream;
@@ -41,7 +34,7 @@ public enum Errno {
 
   /** Whether the failure, or one of its causes, is this error. */
   public boolean caused(Throwable failure) {
-    String translated = describe(number);
+    String translated = NativeFunction.describeError(number);
     Throwable cause = failure;
     for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {
       // Without a reason, a FileSystemException's message ends in the file's name.
@@ -71,24 +64,5 @@ public enum Errno {
 
   private static boolean endsIn(String text, String reason) {
     return text.endsWith(reason) || text.endsWith("(" + reason + ")");
-  }
-
-  /** The C library's message for an error number, decoded as the JDK decodes it. */
-  @SuppressWarnings("restricted") // the JVM is started with enable-native-access
-  static String describe(int number) {
-    MemorySegment text;
-    try {
-      text = ((MemorySegment) Libc.STRERROR.invokeExact(number)).reinterpret(Long.MAX_VALUE);
-    } catch (Throwable e) {
-      throw new IllegalStateException("strerror cannot be called", e);
-    }
-    byte[] bytes = text.getString(0, ISO_8859_1).getBytes(ISO_8859_1);
-    return new String(bytes, Charset.forName(System.getProperty("native.encoding"), UTF_8));
-  }
-
-  private static final class Libc {
-    static final MethodHandle STRERROR =
-        SystemCalls.function(
-            "strerror", FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT));
   }
 }

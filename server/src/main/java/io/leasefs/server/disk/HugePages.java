@@ -1,9 +1,6 @@
 package io.leasefs.server.disk;
 
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
+import io.leasefs.server.linux.NativeFunction;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 
@@ -18,18 +15,8 @@ public final class HugePages implements Supplier<ByteBuffer> {
   private static final long PAGE_BYTES = 2 << 20;
   private static final int MADV_HUGEPAGE = 14;
 
-  private static final MethodHandle ALIGNED_ALLOC =
-      SystemCalls.function(
-          "aligned_alloc",
-          FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG));
-  private static final MethodHandle MADVISE =
-      SystemCalls.function(
-          "madvise",
-          FunctionDescriptor.of(
-              ValueLayout.JAVA_INT,
-              ValueLayout.ADDRESS,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_INT));
+  private static final NativeFunction ALIGNED_ALLOC = NativeFunction.libc("aligned_alloc", 2);
+  private static final NativeFunction MADVISE = NativeFunction.libc("madvise", 3);
 
   private final int bufferBytes;
   private ByteBuffer page = ByteBuffer.allocate(0);
@@ -53,18 +40,12 @@ public final class HugePages implements Supplier<ByteBuffer> {
     return buffer;
   }
 
-  @SuppressWarnings("restricted") // The JVM is started with enable-native-access.
   private static ByteBuffer allocatePage() {
-    MemorySegment memory;
-    try {
-      memory = (MemorySegment) ALIGNED_ALLOC.invokeExact(PAGE_BYTES, PAGE_BYTES);
-      int _ = (int) MADVISE.invokeExact(memory, PAGE_BYTES, MADV_HUGEPAGE);
-    } catch (Throwable e) {
-      throw new LinkageError("cannot call aligned_alloc or madvise", e);
-    }
-    if (memory.address() == 0) {
+    long address = ALIGNED_ALLOC.call(PAGE_BYTES, PAGE_BYTES);
+    if (address == 0) {
       throw new OutOfMemoryError("cannot allocate " + PAGE_BYTES + " bytes of native memory");
     }
-    return memory.reinterpret(PAGE_BYTES).asByteBuffer();
+    MADVISE.call(address, PAGE_BYTES, MADV_HUGEPAGE);
+    return NativeFunction.memoryAt(address).asSlice(0, PAGE_BYTES).asByteBuffer();
   }
 }

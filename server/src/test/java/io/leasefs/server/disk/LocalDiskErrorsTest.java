@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.server.linux.NativeFunction;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -21,7 +22,7 @@ class LocalDiskErrorsTest {
   }
 
   private static IOException errno(int number) {
-    return classify(new FileSystemException("f", null, Errno.describe(number)));
+    return classify(new FileSystemException("f", null, NativeFunction.describeError(number)));
   }
 
   @Test

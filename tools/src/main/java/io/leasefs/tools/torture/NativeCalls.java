@@ -1,20 +1,14 @@
 package io.leasefs.tools.torture;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.leasefs.server.linux.NativeFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 
 /** The Linux system calls that Java does not offer. */
-@SuppressWarnings("restricted")
 final class NativeCalls {
   private static final int AT_FDCWD = -100;
   private static final int AT_SYMLINK_FOLLOW = 0x400;
@@ -27,58 +21,34 @@ final class NativeCalls {
   private static final int O_TMPFILE =
       "aarch64".equals(System.getProperty("os.arch")) ? 020040000 : 020200000;
 
-  private record Function(String name, MethodHandle handle) {
-    static Function of(String name, MemoryLayout result, MemoryLayout... arguments) {
-      Linker linker = Linker.nativeLinker();
-      return new Function(
-          name,
-          linker.downcallHandle(
-              linker.defaultLookup().findOrThrow(name), FunctionDescriptor.of(result, arguments)));
-    }
-
-    int call(Object... arguments) throws IOException {
-      int result;
-      try {
-        result = ((Number) handle.invokeWithArguments(arguments)).intValue();
-      } catch (Throwable failure) {
-        throw new IllegalStateException("cannot call " + name, failure);
-      }
-      if (result < 0) {
-        throw new IOException(name + " failed");
-      }
-      return result;
-    }
-  }
-
-  private static final Function OPEN = Function.of("open", JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
-  private static final Function WRITE =
-      Function.of("write", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
-  private static final Function FSYNC = Function.of("fsync", JAVA_INT, JAVA_INT);
-  private static final Function CLOSE = Function.of("close", JAVA_INT, JAVA_INT);
-  private static final Function FALLOCATE =
-      Function.of("fallocate", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
-  private static final Function IOCTL =
-      Function.of("ioctl", JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
-  private static final Function LINK =
-      Function.of("linkat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
-  private static final Function RENAME =
-      Function.of("renameat2", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, ADDRESS, JAVA_INT);
+  private static final NativeFunction OPEN = NativeFunction.libc("open", 3);
+  private static final NativeFunction WRITE = NativeFunction.libc("write", 3);
+  private static final NativeFunction FSYNC = NativeFunction.libc("fsync", 1);
+  private static final NativeFunction CLOSE = NativeFunction.libc("close", 1);
+  private static final NativeFunction FALLOCATE = NativeFunction.libc("fallocate", 4);
+  private static final NativeFunction IOCTL = NativeFunction.libc("ioctl", 3);
+  private static final NativeFunction LINK = NativeFunction.libc("linkat", 5);
+  private static final NativeFunction RENAME = NativeFunction.libc("renameat2", 5);
 
   private NativeCalls() {}
 
   static void exchange(String path, String other) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      RENAME.call(
-          AT_FDCWD, arena.allocateFrom(path), AT_FDCWD, arena.allocateFrom(other), RENAME_EXCHANGE);
+      RENAME.callOrThrow(
+          AT_FDCWD,
+          arena.allocateFrom(path).address(),
+          AT_FDCWD,
+          arena.allocateFrom(other).address(),
+          RENAME_EXCHANGE);
     }
   }
 
   static void punchHole(String path, long length) throws IOException {
     int descriptor = open(path, O_WRONLY);
     try {
-      FALLOCATE.call(descriptor, PUNCH_HOLE_KEEP_SIZE, 0L, length);
+      FALLOCATE.callOrThrow(descriptor, PUNCH_HOLE_KEEP_SIZE, 0L, length);
     } finally {
-      CLOSE.call(descriptor);
+      CLOSE.callOrThrow(descriptor);
     }
   }
 
@@ -87,17 +57,17 @@ final class NativeCalls {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment rest = arena.allocateFrom(JAVA_BYTE, bytes);
       while (rest.byteSize() > 0) {
-        rest = rest.asSlice(WRITE.call(descriptor, rest, rest.byteSize()));
+        rest = rest.asSlice(WRITE.callOrThrow(descriptor, rest.address(), rest.byteSize()));
       }
-      FSYNC.call(descriptor);
-      LINK.call(
+      FSYNC.callOrThrow(descriptor);
+      LINK.callOrThrow(
           AT_FDCWD,
-          arena.allocateFrom("/proc/self/fd/" + descriptor),
+          arena.allocateFrom("/proc/self/fd/" + descriptor).address(),
           AT_FDCWD,
-          arena.allocateFrom(path),
+          arena.allocateFrom(path).address(),
           AT_SYMLINK_FOLLOW);
     } finally {
-      CLOSE.call(descriptor);
+      CLOSE.callOrThrow(descriptor);
     }
   }
 
@@ -107,15 +77,15 @@ final class NativeCalls {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment flags = arena.allocateFrom(JAVA_INT, NO_LOG_FLUSH);
       before.run();
-      IOCTL.call(descriptor, XFS_IOC_GOINGDOWN, flags);
+      IOCTL.callOrThrow(descriptor, XFS_IOC_GOINGDOWN, flags.address());
     } finally {
-      CLOSE.call(descriptor);
+      CLOSE.callOrThrow(descriptor);
     }
   }
 
   private static int open(String path, int flags) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      return OPEN.call(arena.allocateFrom(path), flags, 0644);
+      return OPEN.callOrThrow(arena.allocateFrom(path).address(), flags, 0644);
     }
   }
 }
