@@ -4,12 +4,13 @@
   <modelVersion>4.0.0</modelVersion>
   <parent><groupId>io.leasefs</groupId><artifactId>leasefs</artifactId><version>0.8.0</version></parent>
   <artifactId>leasefs-cli</artifactId>
-  <description>The commands that need only a client.</description>
+  <description>The commands that need only a client, and start no server.</description>
 
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-mirror</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-s3</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>

@@ -44,14 +44,7 @@ public final class AccessKeys {
    * @param secure whether the gateway has a certificate, which keys must then not use implicitly
    */
   public static List<AccessKey> fromFile(Path file, boolean secure) {
-    List<AccessKey> keys =
-        fromFile(
-            file,
-            secure,
-            _ -> false,
-            problem -> {
-              throw problem;
-            });
+    List<AccessKey> keys = fromFile(file, secure, _ -> false, AccessKeys::refuse);
     if (keys.isEmpty()) {
       throw invalid(file + ": contains no key");
     }
@@ -97,6 +90,15 @@ public final class AccessKeys {
       }
     }
     return List.copyOf(keys.values());
+  }
+
+  /** Reads the file of a gateway on another machine, whose certificates need not be here. */
+  public static List<AccessKey> fromCopiedFile(Path file) {
+    return fromFile(file, /* secure= */ false, _ -> true, AccessKeys::refuse);
+  }
+
+  private static void refuse(LeaseFsException problem) {
+    throw problem;
   }
 
   private static String read(Path file) {

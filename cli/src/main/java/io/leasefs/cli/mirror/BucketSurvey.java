@@ -1,96 +1,94 @@
 package io.leasefs.cli.mirror;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.google.common.base.Splitter;
 import io.leasefs.cli.mirror.SwitchReport.Kind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
-import java.net.URLDecoder;
+import io.leasefs.s3.store.Setting;
+import io.leasefs.s3.store.StoredSetting;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
- * Finds the settings of S3 buckets that act at the source, and need consent at the other side. The
- * gateway's {@code StoredSetting} defines their format and when they act.
+ * Finds the settings of S3 buckets that are in force at the source, but not at the standby until
+ * {@code leasefs s3 --adopt} has run there.
+ *
+ * <p>A mirror copies a setting with its bucket. The copy is another directory than the one for
+ * which the setting was made, and may have another name. See {@link StoredSetting}.
  */
-record BucketSurvey(SwitchSide from, SwitchSide to, SwitchReport report) {
-  private static final String PREFIX = "s3.bucket.";
-
-  /** The name of the bucket for which a setting was made, and the ids of its directories. */
-  private record Origin(String bucket, Set<String> directories) {
-    static Origin parse(byte[] value) {
-      String text = new String(value, ISO_8859_1);
-      String bucket = "";
-      Set<String> directories = new HashSet<>();
-      for (String line : Splitter.on('\n').split(text.substring(0, Math.max(0, text.indexOf(0))))) {
-        String field = line.substring(line.indexOf('=') + 1);
-        if (line.matches("bucket=([^%+]|%\\p{XDigit}{2})*+")) {
-          bucket = URLDecoder.decode(field, UTF_8);
-        } else if (line.startsWith("directory=") || line.startsWith("others=")) {
-          Splitter.on(',').split(field).forEach(it -> directories.add(it.replaceFirst(":.*", "")));
-        }
-      }
-      return new Origin(bucket, directories);
-    }
-
-    boolean acts(String setting, FilePath path, Optional<FileStatus> directory, SwitchSide side) {
-      boolean needsBinding =
-          setting.equals("lifecycle")
-              || (setting.equals("policy") && side.credentials().isPresent());
-      return directory
-              .filter(it -> directories.contains(Long.toString(it.id().value())))
-              .isPresent()
-          || (!needsBinding && bucket.equals(path.name()));
+record BucketSurvey(SwitchSide source, SwitchSide standby, SwitchReport report) {
+  void run() {
+    FilePath mirrored = source.directory();
+    if (mirrored.isRoot()) {
+      source.fs().entries(mirrored.text()).forEach(this::check);
+    } else if (isBucket(mirrored)) {
+      check(source.fs().stat(mirrored.text()));
     }
   }
 
-  void run() {
-    String directory = from.directory().text();
-    if (from.directory().equals(FilePath.ROOT)) {
-      from.fs().entries(directory).forEach(this::check);
-    } else if (isBucket(from.directory())) {
-      check(from.fs().stat(directory));
+  private void check(FileStatus bucket) {
+    Map<Setting, StoredSetting> settings = settingsOf(bucket);
+    if (settings.isEmpty() || !bucket.isDirectory() || !isBucket(bucket.path())) {
+      return;
     }
+    FilePath copyPath = standby.counterpart(source, bucket.path());
+    if (!isBucket(copyPath)) {
+      reportFinding(copyPath, "is no bucket, because it is not at the top level");
+      return;
+    }
+    BucketAtSite original = new BucketAtSite(source, bucket.path(), Optional.of(bucket));
+    BucketAtSite copy = new BucketAtSite(standby, copyPath, standby.fs().find(copyPath.text()));
+    List<String> toAdopt = new ArrayList<>();
+    settings.forEach((setting, stored) -> {
+      if (original.hasInForce(setting, stored) && !copy.hasInForce(setting, stored)) {
+        toAdopt.add(setting.description());
+      }
+    });
+    if (!toAdopt.isEmpty()) {
+      reportFinding(
+          copyPath,
+          "to put its S3 settings (%s) in force, run 'leasefs s3 --adopt %s' with the keys of its gateway once it is the source"
+              .formatted(String.join(", ", toAdopt), Printable.shellWord(copyPath.name())));
+    }
+  }
+
+  private void reportFinding(FilePath copyPath, String text) {
+    report.differs(Kind.BUCKET_SETTINGS, standby.label(copyPath), text);
+  }
+
+  private static Map<Setting, StoredSetting> settingsOf(FileStatus bucket) {
+    Map<Setting, StoredSetting> settings = new EnumMap<>(Setting.class);
+    for (Setting setting : Setting.values()) {
+      StoredSetting.ofAnyOrigin(bucket, setting).ifPresent(stored -> settings.put(setting, stored));
+    }
+    return settings;
   }
 
   private static boolean isBucket(FilePath path) {
     return path.names().size() == 1 && !path.name().startsWith(".");
   }
 
-  private void check(FileStatus bucket) {
-    List<String> attributes =
-        bucket.details().xattrs().names().stream().filter(name -> name.startsWith(PREFIX)).toList();
-    if (attributes.isEmpty() || !bucket.isDirectory() || !isBucket(bucket.path())) {
-      return;
+  /**
+   * A bucket or its copy.
+   *
+   * @param directory empty if the mirror has not created it yet
+   */
+  private record BucketAtSite(SwitchSide site, FilePath path, Optional<FileStatus> directory) {
+    boolean hasInForce(Setting setting, StoredSetting stored) {
+      boolean madeForThisDirectory =
+          directory.isPresent()
+              && stored.bindings().stream().anyMatch(it -> it.isFor(directory.get()));
+      boolean madeForThisName = stored.bucketName().equals(path.name());
+      return madeForThisDirectory || (madeForThisName && !needsConsent(setting));
     }
-    FilePath path = to.counterpart(from, bucket.path());
-    if (!isBucket(path)) {
-      report.differs(
-          Kind.BUCKET_SETTINGS, to.label(path), "is no bucket, because it is not at the top level");
-      return;
-    }
-    Optional<FileStatus> copy = to.fs().find(path.text());
-    List<String> lost = new ArrayList<>();
-    for (String attribute : attributes) {
-      String setting = attribute.substring(PREFIX.length());
-      Origin origin = Origin.parse(bucket.details().xattrs().get(attribute).orElseThrow());
-      if (origin.acts(setting, bucket.path(), Optional.of(bucket), from)
-          && !origin.acts(setting, path, copy, to)) {
-        lost.add(setting);
-      }
-    }
-    if (!lost.isEmpty()) {
-      report.differs(
-          Kind.BUCKET_SETTINGS,
-          to.label(path),
-          "to put its S3 settings (%s) in force, run 'leasefs s3 --adopt %s' with the keys of its gateway once it is the source"
-              .formatted(String.join(", ", lost), Printable.shellWord(path.name())));
+
+    /** Lifecycle rules delete objects, and in secure mode a policy lends a key's permissions. */
+    private boolean needsConsent(Setting setting) {
+      return setting == Setting.LIFECYCLE
+          || (setting == Setting.POLICY && site.credentials().isPresent());
     }
   }
 }

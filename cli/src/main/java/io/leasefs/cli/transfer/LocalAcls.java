@@ -1,15 +1,16 @@
 package io.leasefs.cli.transfer;
 
+import static io.leasefs.server.linux.AclAttribute.ACCESS;
+import static io.leasefs.server.linux.AclAttribute.DEFAULT;
+import static io.leasefs.server.linux.AclAttribute.NO_ID;
+
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.AclEntry.Kind;
-import io.leasefs.common.model.FileMode;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
+import io.leasefs.server.linux.AclAttribute;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -17,17 +18,6 @@ import java.util.function.UnaryOperator;
 
 /** The ACLs of local files, which Linux keeps in two extended attributes. */
 final class LocalAcls {
-  private static final String ACCESS = "system.posix_acl_access";
-  private static final String DEFAULT = "system.posix_acl_default";
-  private static final int VERSION = 2;
-  private static final int HEADER_BYTES = 4;
-  private static final int ENTRY_BYTES = 8;
-  private static final int NO_ID = -1;
-
-  /** The tag of an entry has one bit, whose position is an index of this list. */
-  private static final List<Kind> KINDS =
-      List.of(Kind.OWNER, Kind.USER, Kind.OWNING_GROUP, Kind.GROUP, Kind.MASK, Kind.OTHER);
-
   private LocalAcls() {}
 
   /** Fails with INVALID_ARGUMENT if it is longer than the cluster allows. */
@@ -45,16 +35,15 @@ final class LocalAcls {
   }
 
   private static List<AclEntry> parse(Map<String, byte[]> xattrs, String attribute) {
-    ByteBuffer value =
-        ByteBuffer.wrap(xattrs.getOrDefault(attribute, new byte[0])).order(ByteOrder.LITTLE_ENDIAN);
-    List<AclEntry> entries = new ArrayList<>();
-    for (int at = HEADER_BYTES; at + ENTRY_BYTES <= value.limit(); at += ENTRY_BYTES) {
-      Kind kind = KINDS.get(Integer.numberOfTrailingZeros(value.getShort(at)));
-      int id = value.getInt(at + 2 * Short.BYTES);
-      String name = kind.isNamed() ? AccountTable.of(kind).nameOf(id) : "";
-      entries.add(new AclEntry(kind, name, value.getShort(at + Short.BYTES) & FileMode.ALL));
-    }
-    return entries;
+    return AclAttribute.decode(xattrs.getOrDefault(attribute, new byte[0]))
+        .orElseThrow(() -> LeaseFsException.invalid("the attribute " + attribute + " is malformed"))
+        .stream()
+        .map(entry -> new AclEntry(entry.kind(), nameOf(entry), entry.permissions()))
+        .toList();
+  }
+
+  private static String nameOf(AclAttribute.Entry entry) {
+    return entry.kind().isNamed() ? AccountTable.of(entry.kind()).nameOf(entry.id()) : "";
   }
 
   /** The name is that of no account, so the result cannot be given to a file. */
@@ -83,20 +72,11 @@ final class LocalAcls {
       LocalXattrs.remove(path, attribute);
       return;
     }
-    ByteBuffer value =
-        ByteBuffer.allocate(HEADER_BYTES + wanted.size() * ENTRY_BYTES)
-            .order(ByteOrder.LITTLE_ENDIAN)
-            .putInt(VERSION);
-    wanted.stream()
-        .sorted(
-            Comparator.comparing(AclEntry::kind)
-                .thenComparing(LocalAcls::idOf, Integer::compareUnsigned))
-        .forEach(entry ->
-            value
-                .putShort((short) (1 << KINDS.indexOf(entry.kind())))
-                .putShort((short) entry.permissions())
-                .putInt(idOf(entry)));
-    LocalXattrs.set(path, attribute, value.array());
+    List<AclAttribute.Entry> entries =
+        wanted.stream()
+            .map(it -> new AclAttribute.Entry(it.kind(), idOf(it), it.permissions()))
+            .toList();
+    LocalXattrs.set(path, attribute, AclAttribute.encode(entries));
   }
 
   /** Linux refuses a named entry without an id. */
