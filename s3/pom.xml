@@ -7,7 +7,6 @@
   <description>The S3 gateway, which serves top-level directories as buckets.</description>
 
   <properties>
-    <jetty.version>12.1.16</jetty.version>
     <awssdk.version>2.61.10</awssdk.version>
     <minio.version>9.0.4</minio.version>
     <okhttp.version>5.5.1</okhttp.version>
@@ -18,7 +17,6 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>compile</scope></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
-    <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-server</artifactId><version>${jetty.version}</version></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><scope>test</scope></dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${awssdk.version}</version><scope>test</scope>

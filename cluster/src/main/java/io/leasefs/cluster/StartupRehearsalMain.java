@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -76,6 +78,7 @@ public final class StartupRehearsalMain {
       commands.run("wait", "--for", "nodes=" + CHUNK_SERVERS, "--timeout", "20s");
       commands.move();
       commands.handOver();
+      scrape(running.getLast());
       System.err.println("unpacked files: " + RehearsalLoad.run(address));
       System.out.println(address);
       System.out.flush();
@@ -85,6 +88,13 @@ public final class StartupRehearsalMain {
     } finally {
       running.reversed().forEach(ServerProcess::close);
       TemporaryFolders.remove(folder);
+    }
+  }
+
+  private static void scrape(ServerProcess server) throws IOException {
+    URI metrics = URI.create("http://" + server.facts().get("admin") + "/metrics");
+    try (InputStream body = metrics.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+      body.readAllBytes();
     }
   }
 

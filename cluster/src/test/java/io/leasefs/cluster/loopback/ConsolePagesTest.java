@@ -42,7 +42,7 @@ class ConsolePagesTest {
   @CsvSource({
     "GET, /, 200, LeaseFS console",
     "GET, /preact.js, 200, export",
-    "GET, /%2e%2e/Console.class, 404, no such page",
+    "GET, /%2e%2e/Console.class, 400, Bad Request",
     "GET, /missing.js, 404, no such page",
     "GET, /console/overview?path=/missing, 200, master1",
     "GET, /console/overview?seconds=-1, 400, seconds must be a whole number",

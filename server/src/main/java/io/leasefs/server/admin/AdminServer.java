@@ -4,37 +4,33 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import com.google.common.base.Splitter;
 import com.google.common.collect.Maps;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsParameters;
-import com.sun.net.httpserver.HttpsServer;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
+import io.leasefs.server.http.JettyServer;
 import io.leasefs.server.security.AccessControl;
-import io.leasefs.server.threads.TimerThread;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import javax.net.ssl.SSLParameters;
+import org.eclipse.jetty.io.EofException;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,49 +45,49 @@ import org.slf4j.LoggerFactory;
 public final class AdminServer implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(AdminServer.class);
   private static final int MAX_BODY_BYTES = 1 << 20;
-  private static final int MAX_CONNECTIONS = 256;
   private static final Pattern OWN_HOST =
       Pattern.compile("([A-Za-z0-9_-]+|[0-9.]+|\\[[0-9a-fA-F:.]+])(:\\d+)?");
-
-  static {
-    // The JDK server's limits can only be set as system properties, before its first use.
-    setUnlessSet("jdk.httpserver.maxConnections", MAX_CONNECTIONS);
-    setUnlessSet("sun.net.httpserver.nodelay", true);
-  }
 
   /** What the port needs in secure mode. */
   public record Security(Tls tls, AccessControl access) {}
 
   /** Reads the body of an admitted request and answers it. */
-  private interface Handler {
-    AdminAnswer answer(HttpExchange exchange, Optional<Identity> caller) throws Exception;
+  private interface Responder {
+    AdminAnswer answer(AdminExchange exchange, Optional<Identity> caller) throws Exception;
   }
 
-  private final TimerThread timers = new TimerThread("admin-deadlines");
-  private final IoDeadlines deadlines = new IoDeadlines(timers);
-  private final HttpServer server;
-  private final ExecutorService requests;
+  private record Route(Audience audience, Responder responder) {}
+
+  private final JettyServer server;
   private final ServerAddress address;
   private final Optional<Tls> tls;
   private final Optional<HttpGuard> guard;
-  private final Map<String, Audience> routes = new ConcurrentSkipListMap<>();
+  private final NavigableMap<String, Route> routes = new ConcurrentSkipListMap<>();
   private final List<String> allowedHosts = new CopyOnWriteArrayList<>();
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
   private volatile BooleanSupplier needsRestart = () -> false;
   private volatile AdminPage home;
 
-  private AdminServer(
-      HttpServer server,
-      ExecutorService requests,
-      ServerAddress address,
+  AdminServer(
+      ServerAddress listen,
       Supplier<Health> health,
-      Optional<Security> security) {
-    this.home = request -> defaultHome(request, health.get());
-    this.tls = security.map(Security::tls);
-    this.guard = security.map(secure -> new HttpGuard(secure.access()));
-    this.server = server;
-    this.requests = requests;
-    this.address = address;
+      PrometheusMeterRegistry metrics,
+      Optional<Security> security,
+      ClientDeadline.Limits deadlines) {
+    home = request -> defaultHome(request, health.get());
+    tls = security.map(Security::tls);
+    guard = security.map(secure -> new HttpGuard(secure.access()));
+    add("/live", Audience.ANYONE, _ -> liveness());
+    add("/health", Audience.ANYONE, request -> answer(visibleTo(request, health.get())));
+    add(
+        "/routes",
+        Audience.ADMIN,
+        _ -> AdminAnswer.json(Maps.transformValues(routes, route -> route.audience().name())));
+    add("/metrics", Audience.AUTHENTICATED, _ -> scrape(metrics));
+    add("/", Audience.ANYONE, request -> home.answer(request));
+    allowHosts(List.of(listen.host()));
+    server = AdminPort.create(tls, deadlines);
+    address = server.start(listen, "admin", "--admin", new Router(), AdminPort::refuse);
   }
 
   /**
@@ -112,43 +108,7 @@ public final class AdminServer implements AutoCloseable {
       Supplier<Health> health,
       PrometheusMeterRegistry metrics,
       Optional<Security> security) {
-    HttpServer server;
-    try {
-      InetSocketAddress at = new InetSocketAddress(listen.host(), listen.port());
-      server = security.isEmpty() ? HttpServer.create(at, 0) : https(at, security.get().tls());
-    } catch (IOException | RuntimeException e) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          listen + ": the admin port cannot be opened: " + e.getMessage(),
-          "choose a free address of this host with --admin, or port 0 for any",
-          e);
-    }
-    // Use platform threads. On virtual threads, JDK 25's BufferedWriter starts small and copies its
-    // buffer on each write, which turns an 8 KB response into 20 MB of garbage. The connection
-    // limit also bounds the number of threads.
-    ExecutorService requests =
-        Executors.newThreadPerTaskExecutor(
-            Thread.ofPlatform().daemon().name("admin-", 0).factory());
-    AdminServer admin =
-        new AdminServer(
-            server,
-            requests,
-            new ServerAddress(listen.host(), server.getAddress().getPort()),
-            health,
-            security);
-    admin.add("/live", Audience.ANYONE, _ -> admin.liveness());
-    admin.add(
-        "/health", Audience.ANYONE, request -> answer(admin.visibleTo(request, health.get())));
-    admin.add(
-        "/routes",
-        Audience.ADMIN,
-        _ -> AdminAnswer.json(Maps.transformValues(admin.routes, Audience::name)));
-    admin.add("/metrics", Audience.AUTHENTICATED, request -> admin.scrape(metrics));
-    admin.add("/", Audience.ANYONE, request -> admin.home.answer(request));
-    admin.allowHosts(List.of(listen.host()));
-    server.setExecutor(exchange -> requests.execute(() -> admin.deadlines.serve(exchange)));
-    server.start();
-    return admin;
+    return new AdminServer(listen, health, metrics, security, ClientDeadline.Limits.DEFAULT);
   }
 
   private static AdminAnswer defaultHome(AdminRequest request, Health health) {
@@ -159,21 +119,6 @@ public final class AdminServer implements AutoCloseable {
             "LeaseFS serves /live, /health and /metrics here\n");
   }
 
-  private static HttpsServer https(InetSocketAddress at, Tls tls) throws IOException {
-    HttpsServer server = HttpsServer.create(at, 0);
-    server.setHttpsConfigurator(
-        new HttpsConfigurator(tls.jdkContext()) {
-          @Override
-          public void configure(HttpsParameters connection) {
-            SSLParameters parameters = getSSLContext().getDefaultSSLParameters();
-            parameters.setProtocols(new String[] {Tls.PROTOCOL});
-            parameters.setWantClientAuth(true);
-            connection.setSSLParameters(parameters);
-          }
-        });
-    return server;
-  }
-
   /** Present if this port serves HTTPS. */
   public Optional<Tls> tls() {
     return tls;
@@ -181,7 +126,7 @@ public final class AdminServer implements AutoCloseable {
 
   /** Whether only this host can connect. */
   boolean isLoopback() {
-    return server.getAddress().getAddress().isLoopbackAddress();
+    return server.isLoopback();
   }
 
   /** Also answers requests for these DNS names; a leading {@code *} matches any prefix. */
@@ -226,11 +171,7 @@ public final class AdminServer implements AutoCloseable {
     handle(
         path,
         audience,
-        (exchange, caller) -> {
-          deadlines.clear();
-          return page.answer(
-              request(exchange, "", caller), deadlines.guard(exchange.getRequestBody()));
-        });
+        (exchange, caller) -> page.answer(exchange.toRequest("", caller), exchange.streamBody()));
   }
 
   /** In secure mode, adds the routes by which a user or admin logs a browser in and out. */
@@ -252,34 +193,24 @@ public final class AdminServer implements AutoCloseable {
             : AdminAnswer.text(405, request.path() + " needs POST\n");
   }
 
-  private void route(String path, Audience audience, Function<HttpExchange, AdminPage> page) {
+  private void route(String path, Audience audience, Function<AdminExchange, AdminPage> page) {
     handle(
         path,
         audience,
         (exchange, caller) -> {
-          byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
+          byte[] body = exchange.readBody(MAX_BODY_BYTES + 1);
           if (body.length > MAX_BODY_BYTES) {
             return AdminAnswer.text(413, "the body is over 1 MiB\n");
           }
-          deadlines.clear();
           return page.apply(exchange)
-              .answer(request(exchange, new String(body, StandardCharsets.UTF_8), caller));
+              .answer(exchange.toRequest(new String(body, StandardCharsets.UTF_8), caller));
         });
   }
 
-  private void handle(String path, Audience audience, Handler handler) {
-    server.createContext(path, exchange -> serve(exchange, audience, handler));
-    routes.put(path, audience);
-  }
-
-  private static AdminRequest request(
-      HttpExchange exchange, String body, Optional<Identity> caller) {
-    return new AdminRequest(
-        exchange.getRequestMethod(),
-        exchange.getRequestURI().getPath(),
-        query(exchange.getRequestURI().getRawQuery()),
-        body,
-        caller);
+  private void handle(String path, Audience audience, Responder responder) {
+    if (routes.putIfAbsent(path, new Route(audience, responder)) != null) {
+      throw new IllegalArgumentException(path + " already has a page");
+    }
   }
 
   private Health visibleTo(AdminRequest request, Health health) {
@@ -307,12 +238,10 @@ public final class AdminServer implements AutoCloseable {
     return new AdminAnswer(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape());
   }
 
-  /** Stops listening and waits at most a second for requests in progress. */
+  /** Stops listening and waits a second for requests in progress. */
   @Override
   public void close() {
-    server.stop(1);
-    requests.shutdownNow();
-    timers.close();
+    server.close();
   }
 
   /** Makes {@code /live} fail while the condition holds. The condition must not block. */
@@ -330,32 +259,49 @@ public final class AdminServer implements AutoCloseable {
         health.serving() ? 200 : 503, "application/json", health.toJson() + "\n");
   }
 
-  private void serve(HttpExchange exchange, Audience audience, Handler handler) throws IOException {
-    try (exchange) {
-      AdminAnswer answer =
-          guard.isPresent()
-              ? guard.get().serve(exchange, audience, caller -> answer(exchange, handler, caller))
-              : answer(exchange, handler, Optional.empty());
-      deadlines.set(IoDeadlines.BLOCK_NANOS);
-      Responses.send(exchange, answer, deadlines);
+  /** Gives each request to the route with the longest path that its own begins with. */
+  private final class Router extends Handler.Abstract {
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) {
+      ClientDeadline.of(request.getConnectionMetaData()).cancel();
+      String path = String.valueOf(request.getHttpURI().getDecodedPath());
+      String route =
+          routes.descendingKeySet().stream().filter(path::startsWith).findFirst().orElse("/");
+      try {
+        serve(new AdminExchange(request, response, route));
+        callback.succeeded();
+      } catch (IOException e) {
+        callback.failed(new EofException(e)); // Jetty closes the connection, and does not log it.
+      }
+      return true;
     }
   }
 
-  private AdminAnswer answer(HttpExchange exchange, Handler handler, Optional<Identity> caller) {
-    String path = exchange.getRequestURI().getPath();
+  private void serve(AdminExchange exchange) throws IOException {
+    Route route = Objects.requireNonNull(routes.get(exchange.route()));
+    Function<Optional<Identity>, AdminAnswer> page =
+        caller -> answer(exchange, route.responder(), caller);
+    exchange.send(
+        guard.isPresent()
+            ? guard.get().serve(exchange, route.audience(), page)
+            : page.apply(Optional.empty()));
+  }
+
+  private AdminAnswer answer(
+      AdminExchange exchange, Responder responder, Optional<Identity> caller) {
     try {
-      String host = exchange.getRequestHeaders().getFirst("Host");
+      String host = exchange.header("Host");
       if (host != null && !isAllowed(host)) {
         return AdminAnswer.text(403, "unknown host name: allow it with --admin-hosts\n");
       }
       if (isCrossSite(exchange, host)) {
         return AdminAnswer.text(403, "requests from other web sites are refused\n");
       }
-      return handler.answer(exchange, caller);
+      return responder.answer(exchange, caller);
     } catch (IllegalArgumentException | LeaseFsException e) {
       return AdminAnswer.text(400, e.getMessage() + "\n");
     } catch (Exception e) {
-      logger.warn("admin page failed path={}", path, e);
+      logger.warn("admin page failed path={}", exchange.path(), e);
       return AdminAnswer.text(500, "failed: " + e + "\n");
     }
   }
@@ -363,15 +309,14 @@ public final class AdminServer implements AutoCloseable {
   /**
    * Other sites may link to a page, but may not read it or send a request that changes anything.
    */
-  private static boolean isCrossSite(HttpExchange exchange, @Nullable String host) {
-    String origin = exchange.getRequestHeaders().getFirst("Origin");
+  private static boolean isCrossSite(AdminExchange exchange, @Nullable String host) {
+    String origin = exchange.header("Origin");
     if (origin != null && !origin.equals("http://" + host) && !origin.equals("https://" + host)) {
       return true;
     }
-    String site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
-    String mode = exchange.getRequestHeaders().getFirst("Sec-Fetch-Mode");
-    boolean link =
-        exchange.getRequestMethod().equals("GET") && (mode == null || mode.equals("navigate"));
+    String site = exchange.header("Sec-Fetch-Site");
+    String mode = exchange.header("Sec-Fetch-Mode");
+    boolean link = exchange.method().equals("GET") && (mode == null || mode.equals("navigate"));
     return site != null && !site.equals("same-origin") && !link;
   }
 
@@ -383,28 +328,5 @@ public final class AdminServer implements AutoCloseable {
                 allowed.startsWith("*")
                     ? name.endsWith(allowed.substring(1))
                     : name.equals(allowed));
-  }
-
-  private static Map<String, String> query(@Nullable String raw) {
-    Map<String, String> query = new LinkedHashMap<>();
-    if (raw != null && !raw.isEmpty()) {
-      for (String part : raw.split("&", -1)) {
-        int equals = part.indexOf('=');
-        String name = equals < 0 ? part : part.substring(0, equals);
-        String value = equals < 0 ? "" : part.substring(equals + 1);
-        query.put(decode(name), decode(value));
-      }
-    }
-    return query;
-  }
-
-  private static String decode(String text) {
-    return URLDecoder.decode(text, StandardCharsets.UTF_8);
-  }
-
-  private static void setUnlessSet(String property, Object value) {
-    if (System.getProperty(property) == null) {
-      System.setProperty(property, value.toString());
-    }
   }
 }

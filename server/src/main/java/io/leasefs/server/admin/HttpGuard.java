@@ -3,8 +3,6 @@ package io.leasefs.server.admin;
 import com.google.common.base.Ascii;
 import com.google.common.base.Splitter;
 import com.google.common.base.Ticker;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsExchange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.Identity;
@@ -14,11 +12,10 @@ import java.net.InetSocketAddress;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import javax.net.ssl.SSLPeerUnverifiedException;
+import org.eclipse.jetty.io.EndPoint;
 
 /**
  * Identifies the callers of an HTTPS admin port, by client certificate or login cookie, and admits
@@ -37,7 +34,7 @@ final class HttpGuard {
 
   /** Runs the page if the caller is authorized, and audits refusals and POST requests. */
   AdminAnswer serve(
-      HttpExchange exchange, Audience audience, Function<Optional<Identity>, AdminAnswer> page) {
+      AdminExchange exchange, Audience audience, Function<Optional<Identity>, AdminAnswer> page) {
     Optional<X509Certificate> certificate =
         cookie(exchange)
             .flatMap(logins::find)
@@ -62,23 +59,23 @@ final class HttpGuard {
           caller,
           caller.isEmpty()
               ? AdminAnswer.text(401, "this page needs a client certificate or a login\n")
-              : AdminAnswer.text(403, caller.get() + " may not use " + route(exchange) + "\n"));
+              : AdminAnswer.text(403, caller.get() + " may not use " + exchange.route() + "\n"));
     }
     AdminAnswer answer = page.apply(caller);
-    return audience != Audience.ANYONE && exchange.getRequestMethod().equals("POST")
+    return audience != Audience.ANYONE && exchange.method().equals("POST")
         ? audit(exchange, caller, answer)
         : answer;
   }
 
   /** Answers with a one-time code. A cookie is not enough, or a login could extend itself. */
-  AdminAnswer newCode(HttpExchange exchange) {
+  AdminAnswer newCode(AdminExchange exchange) {
     return peer(exchange)
         .map(holder -> AdminAnswer.text(200, logins.newCode(holder) + "\n"))
         .orElseGet(() -> AdminAnswer.text(403, "a login code needs a client certificate\n"));
   }
 
   /** Exchanges a code for a cookie. */
-  AdminAnswer logIn(HttpExchange exchange, String code) {
+  AdminAnswer logIn(AdminExchange exchange, String code) {
     Optional<X509Certificate> holder = logins.redeem(code.strip());
     if (holder.isEmpty()) {
       return audit(
@@ -91,20 +88,20 @@ final class HttpGuard {
     return audit(exchange, holder.map(Identity::of), AdminAnswer.text(204, ""));
   }
 
-  AdminAnswer logOut(HttpExchange exchange) {
+  AdminAnswer logOut(AdminExchange exchange) {
     cookie(exchange).ifPresent(logins::endSession);
     setCookie(exchange, "", Duration.ZERO);
     return AdminAnswer.text(204, "");
   }
 
   private AdminAnswer refuse(
-      HttpExchange exchange, Optional<Identity> caller, LeaseFsException cause) {
+      AdminExchange exchange, Optional<Identity> caller, LeaseFsException cause) {
     return cause.code() == ErrorCode.STARTING
         ? AdminAnswer.text(503, cause.getMessage() + "\n")
         : audit(exchange, caller, AdminAnswer.text(403, cause.getMessage() + "\n"));
   }
 
-  private AdminAnswer audit(HttpExchange exchange, Optional<Identity> caller, AdminAnswer answer) {
+  private AdminAnswer audit(AdminExchange exchange, Optional<Identity> caller, AdminAnswer answer) {
     boolean ok = answer.status() < 400;
     ErrorCode code =
         switch (answer.status()) {
@@ -113,13 +110,14 @@ final class HttpGuard {
           case 503 -> ErrorCode.BUSY;
           default -> ErrorCode.INVALID_ARGUMENT;
         };
-    String query = exchange.getRequestURI().getRawQuery();
-    InetSocketAddress from = exchange.getRemoteAddress();
+    String query = exchange.request().getHttpURI().getQuery();
+    InetSocketAddress from =
+        (InetSocketAddress) exchange.request().getConnectionMetaData().getRemoteSocketAddress();
     access.audit(
         new AuditEvent(
             caller,
             from.getAddress().getHostAddress() + ":" + from.getPort(),
-            shorten(exchange.getRequestMethod()) + " " + route(exchange),
+            shorten(exchange.method()) + " " + exchange.route(),
             query == null ? Map.of() : Map.of("query", shorten(query)),
             ok ? "OK" : code.name(),
             ok ? "" : shorten(answer.body().strip())));
@@ -130,17 +128,11 @@ final class HttpGuard {
     return Ascii.truncate(text, 256, "...");
   }
 
-  private static String route(HttpExchange exchange) {
-    return exchange.getHttpContext().getPath();
-  }
-
-  private static Optional<X509Certificate> peer(HttpExchange exchange) {
-    try {
-      return Optional.of(
-          (X509Certificate) ((HttpsExchange) exchange).getSSLSession().getPeerCertificates()[0]);
-    } catch (SSLPeerUnverifiedException none) {
-      return Optional.empty();
-    }
+  private static Optional<X509Certificate> peer(AdminExchange exchange) {
+    var tls =
+        (EndPoint.SslSessionData)
+            exchange.request().getAttribute(EndPoint.SslSessionData.ATTRIBUTE);
+    return Optional.ofNullable(tls.peerCertificates()).map(chain -> chain[0]);
   }
 
   /** A connection or login can outlast the certificate that the handshake verified. */
@@ -153,19 +145,20 @@ final class HttpGuard {
     }
   }
 
-  private static Optional<String> cookie(HttpExchange exchange) {
+  private static Optional<String> cookie(AdminExchange exchange) {
     String prefix = cookieName(exchange) + "=";
-    return exchange.getRequestHeaders().getOrDefault("Cookie", List.of()).stream()
+    return exchange.request().getHeaders().getValuesList("Cookie").stream()
         .flatMap(Splitter.on(';').trimResults()::splitToStream)
         .filter(pair -> pair.startsWith(prefix))
         .map(pair -> pair.substring(prefix.length()))
         .findFirst();
   }
 
-  private static void setCookie(HttpExchange exchange, String value, Duration ttl) {
+  private static void setCookie(AdminExchange exchange, String value, Duration ttl) {
     exchange
-        .getResponseHeaders()
-        .set(
+        .response()
+        .getHeaders()
+        .put(
             "Set-Cookie",
             cookieName(exchange)
                 + "="
@@ -176,8 +169,8 @@ final class HttpGuard {
   }
 
   /** Browsers share cookies between the ports of a host, which may belong to several masters. */
-  private static String cookieName(HttpExchange exchange) {
-    String host = String.valueOf(exchange.getRequestHeaders().getFirst("Host"));
+  private static String cookieName(AdminExchange exchange) {
+    String host = String.valueOf(exchange.header("Host"));
     String port = host.substring(host.lastIndexOf(':') + 1);
     return "__Host-leasefs-" + (port.matches("\\d{1,5}") ? port : "443");
   }

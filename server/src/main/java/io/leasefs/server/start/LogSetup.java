@@ -40,8 +40,10 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
 
   /** Libraries whose INFO messages are of no use to an operator. */
   private static final List<String> VERBOSE_LOGGERS =
-      List.of(
-          "org.apache.ratis", "io.netty", "io.grpc", "com.sun.net.httpserver", "org.eclipse.jetty");
+      List.of("org.apache.ratis", "io.netty", "io.grpc");
+
+  /** Its INFO messages are of no use either, and its DEBUG messages show cookies and bodies. */
+  private static final String JETTY_LOGGER = "org.eclipse.jetty";
 
   /** Logs a stack trace for each failed DNS lookup. The master reports the peer once instead. */
   private static final String RAFT_CHANNEL_LOGGER =
@@ -95,6 +97,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
           file.get() + ": the log file cannot be opened",
           "give --log-file a writable file, or omit it to log to standard error");
     }
+    context.getLogger(JETTY_LOGGER).setLevel(wanted == Level.ERROR ? Level.ERROR : Level.WARN);
     if (wanted == Level.INFO) {
       VERBOSE_LOGGERS.forEach(name -> context.getLogger(name).setLevel(Level.WARN));
       context.getLogger(RAFT_CHANNEL_LOGGER).setLevel(Level.ERROR);

@@ -9,6 +9,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
@@ -77,6 +78,55 @@ class AdminServerTest {
                 "POST /leases/7?a=1%202&b HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n"
                     + "Connection: close\r\n\r\nxyz"))
         .endsWith("\r\n\r\n/leases/7 {a=1 2, b=}xyz");
+  }
+
+  @Test
+  void theLongestRouteAndTheLastValueWin() throws IOException {
+    admin.add("/a", _ -> AdminAnswer.text(200, "short"));
+    admin.add("/a/b", request -> AdminAnswer.text(200, request.path() + request.query()));
+    assertThat(get("/a/c")).endsWith("short");
+    assertThat(get("/a/b/%C3%A9?z=1&A=x+y%2B&a=&z=2")).endsWith("/a/b/é{z=2, A=x y+, a=}");
+    assertThatThrownBy(() -> admin.add("/a", _ -> AdminAnswer.text(200, "")))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void badRequestsAreRefusedInPlainText() throws IOException {
+    assertThat(get("/health?a=%zz")).startsWith("HTTP/1.1 400 ").contains("text/plain");
+    assertThat(get("/%zz"))
+        .startsWith("HTTP/1.1 400 ")
+        .contains("text/plain", "nosniff")
+        .doesNotContain("Jetty");
+    assertThat(get("/health?a=" + "x".repeat(60_000))).startsWith("HTTP/1.1 200 ");
+    assertThat(get("/health?a=" + "x".repeat(66_000))).startsWith("HTTP/1.1 414 ");
+  }
+
+  @Test
+  void aDownloadThatEndsEarlyIsShorterThanItsContentLength() throws IOException {
+    admin.add(
+        "/file",
+        request ->
+            AdminAnswer.download(
+                "image/png",
+                new AdminAnswer.Download(
+                    "a b",
+                    request.number("length", 3, 9),
+                    new ByteArrayInputStream("abc".getBytes(UTF_8)))));
+    assertThat(get("/file"))
+        .contains("sandbox", "filename*=UTF-8''a%20b", "Content-Length: 3")
+        .endsWith("\r\nabc");
+    assertThat(get("/file?length=9")).contains("Content-Length: 9").endsWith("\r\nabc");
+    assertThat(exchange("HEAD /file HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"))
+        .startsWith("HTTP/1.1 200 ")
+        .contains("Content-Length: 3")
+        .endsWith("\r\n\r\n");
+  }
+
+  @Test
+  void anAnswerBeforeTheBodyAnnouncesThatTheConnectionEnds() throws IOException {
+    assertThat(exchange("POST / HTTP/1.1\r\nHost: a.example\r\nContent-Length: 3\r\n\r\n"))
+        .startsWith("HTTP/1.1 403 ")
+        .contains("Connection: close");
   }
 
   @Test

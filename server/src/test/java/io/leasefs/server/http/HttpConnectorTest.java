@@ -1,4 +1,4 @@
-package io.leasefs.s3;
+package io.leasefs.server.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -34,7 +34,7 @@ class HttpConnectorTest {
     QueuedThreadPool threads = new QueuedThreadPool(THREADS);
     threads.setReservedThreads(0);
     Server server = new Server(threads);
-    HttpConnector connector = new HttpConnector(server, null, new HttpConnectionFactory());
+    HttpConnector connector = new HttpConnector(server, 1, null, new HttpConnectionFactory());
     connector.setHost("127.0.0.1");
     connector.setIdleTimeout(0);
     server.addConnector(connector);

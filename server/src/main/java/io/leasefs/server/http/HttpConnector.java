@@ -1,4 +1,4 @@
-package io.leasefs.s3;
+package io.leasefs.server.http;
 
 import java.io.IOException;
 import java.nio.channels.SelectionKey;
@@ -6,6 +6,7 @@ import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.server.AbstractConnectionFactory;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
@@ -20,8 +21,12 @@ import org.jspecify.annotations.Nullable;
  * <p>A waiting request stays in its socket. Jetty's QoSHandler would hold an input buffer for each.
  */
 final class HttpConnector extends ServerConnector {
-  HttpConnector(Server server, SslContextFactory.@Nullable Server tls, ConnectionFactory http) {
-    super(server, tls, http);
+  HttpConnector(
+      Server server,
+      int selectors,
+      SslContextFactory.@Nullable Server tls,
+      ConnectionFactory http) {
+    super(server, /* acceptors= */ 1, selectors, AbstractConnectionFactory.getFactories(tls, http));
   }
 
   @Override
