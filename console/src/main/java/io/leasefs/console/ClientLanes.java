@@ -53,6 +53,11 @@ final class ClientLanes {
     }
   }
 
+  private enum Ending {
+    GIVEN_UP,
+    EXPIRED
+  }
+
   /** Several clients may have one name, so a cache has a row for each session. */
   private record Key(Kind kind, String id) {}
 
@@ -63,16 +68,17 @@ final class ClientLanes {
     switch (event.kind()) {
       case DELEGATION_GRANTED -> begin(Kind.DELEGATION, event);
       case DELEGATION_RECALLED -> recall(event);
-      case DELEGATION_RETURNED -> end(key(Kind.DELEGATION, event), event, false);
-      case DELEGATION_EXPIRED -> end(key(Kind.DELEGATION, event), event, true);
+      case DELEGATION_RETURNED -> end(key(Kind.DELEGATION, event), event, Ending.GIVEN_UP);
+      case DELEGATION_EXPIRED -> end(key(Kind.DELEGATION, event), event, Ending.EXPIRED);
       case LOCK_GRANTED -> begin(Kind.LOCK, event);
-      case LOCK_RELEASED -> end(key(Kind.LOCK, event), event, false);
-      case LOCK_EXPIRED -> end(key(Kind.LOCK, event), event, true);
+      case LOCK_RELEASED -> end(key(Kind.LOCK, event), event, Ending.GIVEN_UP);
+      case LOCK_EXPIRED -> end(key(Kind.LOCK, event), event, Ending.EXPIRED);
       case CACHE_SESSION_OPENED -> begin(Kind.CACHE, event);
-      case CACHE_SESSION_CLOSED -> end(key(Kind.CACHE, event), event, false);
-      case CACHE_SESSION_EXPIRED -> end(key(Kind.CACHE, event), event, true);
+      case CACHE_SESSION_CLOSED -> end(key(Kind.CACHE, event), event, Ending.GIVEN_UP);
+      case CACHE_SESSION_EXPIRED -> end(key(Kind.CACHE, event), event, Ending.EXPIRED);
       // A new leader records no end for an earlier grant.
-      case MASTER_READY -> List.copyOf(rows.keySet()).forEach(key -> end(key, event, false));
+      case MASTER_READY ->
+          List.copyOf(rows.keySet()).forEach(key -> end(key, event, Ending.GIVEN_UP));
       default -> {}
     }
   }
@@ -104,7 +110,13 @@ final class ClientLanes {
     Optional<String> client = Optional.ofNullable(fields.get("client"));
     row.bars()
         .add(
-            new Bar(holder, client, event.wallMillis(), Optional.empty(), Optional.empty(), false));
+            new Bar(
+                holder,
+                client,
+                event.wallMillis(),
+                Optional.empty(),
+                Optional.empty(),
+                /* expired= */ false));
     if (row.bars().size() > MAX_BARS) {
       row.bars().removeFirst();
     }
@@ -118,11 +130,15 @@ final class ClientLanes {
     Key key = key(Kind.DELEGATION, event);
     Optional<Long> now = Optional.of(event.wallMillis());
     open(key)
-        .ifPresent(
-            bar -> set(key, new Bar(bar.holder(), bar.client(), bar.from(), now, bar.to(), false)));
+        .ifPresent(bar ->
+            set(
+                key,
+                new Bar(
+                    bar.holder(), bar.client(), bar.from(), now, bar.to(), /* expired= */ false)));
   }
 
-  private void end(Key key, ClusterEvent event, boolean expired) {
+  private void end(Key key, ClusterEvent event, Ending ending) {
+    boolean expired = ending == Ending.EXPIRED;
     Optional<Long> now = Optional.of(event.wallMillis());
     open(key)
         .ifPresent(bar ->

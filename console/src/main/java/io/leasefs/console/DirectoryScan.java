@@ -39,7 +39,8 @@ record DirectoryScan(BiFunction<String, Integer, List<FileStatus>> list, String 
             filter.isEmpty() ? PAGE + 1 : BATCH,
             file -> found.add(file) && found.size() <= PAGE);
     return found.size() > PAGE
-        ? new Result(found.subList(0, PAGE), Optional.of(name(found.get(PAGE - 1))), false)
+        ? new Result(
+            found.subList(0, PAGE), Optional.of(name(found.get(PAGE - 1))), /* partial= */ false)
         : new Result(found, stopped, stopped.isPresent());
   }
 

@@ -95,7 +95,14 @@ final class FileBrowser {
         request.caller().map(Identity::isSuperuser).orElse(true) && !status.isSymlink()
             ? ReplicaMap.of(leader, status.id(), request.number("cursor", 0, status.chunkCount()))
             : new ReplicaMap(List.of(), Optional.empty());
-    return new Page(Entry.of(status), List.of(), map.chunks(), List.of(), map.next(), false, false);
+    return new Page(
+        Entry.of(status),
+        List.of(),
+        map.chunks(),
+        List.of(),
+        map.next(),
+        /* partial= */ false,
+        /* versioned= */ false);
   }
 
   /** The totals of the directories that one request looks at. */

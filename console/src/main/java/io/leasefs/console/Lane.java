@@ -94,7 +94,7 @@ record Lane(FilePath path, List<Bar> bars, List<Gap> gaps) {
                 Optional.empty(),
                 last.holder(),
                 Optional.empty(),
-                true,
+                /* sameChunk= */ true,
                 last.lostMillis().isPresent()));
   }
 

@@ -76,7 +76,7 @@ final class Leader implements AutoCloseable {
         new UserNetwork(
             user.get(),
             address -> RemoteMaster.onBehalfOf(user.get(), channels(), address, CALL_NANOS),
-            new RemoteNetwork(CALL_NANOS, false, config.credentials())));
+            new RemoteNetwork(CALL_NANOS, /* staleLookups= */ false, config.credentials())));
   }
 
   private List<ServerAddress> allMasters() {

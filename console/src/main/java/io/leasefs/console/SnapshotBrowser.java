@@ -63,7 +63,7 @@ final class SnapshotBrowser {
     int offset = request.number("cursor", 0, MAX_SCANNED);
     List<T> found = all.skip(offset).limit(PAGE + 1).toList();
     if (found.size() <= PAGE) {
-      return new Page<>(found, Optional.empty(), false);
+      return new Page<>(found, Optional.empty(), /* partial= */ false);
     }
     Optional<String> next =
         Optional.of(offset + PAGE).filter(end -> end < MAX_SCANNED).map(String::valueOf);

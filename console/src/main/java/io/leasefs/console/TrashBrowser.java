@@ -36,16 +36,17 @@ final class TrashBrowser {
     for (Iterator<Trashed> all = client.trashEntries().iterator(); all.hasNext(); ) {
       Trashed entry = all.next();
       if (scanned++ == MAX_SCANNED) {
-        return new Page(found, Optional.empty(), true);
+        return new Page(found, Optional.empty(), /* partial= */ true);
       }
       if (DirectoryScan.matches(entry.path().text(), filter) && matched++ >= offset) {
         if (found.size() == PAGE) {
-          return new Page(found, Optional.of(Integer.toString(offset + PAGE)), false);
+          return new Page(
+              found, Optional.of(Integer.toString(offset + PAGE)), /* partial= */ false);
         }
         found.add(entry);
       }
     }
-    return new Page(found, Optional.empty(), false);
+    return new Page(found, Optional.empty(), /* partial= */ false);
   }
 
   /** The master restores the latest deletion of a path, so any other entry is refused. */

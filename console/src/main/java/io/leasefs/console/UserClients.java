@@ -25,7 +25,8 @@ final class UserClients implements AutoCloseable {
   private final LongSupplier nanos;
 
   /** Least recently used first. Guarded by this, like the fields of each entry. */
-  private final Map<Optional<Identity>, Entry> clients = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Optional<Identity>, Entry> clients =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   private static final class Entry {
     final LeaseFs client;

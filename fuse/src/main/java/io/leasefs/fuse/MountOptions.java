@@ -19,7 +19,14 @@ public record MountOptions(
     boolean skipTrash,
     LocalOwner owner) {
   public static MountOptions of(String root) {
-    return new MountOptions(root, false, false, false, false, false, LocalOwner.DEFAULT);
+    return new MountOptions(
+        root,
+        /* readOnly= */ false,
+        /* noExec= */ false,
+        /* allowOther= */ false,
+        /* writeBack= */ false,
+        /* skipTrash= */ false,
+        LocalOwner.DEFAULT);
   }
 
   public MountOptions withReadOnly(boolean value) {

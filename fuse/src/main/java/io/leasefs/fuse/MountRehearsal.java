@@ -33,13 +33,16 @@ public final class MountRehearsal implements AutoCloseable {
   private static final int BURST_CALLS = 32;
   private static final long LOCK_OWNER = 1;
   private static final OptionalInt SAME = OptionalInt.empty();
-  private static final Operations.Route PAGED = new Operations.Route(true, false);
+  private static final Operations.Route PAGED =
+      new Operations.Route(/* paged= */ true, /* direct= */ false);
   private static final Operations.WriteCall WRITE =
-      new Operations.WriteCall(false, false, PAGED, true, false, 0);
-  private static final Operations.OpenFlags CREATE =
-      new Operations.OpenFlags(false, true, false, true, false);
-  private static final Operations.OpenFlags READ =
-      new Operations.OpenFlags(true, false, false, false, false);
+      new Operations.WriteCall(
+          /* append= */ false,
+          /* sync= */ false,
+          PAGED,
+          /* unprivileged= */ true,
+          /* mapped= */ false,
+          0);
 
   private final Operations.Caller caller =
       new Operations.Caller(LocalAccounts.USERS.ownId(), LocalAccounts.GROUPS.ownId());
@@ -53,7 +56,7 @@ public final class MountRehearsal implements AutoCloseable {
     fs =
         new ClusterFileSystem(
             client,
-            InternalAccess.delegate(client, "rehearsal", false),
+            InternalAccess.delegate(client, "rehearsal", /* writeBack= */ false),
             client.mkdirs(directory),
             Optional.empty(),
             LocalOwner.DEFAULT,
@@ -73,7 +76,7 @@ public final class MountRehearsal implements AutoCloseable {
     for (int i = 0; i < files; i++) {
       unpack(directory, "file" + i);
     }
-    fs.rename(directory, "file0", directory, "renamed", true);
+    fs.rename(directory, "file0", directory, "renamed", /* replace= */ true);
     List<String> names = list(directory);
     names.stream().limit(READ_FILES).forEach(name -> read(directory, name));
     names.forEach(name -> remove(directory, name));
@@ -94,7 +97,8 @@ public final class MountRehearsal implements AutoCloseable {
   private void unpack(long directory, String name) {
     var _ = fs.getAttributes(directory);
     refused(() -> fs.lookUp(directory, name));
-    Operations.Created file = fs.create(caller, directory, name, 0600, CREATE);
+    Operations.Created file =
+        fs.create(caller, directory, name, 0600, Operations.OpenFlags.WRITE_NEW_FILE);
     long inode = file.stat().inode();
     long handle = file.opened().handle();
     fs.pageWaits().beforeOpened(handle).join();
@@ -104,7 +108,7 @@ public final class MountRehearsal implements AutoCloseable {
     set(
         inode,
         new Operations.Changes(
-            SAME, SAME, SAME, OptionalLong.empty(), OptionalLong.of(0), false, times));
+            SAME, SAME, SAME, OptionalLong.empty(), OptionalLong.of(0), /* touch= */ false, times));
     var owner = changes(OptionalInt.of(caller.uid()), OptionalInt.of(caller.gid()));
     set(inode, fs.withoutPrivileges(inode, owner, caller, 0));
     set(inode, changes(SAME, SAME).withMode(0644));
@@ -113,7 +117,13 @@ public final class MountRehearsal implements AutoCloseable {
 
   private static Operations.Changes changes(OptionalInt uid, OptionalInt gid) {
     return new Operations.Changes(
-        SAME, uid, gid, OptionalLong.empty(), OptionalLong.empty(), false, ExactTimes.NONE);
+        SAME,
+        uid,
+        gid,
+        OptionalLong.empty(),
+        OptionalLong.empty(),
+        /* touch= */ false,
+        ExactTimes.NONE);
   }
 
   private void set(long inode, Operations.Changes changes) {
@@ -130,7 +140,8 @@ public final class MountRehearsal implements AutoCloseable {
   }
 
   private void read(long directory, String name) {
-    long handle = fs.open(fs.lookUp(directory, name).inode(), READ).handle();
+    long handle =
+        fs.open(fs.lookUp(directory, name).inode(), Operations.OpenFlags.READ_ONLY).handle();
     fs.read(handle, 0, page.clear(), PAGED);
     closeFile(handle);
   }

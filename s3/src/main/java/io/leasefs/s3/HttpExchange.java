@@ -137,7 +137,7 @@ final class HttpExchange {
         request
             .getComponents()
             .getByteBufferPool()
-            .acquire(Math.clamp(length, 1, BUFFER_BYTES), true);
+            .acquire(Math.clamp(length, 1, BUFFER_BYTES), /* direct= */ true);
     try {
       long left = length;
       do {

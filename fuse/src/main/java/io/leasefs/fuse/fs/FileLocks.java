@@ -181,7 +181,9 @@ final class FileLocks implements AutoCloseable {
     LockRange range = rangeOf(lock);
     LockLimits.checkRange(range);
     return call(
-        session(), false, in -> delegations.lockConflict(in, id, name, range, wait.toNanos()));
+        session(),
+        /* unlocks= */ false,
+        in -> delegations.lockConflict(in, id, name, range, wait.toNanos()));
   }
 
   /** Unlocking needs no request once the session has ended. */

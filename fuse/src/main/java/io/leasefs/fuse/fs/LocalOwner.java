@@ -11,6 +11,6 @@ public record LocalOwner(OptionalInt uid, OptionalInt gid, boolean seesAcls) {
   public static final LocalOwner DEFAULT = new LocalOwner(OptionalInt.empty(), OptionalInt.empty());
 
   public LocalOwner(OptionalInt uid, OptionalInt gid) {
-    this(uid, gid, true);
+    this(uid, gid, /* seesAcls= */ true);
   }
 }

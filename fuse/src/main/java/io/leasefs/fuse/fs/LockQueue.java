@@ -16,7 +16,7 @@ final class LockQueue {
   private record Wanted(FileLock.Family family, FileLock.Type type, long first, long last) {}
 
   private static final class Line {
-    final Semaphore front = new Semaphore(1, true);
+    final Semaphore front = new Semaphore(1, /* fair= */ true);
     int waiters;
   }
 

@@ -29,8 +29,6 @@ import org.slf4j.LoggerFactory;
 final class OpenFileTable implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OpenFileTable.class);
   private static final Semaphore START_PERMITS = new Semaphore(FileStart.MAX_FILES);
-  private static final Operations.OpenFlags NO_ACCESS =
-      new Operations.OpenFlags(false, false, false, false, false);
 
   private final LeaseFs fs;
   private final DelegationClient delegations;
@@ -89,7 +87,7 @@ final class OpenFileTable implements AutoCloseable {
 
   /** Runs a change for which the kernel names no handle. */
   void withHandle(Inode inode, FileStatus status, Consumer<OpenHandle> change) {
-    OpenHandle handle = add(inode, fs.handles().open(status), NO_ACCESS);
+    OpenHandle handle = add(inode, fs.handles().open(status), Operations.OpenFlags.NO_ACCESS);
     try {
       handle.file.pages.change(() -> change.accept(handle));
     } finally {

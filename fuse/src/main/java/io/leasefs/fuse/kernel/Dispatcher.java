@@ -237,7 +237,8 @@ final class Dispatcher {
   private void openDirectory(Request request) {
     fs.admitToDirectory(request.caller(), request.thread());
     long handle = fs.openDirectory(request.inode());
-    if (!request.replyOpened(new Operations.Opened(handle, false, false))) {
+    if (!request.replyOpened(
+        new Operations.Opened(handle, /* keepPages= */ false, /* direct= */ false))) {
       fs.releaseDirectory(handle);
     }
   }

@@ -14,7 +14,7 @@ public final class ErrnoException extends RuntimeException {
   }
 
   private ErrnoException(Errno errno, Duration missingFor) {
-    super(errno.name(), null, false, false);
+    super(errno.name(), null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
     this.errno = errno;
     this.missingFor = missingFor;
   }

@@ -56,7 +56,29 @@ public interface Operations {
 
   /** The flags with which a file is opened. */
   record OpenFlags(
-      boolean read, boolean write, boolean append, boolean exclusive, boolean truncate) {}
+      boolean read, boolean write, boolean append, boolean exclusive, boolean truncate) {
+    public static final OpenFlags NO_ACCESS =
+        new OpenFlags(
+            /* read= */ false,
+            /* write= */ false,
+            /* append= */ false,
+            /* exclusive= */ false,
+            /* truncate= */ false);
+    public static final OpenFlags READ_ONLY =
+        new OpenFlags(
+            /* read= */ true,
+            /* write= */ false,
+            /* append= */ false,
+            /* exclusive= */ false,
+            /* truncate= */ false);
+    public static final OpenFlags WRITE_NEW_FILE =
+        new OpenFlags(
+            /* read= */ false,
+            /* write= */ true,
+            /* append= */ false,
+            /* exclusive= */ true,
+            /* truncate= */ false);
+  }
 
   /**
    * The system call of which a write is the whole or a part.

@@ -25,7 +25,7 @@ final class OverflowThreads {
 
   private static final ScopedValue<Semaphore> CURRENT_TURNS = ScopedValue.newInstance();
 
-  private final Semaphore turns = new Semaphore(TURNS, true);
+  private final Semaphore turns = new Semaphore(TURNS, /* fair= */ true);
   private final AtomicBoolean receiving = new AtomicBoolean();
 
   /** Returns whether to start a thread, which must call {@link #run}. One receives at a time. */

@@ -48,7 +48,8 @@ final class ListOperations {
         begin("ListBucketResult", query, page.isTruncated(), encodeSparingly(query.prefix()))
             .add("Marker", encode(query.marker()))
             .addIfSet("NextMarker", encode(page.next()));
-    page.objects().forEach(object -> addObject(xml.begin("Contents"), object, true).end());
+    page.objects()
+        .forEach(object -> addObject(xml.begin("Contents"), object, /* withOwner= */ true).end());
     return finish(xml, page.commonPrefixes());
   }
 
@@ -93,7 +94,7 @@ final class ListOperations {
     for (VersionListing.Item item : page.items()) {
       switch (item) {
         case VersionListing.Version(StoredObject object, VersionId id, boolean latest) ->
-            addObject(xml.begin("Version"), object, true)
+            addObject(xml.begin("Version"), object, /* withOwner= */ true)
                 .add("VersionId", id.text())
                 .add("IsLatest", latest)
                 .end();

@@ -90,8 +90,8 @@ public final class FormPolicy {
     if (condition instanceof JsonObject exact && !exact.isEmpty()) {
       exact
           .asMap()
-          .forEach(
-              (field, value) -> tests.add(new Test(Ascii.toLowerCase(field), false, text(value))));
+          .forEach((field, value) ->
+              tests.add(new Test(Ascii.toLowerCase(field), /* isPrefix= */ false, text(value))));
       return;
     }
     if (!(condition instanceof JsonArray words) || words.size() != 3) {

@@ -161,7 +161,7 @@ public final class UploadForm {
     parser.parse(
         count < 0
             ? Content.Chunk.EOF
-            : Content.Chunk.from(ByteBuffer.wrap(buffer, 0, count), false));
+            : Content.Chunk.from(ByteBuffer.wrap(buffer, 0, count), /* last= */ false));
     if (position != Position.AFTER_FILE && (count < 0 || parts.problem != null)) {
       throw malformed(Objects.requireNonNullElse(parts.problem, "it is incomplete"));
     }

@@ -11,7 +11,7 @@ public final class S3Exception extends RuntimeException {
   private final Map<String, String> headers = new LinkedHashMap<>();
 
   S3Exception(S3Error error, String message) {
-    super(message, null, false, false);
+    super(message, null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
     this.error = error;
   }
 

@@ -53,7 +53,11 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
   /** The parser would print encoding errors to standard error. Drops a byte order mark. */
   private static String decode(byte[] document) {
     CharBuffer decoded = CharBuffer.allocate(document.length);
-    boolean failed = UTF_8.newDecoder().decode(ByteBuffer.wrap(document), decoded, true).isError();
+    boolean failed =
+        UTF_8
+            .newDecoder()
+            .decode(ByteBuffer.wrap(document), decoded, /* endOfInput= */ true)
+            .isError();
     String text = decoded.flip().toString();
     if (failed) {
       throw malformed("it must be UTF-8" + positionAfter(text));

@@ -9,8 +9,10 @@ import io.leasefs.s3.protocol.XmlElement;
  * @param restricts whether a public policy allows nothing
  */
 public record PublicAccessBlock(boolean blocksPolicy, boolean restricts) {
-  public static final PublicAccessBlock NONE = new PublicAccessBlock(false, false);
-  public static final PublicAccessBlock ALL = new PublicAccessBlock(true, true);
+  public static final PublicAccessBlock NONE =
+      new PublicAccessBlock(/* blocksPolicy= */ false, /* restricts= */ false);
+  public static final PublicAccessBlock ALL =
+      new PublicAccessBlock(/* blocksPolicy= */ true, /* restricts= */ true);
   public static final String ROOT = "PublicAccessBlockConfiguration";
 
   public static PublicAccessBlock parse(byte[] document) {

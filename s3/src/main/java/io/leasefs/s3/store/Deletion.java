@@ -12,6 +12,11 @@ import java.util.Optional;
 public record Deletion(Optional<VersionId> version, boolean marker) {
   /** The result of a delete that has not involved a marker. */
   public static Deletion of(ObjectKey key) {
-    return new Deletion(key.version(), false);
+    return new Deletion(key.version(), /* marker= */ false);
+  }
+
+  /** The result of a delete that has added this marker. */
+  static Deletion ofNewMarker(Optional<VersionId> marker) {
+    return new Deletion(marker, /* marker= */ true);
   }
 }

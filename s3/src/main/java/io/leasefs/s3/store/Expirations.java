@@ -91,7 +91,12 @@ public final class Expirations {
       age = Optional.of(new DeleteVersion.Age(version.replacedMillis(), minNewer));
     }
     changes.add(
-        new DeleteVersion(Optional.of(VersionId.of(file.id())), false, true, age).at(file.path()));
+        new DeleteVersion(
+                Optional.of(VersionId.of(file.id())),
+                /* bypassGovernance= */ false,
+                /* onlyIfOld= */ true,
+                age)
+            .at(file.path()));
     return unlessForbidden(() -> GuardedChanges.apply(fs, changes));
   }
 
@@ -102,7 +107,9 @@ public final class Expirations {
 
   /** Returns whether it was aborted. */
   public boolean abort(Upload upload) {
-    PathChange.At delete = new PathChange.Delete(true, true, false).at(upload.directory().path());
+    PathChange.At delete =
+        new PathChange.Delete(/* recursive= */ true, /* skipTrash= */ true, /* expendable= */ false)
+            .at(upload.directory().path());
     boolean aborted =
         unlessForbidden(() -> GuardedChanges.apply(fs, List.of(sameSettings, delete)));
     if (aborted) {

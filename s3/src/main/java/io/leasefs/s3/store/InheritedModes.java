@@ -61,7 +61,8 @@ final class InheritedModes {
         old.group().equals(parent.group())
             ? old.acl().accessOr(old.mode())
             : Acl.entriesOf((narrowed & (narrowed >> 3) & FileMode.ALL) * 011);
-    Acl.Inherited usual = parent.acl().inherit(fileIn(parent).creationMode(), false);
+    Acl.Inherited usual =
+        parent.acl().inherit(fileIn(parent).creationMode(), /* directory= */ false);
     for (int excess : List.of(0, permission, permission << 3)) {
       int mode = usual.mode() & ~excess;
       if (Acl.grantsNoMore(usual.acl().withMode(mode).accessOr(mode), allowed, permission)) {
@@ -72,12 +73,13 @@ final class InheritedModes {
   }
 
   static int modeOf(CreateOptions file, FileStatus parent) {
-    return parent.acl().inherit(file.creationMode(), false).mode();
+    return parent.acl().inherit(file.creationMode(), /* directory= */ false).mode();
   }
 
   /** Gives a file that was made elsewhere or earlier the permissions of a new object. */
   static void giveTo(LeaseFs fs, FileStatus file, FileStatus parent) {
-    Acl.Inherited wanted = parent.acl().inherit(fileIn(parent).creationMode(), false);
+    Acl.Inherited wanted =
+        parent.acl().inherit(fileIn(parent).creationMode(), /* directory= */ false);
     if (!file.acl().equals(wanted.acl())) {
       fs.setAcl(file.path().text(), wanted.acl().withAccess(wanted.acl().accessOr(wanted.mode())));
     }
@@ -88,7 +90,7 @@ final class InheritedModes {
 
   /** Whether a directory has the mode and ACL of a new one, and no file defaults of its own. */
   static boolean isAsCreated(FileStatus directory, FileStatus parent) {
-    Acl.Inherited created = parent.acl().inherit(directoryIn(parent), true);
+    Acl.Inherited created = parent.acl().inherit(directoryIn(parent), /* directory= */ true);
     return (directory.mode() & ~(parent.mode() & FileMode.SETGID)) == created.mode()
         && directory.acl().equals(created.acl())
         && (directory.fileDefaults().isEmpty()

@@ -96,7 +96,7 @@ final class KeyCursor {
       return false;
     }
     return Tolerated.get(
-            () -> new KeyCursor(fs, bucket, key, key, true, 1).next().isPresent(),
+            () -> new KeyCursor(fs, bucket, key, key, /* recursive= */ true, 1).next().isPresent(),
             ErrorCode.PERMISSION)
         .orElse(true);
   }

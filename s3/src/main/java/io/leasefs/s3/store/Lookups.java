@@ -61,9 +61,16 @@ final class Lookups {
     return find(fs, bucket.path()).filter(FileStatus::isDirectory).orElseThrow(bucket::missing);
   }
 
+  /** Deletes a file or an empty directory permanently. */
+  static void deleteEntry(LeaseFs fs, String path) {
+    fs.delete(path, /* recursive= */ false, /* skipTrash= */ true);
+  }
+
   /** Deletes a file or a tree permanently, if it exists. */
   static void discard(LeaseFs fs, String path) {
     Tolerated.run(
-        () -> fs.delete(path, true, true), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
+        () -> fs.delete(path, /* recursive= */ true, /* skipTrash= */ true),
+        ErrorCode.NOT_FOUND,
+        ErrorCode.NOT_A_DIRECTORY);
   }
 }

@@ -121,7 +121,7 @@ public record PartList(List<Part> parts, Optional<Checksum> checksum, OptionalLo
                         .checksum()
                         .filter(it -> it.algorithm() == algorithm)
                         .isPresent());
-    return known ? Optional.of(combine(selected, true)) : Optional.empty();
+    return known ? Optional.of(combine(selected, /* fullObject= */ true)) : Optional.empty();
   }
 
   private static Checksum combine(List<StoredObject> selected, boolean fullObject) {

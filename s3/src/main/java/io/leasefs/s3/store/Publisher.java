@@ -95,7 +95,7 @@ final class Publisher {
     Target target =
         new Target(
             directory.child(name).text(),
-            true,
+            /* replace= */ true,
             PublishOptions.NONE.withSkipTrash(true),
             Optional.empty(),
             ObjectAcl.INHERITED);
@@ -311,7 +311,7 @@ final class Publisher {
     PublishOptions options = defaults.withLock(condition.lock());
     Optional<FileStatus> current = Lookups.find(fs, key.path());
     if (condition.isNone()) {
-      return new Target(key.path(), true, options, current, condition.acl());
+      return new Target(key.path(), /* replace= */ true, options, current, condition.acl());
     }
     if (current.filter(FileStatus::isDirectory).isPresent()) {
       if (!directories.clear(FilePath.parse(key.path()))) {

@@ -98,19 +98,18 @@ final class S3Attributes {
     if (tags.isEmpty()) {
       return present.names().contains(TAGS) ? List.of(new PathChange.RemoveXattr(TAGS)) : List.of();
     }
-    PathChange set = new PathChange.SetXattr(ofTags(tags), true, true);
+    PathChange setTags = set(ofTags(tags));
     if (status.isDirectory()
         ? metadata(status).isPresent()
         : !present.isEmpty() || status.details().contentVersion() == FileDetails.UNSETTLED) {
-      return List.of(set);
+      return List.of(setTags);
     }
     if (!status.objectLock().isNone()) {
-      return List.of(set); // The master refuses new metadata, so the ETag cannot be kept.
+      return List.of(setTags); // The master refuses new metadata, so the ETag cannot be kept.
     }
     // A first attribute changes a file's content version, from which its ETag is derived.
     String stamp = status.isDirectory() ? contentStamp(status) : stamp(0, status.lengthBytes());
-    return List.of(
-        new PathChange.SetXattr(of(object.metadata().withTags(Tags.NONE), stamp), true, true), set);
+    return List.of(set(of(object.metadata().withTags(Tags.NONE), stamp)), setTags);
   }
 
   /** Returns the changes after which a directory is no longer an object. */
@@ -122,9 +121,7 @@ final class S3Attributes {
       }
     }
     if (!isImplicit(directory)) {
-      changes.add(
-          new PathChange.SetXattr(
-              Xattrs.NONE.with(IMPLICIT, KEPT.getBytes(ISO_8859_1)), true, true));
+      changes.add(set(Xattrs.NONE.with(IMPLICIT, KEPT.getBytes(ISO_8859_1))));
     }
     return changes;
   }
@@ -237,5 +234,10 @@ final class S3Attributes {
 
   private static Optional<Fields> read(FileStatus status, String name) {
     return status.details().xattrs().get(name).map(Fields::parse);
+  }
+
+  /** The change that creates or replaces one attribute. */
+  static PathChange set(Xattrs attribute) {
+    return new PathChange.SetXattr(attribute, /* mayCreate= */ true, /* mayReplace= */ true);
   }
 }

@@ -100,7 +100,7 @@ final class Staging {
     }
     String id = StagingName.idOf(staged);
     new StagingPointer(key, id, staged.id()).storeIn(fs, present);
-    return fs.rename(staged.path().text(), StagingName.path(home, id), false);
+    return fs.rename(staged.path().text(), StagingName.path(home, id), /* replace= */ false);
   }
 
   /** The highest writable directory inside a prefix, or else the key's nearest directory. */
@@ -125,11 +125,11 @@ final class Staging {
     try {
       FilePath at = FilePath.parse(staged);
       List<PathChange.At> changes = new ArrayList<>();
-      changes.add(new PathChange.Mkdir(false, mode).at(at));
+      changes.add(new PathChange.Mkdir(/* parents= */ false, mode).at(at));
       if (!attribute.isEmpty()) {
-        changes.add(new PathChange.SetXattr(attribute, true, true).at(at));
+        changes.add(S3Attributes.set(attribute).at(at));
       }
-      changes.add(new PathChange.Rename(FilePath.parse(path), false).at(at));
+      changes.add(new PathChange.Rename(FilePath.parse(path), /* replace= */ false).at(at));
       return fs.apply(changes).orElseThrow();
     } catch (LeaseFsException failure) {
       abandon(fs, staged);

@@ -57,7 +57,7 @@ public final class UploadExpiry {
   }
 
   private static void delete(LeaseFs fs, FileStatus entry) {
-    fs.delete(entry.path().text(), true, true);
+    fs.delete(entry.path().text(), /* recursive= */ true, /* skipTrash= */ true);
     LOG.info("upload expired path={}", entry.path());
   }
 

@@ -64,7 +64,7 @@ final class VersionDeletion {
       directories.prune(key.parent());
       return Optional.of(
           target.isEmpty()
-              ? new Deletion(result.map(FileStatus::versionId), true)
+              ? Deletion.ofNewMarker(result.map(FileStatus::versionId))
               : new Deletion(key.version(), found.filter(ObjectVersion::marker).isPresent()));
     } catch (LeaseFsException failure) {
       if (failure.reason() == ErrorReason.NO_SUCH_VERSION) {

@@ -25,7 +25,7 @@ public record VersionListing(List<Item> items, Optional<VersionMarker> next) {
   /** A version that has content, or a directory. */
   public record Version(StoredObject object, VersionId id, boolean latest) implements Item {
     static Version ofCurrent(StoredObject object) {
-      return new Version(object, object.status().versionId(), true);
+      return new Version(object, object.status().versionId(), /* latest= */ true);
     }
 
     @Override

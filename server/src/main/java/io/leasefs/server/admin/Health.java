@@ -13,8 +13,8 @@ import java.util.Map;
  * @param facts additional fields, printed in iteration order after the other two
  */
 public record Health(boolean serving, String state, Map<String, ?> facts) {
-  public static final Health STARTING = new Health(false, "starting", Map.of());
-  public static final Health STOPPING = new Health(false, "stopping", Map.of());
+  public static final Health STARTING = new Health(/* serving= */ false, "starting", Map.of());
+  public static final Health STOPPING = new Health(/* serving= */ false, "stopping", Map.of());
 
   public Health {
     facts = Collections.unmodifiableMap(new LinkedHashMap<>(facts));

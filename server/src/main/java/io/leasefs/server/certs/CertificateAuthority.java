@@ -51,6 +51,11 @@ import org.bouncycastle.util.IPAddress;
  * their owner can read them. Thread-safe. I/O errors are thrown as {@link UncheckedIOException}.
  */
 public final class CertificateAuthority {
+  /** A program that does not know a critical extension must refuse the certificate. */
+  private static final boolean CRITICAL = true;
+
+  private static final boolean NOT_CRITICAL = false;
+
   public static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
   public static final Duration VALIDITY = Duration.ofDays(365);
 
@@ -111,9 +116,11 @@ public final class CertificateAuthority {
       KeyPair pair = newKeyPair();
       X509v3CertificateBuilder draft =
           draft(subject, subject, pair, now.minus(BACKDATING), now.plus(CA_VALIDITY))
-              .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+              .addExtension(Extension.basicConstraints, CRITICAL, new BasicConstraints(0))
               .addExtension(
-                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+                  Extension.keyUsage,
+                  CRITICAL,
+                  new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
       signAndSave(draft, pair.getPrivate(), pair, Credentials.in(directory, NAME));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -168,17 +175,19 @@ public final class CertificateAuthority {
                   pair,
                   notBefore,
                   notAfter)
-              .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
-              .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
-              .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
-              .addExtension(Extension.authorityKeyIdentifier, false, keyIdentifier());
+              .addExtension(
+                  Extension.basicConstraints, CRITICAL, new BasicConstraints(/* cA= */ false))
+              .addExtension(Extension.keyUsage, CRITICAL, new KeyUsage(KeyUsage.digitalSignature))
+              .addExtension(
+                  Extension.extendedKeyUsage, NOT_CRITICAL, new ExtendedKeyUsage(purposes))
+              .addExtension(Extension.authorityKeyIdentifier, NOT_CRITICAL, keyIdentifier());
       if (!hosts.isEmpty()) {
         GeneralName[] names =
             hosts.stream()
                 .distinct()
                 .map(CertificateAuthority::hostName)
                 .toArray(GeneralName[]::new);
-        draft.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
+        draft.addExtension(Extension.subjectAlternativeName, NOT_CRITICAL, new GeneralNames(names));
       }
       signAndSave(draft, key, pair, files);
       if (Files.notExists(files.ca())) {
@@ -276,7 +285,7 @@ public final class CertificateAuthority {
       if (extensions != null) {
         for (var id : extensions.getExtensionOIDs()) {
           if (id.equals(Extension.authorityKeyIdentifier)) {
-            draft.addExtension(id, false, keyIdentifier());
+            draft.addExtension(id, NOT_CRITICAL, keyIdentifier());
           } else {
             draft.addExtension(extensions.getExtension(id));
           }
@@ -350,7 +359,7 @@ public final class CertificateAuthority {
             pair.getPublic())
         .addExtension(
             Extension.subjectKeyIdentifier,
-            false,
+            NOT_CRITICAL,
             new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
   }
 

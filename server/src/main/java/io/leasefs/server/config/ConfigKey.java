@@ -66,7 +66,7 @@ public final class ConfigKey<T> {
    *     expected
    */
   public static <T> ConfigKey<T> of(String name, String meaning, Function<String, T> parser) {
-    return new ConfigKey<>(name, meaning, parser, Presence.REQUIRED, null, false);
+    return new ConfigKey<>(name, meaning, parser, Presence.REQUIRED, null, /* isSwitch= */ false);
   }
 
   /** A required non-empty string. */
@@ -82,7 +82,7 @@ public final class ConfigKey<T> {
   /** A switch, off unless set: {@code --name} alone, or true/false. */
   public static ConfigKey<Boolean> onOff(String name, String meaning) {
     return new ConfigKey<>(
-        name, meaning, ConfigKey::trueOrFalse, Presence.DEFAULTED, "false", true);
+        name, meaning, ConfigKey::trueOrFalse, Presence.DEFAULTED, "false", /* isSwitch= */ true);
   }
 
   /** A required {@link DataSize}. */

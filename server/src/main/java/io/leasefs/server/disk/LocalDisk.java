@@ -49,7 +49,7 @@ public final class LocalDisk implements Disk {
 
   /** Creates the root directory if it is missing. */
   public LocalDisk(Path root) throws IOException {
-    this(root, false);
+    this(root, /* directWrites= */ false);
   }
 
   /** With {@code directWrites}, {@link DiskFile#writeUncached} uses direct I/O. */
@@ -167,7 +167,7 @@ public final class LocalDisk implements Disk {
       throw named("open", path, e);
     }
     try (channel) {
-      channel.force(true);
+      channel.force(/* metaData= */ true);
     } catch (IOException e) {
       throw notForced("fsync directory", path, e);
     }

@@ -162,7 +162,7 @@ final class LocalFile implements DiskFile {
       throw new IOException("force " + path + ": an earlier force failed", before);
     }
     try {
-      channel.force(false);
+      channel.force(/* metaData= */ false);
     } catch (IOException e) {
       IOException failure = LocalDisk.notForced("force", path, e);
       forceFailure = failure;

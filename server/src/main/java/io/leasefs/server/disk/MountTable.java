@@ -27,8 +27,8 @@ public final class MountTable {
 
   /** Both arguments have the format of fstab(5). */
   MountTable(String fstab, String mounts) {
-    this.configured = mountPoints(fstab, true).keySet();
-    this.mounted = mountPoints(mounts, false);
+    this.configured = mountPoints(fstab, /* disksOnly= */ true).keySet();
+    this.mounted = mountPoints(mounts, /* disksOnly= */ false);
   }
 
   /** The table of this machine; empty if its mounts cannot be read. */

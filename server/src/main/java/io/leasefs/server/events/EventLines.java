@@ -101,7 +101,7 @@ public final class EventLines implements Consumer<ClusterEvent>, AutoCloseable {
   private DiskFile open() throws IOException {
     DiskFile opened = file;
     if (opened == null) {
-      opened = disk.open(FILE, true);
+      opened = disk.open(FILE, /* create= */ true);
       try {
         length = opened.size();
         torn = length > 0 && !tail(opened, 1).equals("\n");

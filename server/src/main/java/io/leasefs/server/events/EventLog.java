@@ -119,14 +119,14 @@ public final class EventLog implements EventSink {
 
   @Override
   public void removed(String reason) {
-    removals.decided(reason, true);
+    removals.decided(reason, /* admitted= */ true);
   }
 
   @Override
   public void refusedRemoval(
       String reason, Optional<ServerId> holder, ChunkHandle chunk, boolean withEvent) {
     EventSink.super.refusedRemoval(reason, holder, chunk, withEvent);
-    removals.decided(reason, false);
+    removals.decided(reason, /* admitted= */ false);
   }
 
   /** Events with a number above {@code after}, oldest first, at most {@code limit}. */

@@ -28,6 +28,6 @@ public final class ClientCertificateMetrics {
         .expiryMillis(System.currentTimeMillis())
         .forEach(
             (name, millis) -> rows.add(MultiGauge.Row.of(Tags.of("client", name), millis / 1000)));
-    gauge.register(rows, true);
+    gauge.register(rows, /* overwrite= */ true);
   }
 }

@@ -182,7 +182,7 @@ public final class ClusterMetrics {
   public synchronized void refresh() {
     Optional<Snapshot> now = snapshot();
     for (Family family : families) {
-      family.gauge.register(now.stream().flatMap(family.rows).toList(), true);
+      family.gauge.register(now.stream().flatMap(family.rows).toList(), /* overwrite= */ true);
     }
   }
 

@@ -71,12 +71,12 @@ public final class Servers implements AutoCloseable {
 
   /** Creates listeners that refuse calls meant for a server other than {@code identity}. */
   public Servers(String name, int threads, @Nullable ServerIdentity identity) {
-    this(new EventLoops(name, threads), true, identity);
+    this(new EventLoops(name, threads), /* ownsLoops= */ true, identity);
   }
 
   /** Uses shared loops, which the caller closes afterwards. */
   public Servers(EventLoops loops, ServerIdentity identity) {
-    this(loops, false, identity);
+    this(loops, /* ownsLoops= */ false, identity);
   }
 
   private Servers(EventLoops loops, boolean ownsLoops, @Nullable ServerIdentity identity) {

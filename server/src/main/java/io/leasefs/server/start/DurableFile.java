@@ -32,7 +32,7 @@ public final class DurableFile {
       while (rest.hasRemaining()) {
         file.write(rest);
       }
-      file.force(true);
+      file.force(/* metaData= */ true);
     }
     Files.move(
         sibling, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -42,7 +42,7 @@ public final class DurableFile {
   /** Makes a directory's entries durable. */
   static void forceFolder(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
+      channel.force(/* metaData= */ true);
     }
   }
 }

@@ -133,7 +133,7 @@ public final class ServerProcess implements AutoCloseable {
     try {
       Config config = new ConfigReader(all).read(arguments, System.getenv());
       LogSetup.forServer(config.get(ServerKeys.LOG_LEVEL), config.find(ServerKeys.LOG_FILE));
-      ServerProcess process = new ServerProcess(role, config, false);
+      ServerProcess process = new ServerProcess(role, config, /* within= */ false);
       Thread.setDefaultUncaughtExceptionHandler(process::threadDied);
       process.bindProcessMetrics();
       Runtime.getRuntime().addShutdownHook(new Thread(process::stopOrHalt, "stop"));
@@ -224,7 +224,7 @@ public final class ServerProcess implements AutoCloseable {
   public static ServerProcess within(
       String role, List<String> arguments, List<ConfigKey<?>> keys, Start server) throws Exception {
     Config config = new ConfigReader(withCommonKeys(keys)).read(arguments, Map.of());
-    ServerProcess process = new ServerProcess(role, config, true);
+    ServerProcess process = new ServerProcess(role, config, /* within= */ true);
     try {
       server.start(process);
       return process;

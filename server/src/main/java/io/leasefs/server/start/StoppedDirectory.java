@@ -52,7 +52,7 @@ public final class StoppedDirectory implements AutoCloseable {
 
   private static boolean tryLockShared(FileChannel file) throws IOException {
     try {
-      return file.tryLock(0, Long.MAX_VALUE, true) != null;
+      return file.tryLock(0, Long.MAX_VALUE, /* shared= */ true) != null;
     } catch (OverlappingFileLockException e) {
       return false; // held by a server in this process
     }

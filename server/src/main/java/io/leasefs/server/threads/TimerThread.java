@@ -37,7 +37,7 @@ public final class TimerThread implements Scheduler, AutoCloseable {
     try {
       long delay = withSlack(System.nanoTime(), Math.max(0, delayNanos));
       Future<?> future = executor.schedule(() -> run(task), delay, TimeUnit.NANOSECONDS);
-      return () -> future.cancel(false);
+      return () -> future.cancel(/* mayInterruptIfRunning= */ false);
     } catch (RejectedExecutionException closed) {
       // The process is stopping, so the task never runs.
       return () -> {};

@@ -123,7 +123,8 @@ public final class AccessInterceptor extends ServerTransportFilter implements Se
     StatusMapper.Closing closing =
         StatusMapper.toStatus(refusal, Methods.name(call.getMethodDescriptor()));
     Metadata trailers = Objects.requireNonNull(closing.trailers());
-    new CallAudit(access, caller, Optional.empty(), call).ended(closing.status(), trailers, true);
+    new CallAudit(access, caller, Optional.empty(), call)
+        .ended(closing.status(), trailers, /* aborted= */ true);
     call.close(closing.status(), trailers);
     return new ServerCall.Listener<>() {};
   }

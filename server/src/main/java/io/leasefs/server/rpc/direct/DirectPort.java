@@ -75,7 +75,7 @@ public final class DirectPort implements AutoCloseable {
   private final ServerSocketChannel listener;
   private final byte[] token = new byte[DirectReadFormat.TOKEN_BYTES];
   private final Set<Client> clients = ConcurrentHashMap.newKeySet();
-  private final ThreadFactory threads = new DefaultThreadFactory("direct-read", true);
+  private final ThreadFactory threads = new DefaultThreadFactory("direct-read", /* daemon= */ true);
   private final LongAdder bytesSent = new LongAdder();
   private volatile @Nullable DataServer data;
 

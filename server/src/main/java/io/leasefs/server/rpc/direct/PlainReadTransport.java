@@ -34,7 +34,8 @@ final class PlainReadTransport implements DirectReadTransport {
   @Override
   public Request next() throws IOException {
     return new Request(
-        DirectReadFormat.getRequest(frames.receive(DirectReadFormat.REQUEST_BYTES), token), true);
+        DirectReadFormat.getRequest(frames.receive(DirectReadFormat.REQUEST_BYTES), token),
+        /* allowed= */ true);
   }
 
   @Override
