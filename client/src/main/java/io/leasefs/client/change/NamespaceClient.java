@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>A delegation, if the caller names inodes. A change by path would recall it.
  *   <li>A batch, if there are several changes, cache leases to release, or no RPC for the change.
- *   <li>{@link ReleasedRpcs}, which also take over if the masters are too old for the batch.
+ *   <li>{@link SingleChangeRpcs}, which also take over if the masters are too old for the batch.
  * </ol>
  */
 public final class NamespaceClient {
@@ -51,7 +51,7 @@ public final class NamespaceClient {
   private final ClientSession session;
   private final SmallFileClient smallFiles;
   private final OpenFileTable files;
-  private final ReleasedRpcs released;
+  private final SingleChangeRpcs released;
   private final RandomSource random;
   private volatile Optional<DelegationClient> delegations = Optional.empty();
   private volatile boolean skipTrash;
@@ -62,7 +62,7 @@ public final class NamespaceClient {
     this.smallFiles = context.smallFiles();
     this.files = files;
     this.random = context.edges().random();
-    this.released = new ReleasedRpcs(router, session);
+    this.released = new SingleChangeRpcs(router, session);
   }
 
   public void use(DelegationClient holder) {
@@ -81,7 +81,7 @@ public final class NamespaceClient {
   public CompletableFuture<Optional<FileStatus>> apply(List<PathChange.At> changes) {
     Preconditions.checkArgument(!changes.isEmpty(), "no changes");
     PathChange last = changes.get(changes.size() - 1).change();
-    if (changes.size() == 1 && ReleasedRpcs.isExact(last) && !router.releasesLeases()) {
+    if (changes.size() == 1 && SingleChangeRpcs.isExact(last) && !router.releasesLeases()) {
       return smallFiles.flushCloses().thenCompose(closed -> released.send(changes));
     }
     return Futures.ifUnsupported(
@@ -102,7 +102,7 @@ public final class NamespaceClient {
     ChangeGroup group = new ChangeGroup(List.copyOf(changes));
     return smallFiles
         .flushCloses()
-        .thenCompose(closed -> smallFiles.apply(ReleasedRpcs.describe(changes.get(0)), group));
+        .thenCompose(closed -> smallFiles.apply(SingleChangeRpcs.describe(changes.get(0)), group));
   }
 
   /**

@@ -25,7 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Sends changes one by one, each with an RPC of its own. This is all that older masters know, so
  * times lose their nanoseconds, and a precondition is only a lookup. Thread-safe; never blocks.
  */
-public final class ReleasedRpcs {
+public final class SingleChangeRpcs {
   /** Has one entry for each kind of change. */
   private static final Map<Class<?>, String> NAMES = new ConcurrentHashMap<>();
 
@@ -68,7 +68,7 @@ public final class ReleasedRpcs {
   private final MasterRouter router;
   private final ClientSession session;
 
-  ReleasedRpcs(MasterRouter router, ClientSession session) {
+  SingleChangeRpcs(MasterRouter router, ClientSession session) {
     this.router = router;
     this.session = session;
   }
@@ -83,7 +83,7 @@ public final class ReleasedRpcs {
 
   /** Names a change in errors, as in "set owner /a". */
   static String describe(PathChange.At at) {
-    return NAMES.computeIfAbsent(at.change().getClass(), ReleasedRpcs::name) + " " + at.path();
+    return NAMES.computeIfAbsent(at.change().getClass(), SingleChangeRpcs::name) + " " + at.path();
   }
 
   private static String name(Class<?> kind) {
