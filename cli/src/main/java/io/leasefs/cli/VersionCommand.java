@@ -3,7 +3,6 @@ package io.leasefs.cli;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.common.api.MasterApi.Greeting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -63,19 +62,19 @@ public final class VersionCommand extends BaseCommand {
               line());
       return ExitCode.DONE;
     }
-    Greeting greeting = client().greeting();
-    String theirs = greeting.version();
-    String release = ClusterRelease.of(greeting);
-    String reported = release.equals(theirs) ? "" : " (reports " + theirs + ")";
+    String theirs = client().greeting().version();
     out()
         .answer(
             Json.object(
-                "version", ours,
-                "commit", commit(),
-                "clusterVersion", theirs,
-                "clusterRelease", release,
-                "equal", ours.equals(theirs)),
-            "leasefs " + ours + "\ncluster " + release + reported);
+                "version",
+                ours,
+                "commit",
+                commit(),
+                "clusterVersion",
+                theirs,
+                "equal",
+                ours.equals(theirs)),
+            "leasefs " + ours + "\ncluster " + theirs);
     return ours.equals(theirs) ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 }

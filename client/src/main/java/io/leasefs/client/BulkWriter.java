@@ -130,12 +130,7 @@ public final class BulkWriter implements AutoCloseable {
           path + ": " + content.remaining() + " bytes exceed the bulk limit of " + MAX_FILE_BYTES,
           "write it with LeaseFs.put");
     }
-    if (!cluster.smallFiles()) {
-      try (AtomicPut put = files.put(path, options, replace)) {
-        put.writer().write(content.duplicate());
-        return CompletableFuture.completedFuture(put.commit(modifiedMillis));
-      }
-    }
+
     SmallFiles.Create file =
         options.request(path).withDefaults(cluster.replication(), cluster.chunkBytes());
     int length = content.remaining();

@@ -79,9 +79,7 @@ public final class FileHandles {
    * used. The handle follows the file when it is renamed.
    */
   public FileHandle open(FileStatus file) {
-    // Older masters know no paths by id.
-    FilePath address = client.greeting().fileDetails() ? FilePath.ofId(file.id()) : file.path();
-    return handle(table.open(file, address), file);
+    return handle(table.open(file, FilePath.ofId(file.id())), file);
   }
 
   /**
@@ -89,11 +87,7 @@ public final class FileHandles {
    * file's exclusive writer.
    */
   public FileHandle create(String path, CreateOptions options) {
-    if (!client.greeting().fileDetails()) {
-      try (FileWriter creator = client.create(path, options)) {
-        return open(creator.status());
-      }
-    }
+
     AsyncAppender creator =
         client
             .activity()

@@ -27,7 +27,7 @@ import java.util.Set;
 /**
  * Lists and restores the versions that the trash, snapshots and versioned buckets keep. A restore
  * destroys nothing: what it replaces or removes goes to the trash, or becomes an old version.
- * Applying a plan and purging need feature level 4. Thread-safe.
+ * Thread-safe.
  *
  * <p>Each plan has a target, which is either the path itself or another path in an existing
  * directory. In place, missing ancestors come back too.

@@ -268,7 +268,8 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * Returns the cluster's id and defaults. Fails with WRONG_CLUSTER if another id is configured.
+   * Returns the cluster's id and defaults. Fails with WRONG_CLUSTER if another id is configured,
+   * and with the reason UNSUPPORTED if the cluster is older than release 0.7 or feature level 4.
    */
   public Greeting greeting() {
     return masters.greeting();
@@ -708,9 +709,9 @@ public final class LeaseFs implements AutoCloseable {
    * Restores the most recent trash entry with this path. A tree that was removed on a mount has an
    * entry for each name, and needs {@link History#planUndelete}.
    *
-   * <p>From feature level 4, the entry loses the rights of its group and others if its former
-   * directories kept out users whom the present ones admit. The result has its new mode. If it is a
-   * hard link to a file that still has another name, the call fails with PERMISSION instead.
+   * <p>The entry loses the rights of its group and others if its former directories kept out users
+   * whom the present ones admit. The result has its new mode. If it is a hard link to a file that
+   * still has another name, the call fails with PERMISSION instead.
    */
   public FileStatus restore(String path) {
     return change(path, new PathChange.Restore());
@@ -733,7 +734,7 @@ public final class LeaseFs implements AutoCloseable {
   /**
    * Replaces the access control list, and with it the mode's permission bits. {@link Acl#NONE}
    * removes it; see {@link PathChange.SetAcl}. {@link FileStatus#acl} returns it, and {@link
-   * AclSpec} changes single entries. Needs feature level 4.
+   * AclSpec} changes single entries.
    */
   public FileStatus setAcl(String path, Acl acl) {
     return change(path, new PathChange.SetAcl(acl));
@@ -754,7 +755,7 @@ public final class LeaseFs implements AutoCloseable {
     var unchanged = new PathChange.RequirePermissions(entry.mode(), entry.acl());
     boolean conditional =
         greeting().featureLevel().has(Feature.CONDITIONAL_ACLS)
-            || Waits.join(router.featureLevel()).has(Feature.CONDITIONAL_ACLS);
+            || Waits.join(router.currentGreeting()).featureLevel().has(Feature.CONDITIONAL_ACLS);
     Stream<PathChange> group =
         conditional ? Stream.of(same, unchanged, change) : Stream.of(same, change);
     return apply(group.map(member -> member.at(entry.path())).toList()).orElseThrow();
@@ -780,7 +781,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Replaces the settings that a directory gives to its new files and subdirectories. Existing ones
-   * keep theirs. {@link FileStatus#fileDefaults} returns them. Needs feature level 4.
+   * keep theirs. {@link FileStatus#fileDefaults} returns them.
    */
   public FileStatus setFileDefaults(String directory, FileDefaults defaults) {
     return change(directory, new PathChange.SetFileDefaults(defaults.checked()));
@@ -852,15 +853,14 @@ public final class LeaseFs implements AutoCloseable {
    * Makes several changes in one step: all of them or, after a failure, none. {@link ChangeGroup}
    * says which can be combined.
    *
-   * @return the status after each change; empty, with nothing changed, if a master is too old
+   * @return the status after each change; never empty
    */
   public Optional<List<FileStatus>> tryAtomically(List<PathChange.At> changes) {
-    return Tolerated.ifSupported(() -> atomically(changes));
+    return Optional.of(atomically(changes));
   }
 
   /**
-   * Like {@link #tryAtomically}, but if a master is too old, makes the changes one by one until one
-   * fails. Such a master keeps only modification times, in milliseconds.
+   * Like {@link #tryAtomically}, but returns only the last status.
    *
    * @return the status after the last change; empty if that is a deletion
    */
@@ -976,7 +976,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Fails as a recursive {@link #delete} would, without deleting: with PERMISSION, with NOT_EMPTY
-   * if the tree has snapshots, or with NOT_FOUND. An older master checks only that the path exists.
+   * if the tree has snapshots, or with NOT_FOUND.
    */
   public void checkDelete(String path) {
     masters.ask("check deletion of", path, MasterApi::checkDelete);
@@ -987,12 +987,7 @@ public final class LeaseFs implements AutoCloseable {
    * with QUOTA_EXCEEDED. In secure mode this needs an administrator.
    */
   public void setQuota(String path, Quota quota) {
-    if (quota.maxRetainedBytes() != Quota.UNLIMITED && quota(path).retained().isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          path + ": the master cannot limit retained bytes",
-          "upgrade the masters");
-    }
+
     masters.change(
         "set quota of", path, (master, id, parsed) -> master.setQuota(id, parsed, quota));
   }
@@ -1072,7 +1067,7 @@ public final class LeaseFs implements AutoCloseable {
    * #join}.
    */
   public AdminApi admin() {
-    masters.beforeRequest();
+    masters.beforeAdminRequest();
     return new RoutedAdmin(router, callbacks);
   }
 

@@ -25,7 +25,7 @@ import java.util.Optional;
 
 /**
  * Manages versioned buckets, and the versions and locks of their files. A bucket is a top-level
- * directory, and is named by its path. Changes need feature level 4. Thread-safe.
+ * directory, and is named by its path. Thread-safe.
  *
  * <p>Where a version id is optional, an empty one stands for the key's latest version.
  */

@@ -6,7 +6,6 @@ import io.leasefs.common.api.SnapshotApi.DiffPage;
 import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -125,7 +124,7 @@ public final class Snapshots {
   /**
    * Has the master take and expire snapshots of the directory. Replaces an earlier schedule, but
    * fails with INVALID_ARGUMENT if that would drop one of several tiers. Existing snapshots expire
-   * no sooner than before, except below feature level 4, where the new expiry applies to them.
+   * no sooner than before.
    */
   public void setSchedule(String directory, SnapshotSchedule schedule) {
     changeSchedule(FilePath.parse(directory), Optional.of(schedule));
@@ -145,7 +144,7 @@ public final class Snapshots {
 
   /**
    * Sets or replaces the directory's schedule. Existing snapshots expire no sooner than before, and
-   * later if a new tier keeps them longer. Needs feature level 4.
+   * later if a new tier keeps them longer.
    */
   public void setTiers(String directory, SnapshotTiers tiers) {
     changeTiers(directory, tiers, OptionalLong.empty(), /* shorten= */ false);
@@ -183,24 +182,15 @@ public final class Snapshots {
 
   /** Returns the schedules of a directory and of those below it that the caller may list. */
   public List<ScheduleStatus> schedules(String directory) {
-    FilePath path = FilePath.parse(directory);
-    return Tolerated.ifSupported(() -> schedulesInPages(path, true))
-        .orElseGet(() -> schedulesAtOnce(path));
+    return schedules(FilePath.parse(directory), /* recursive= */ true);
   }
 
   /** Returns the directory's own schedule, if it has one. */
   public Optional<ScheduleStatus> schedule(String directory) {
-    FilePath path = FilePath.parse(directory);
-    return Tolerated.ifSupported(() -> schedulesInPages(path, false).stream().findFirst())
-        .orElseGet(() -> {
-          FilePath own = masters.ask("stat " + path, master -> master.stat(path)).path();
-          return schedulesAtOnce(path).stream()
-              .filter(status -> status.directory().equals(own))
-              .findFirst();
-        });
+    return schedules(FilePath.parse(directory), /* recursive= */ false).stream().findFirst();
   }
 
-  private List<ScheduleStatus> schedulesInPages(FilePath path, boolean recursive) {
+  private List<ScheduleStatus> schedules(FilePath path, boolean recursive) {
     List<ScheduleStatus> all = new ArrayList<>();
     long next = 0;
     do {
@@ -212,12 +202,6 @@ public final class Snapshots {
     } while (next != 0);
     all.sort(Comparator.comparing(status -> status.directory().text()));
     return List.copyOf(all);
-  }
-
-  /** Asks a master that has no pages. */
-  private List<ScheduleStatus> schedulesAtOnce(FilePath path) {
-    return masters.ask(
-        "snapshot schedules of " + path, master -> master.listSnapshotSchedules(path));
   }
 
   private void changeTiers(

@@ -15,7 +15,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -62,21 +61,7 @@ class FileReaderTest {
 
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
-      return CompletableFuture.completedFuture(
-          new Greeting(
-              "cluster",
-              "0",
-              new ServerId("m1"),
-              1,
-              0,
-              0,
-              10_000_000_000L,
-              CHUNK,
-              3,
-              /* smallFiles= */ false,
-              /* fileDetails= */ false,
-              FeatureLevel.INITIAL,
-              ""));
+      return CompletableFuture.completedFuture(greeting(0, CHUNK, 3));
     }
 
     private FileLayout layout() {

@@ -94,7 +94,7 @@ class StreamBuffersTest extends ClientFixture {
   void writerWithoutASharedBufferSendsSmallFramesAndRealignsLater() throws Exception {
     Loan first = requireNonNull(buffers.frames().tryTake());
     Loan second = requireNonNull(buffers.frames().tryTake());
-    try (FileWriter writer = client.create("/f")) {
+    try (FileWriter writer = client.createWithChunk("/f", CreateOptions.DEFAULT)) {
       writeInPieces(writer, 0, 2 * SMALL + 1, 1000);
       first.release();
       writeInPieces(writer, 2 * SMALL + 1, content.length, 1000);
@@ -109,7 +109,7 @@ class StreamBuffersTest extends ClientFixture {
   @Test
   void writerWaitsForItsOwnFramesBeforeItUsesSmallOnes() throws Exception {
     Runnable addChunk = hold("addChunk");
-    FileWriter writer = client.create("/f");
+    FileWriter writer = client.createWithChunk("/f", CreateOptions.DEFAULT);
     Thread thread = new Thread(() -> writeInPieces(writer, 0, content.length, MIB));
     writer.write(content, 0, MIB);
     writer.flush();
@@ -126,7 +126,7 @@ class StreamBuffersTest extends ClientFixture {
   @Test
   void idleWriterHoldsNoAcknowledgedFrames() {
     Runnable addChunk = hold("addChunk");
-    FileWriter writer = client.create("/f");
+    FileWriter writer = client.createWithChunk("/f", CreateOptions.DEFAULT);
     writer.write(content, 0, 2 * MIB + 1);
     assertThat(buffers.frames().lent()).isEqualTo(2);
     addChunk.run();

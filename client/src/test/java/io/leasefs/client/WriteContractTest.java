@@ -102,7 +102,9 @@ class WriteContractTest extends ClientFixture {
   @Test
   void interruptedCreateHasAnUnknownOutcomeAndLeavesNoOpenFile() throws Exception {
     Runnable release = hold("create");
-    assertFails(ErrorCode.OUTCOME_UNKNOWN, interrupted(() -> fs.create("/f")));
+    assertFails(
+        ErrorCode.OUTCOME_UNKNOWN,
+        interrupted(() -> fs.createWithChunk("/f", CreateOptions.DEFAULT)));
     release.run();
     assertThat(fs.stat("/f").openWriters()).isZero();
   }
@@ -159,7 +161,7 @@ class WriteContractTest extends ClientFixture {
     out.write(new byte[MIB]);
     out.flush();
     fs.rename("/log", "/log.1", false);
-    try (FileWriter next = fs.create("/log")) {
+    try (FileWriter next = fs.createWithChunk("/log", CreateOptions.DEFAULT)) {
       refuse("addChunk", ErrorCode.UNKNOWN_SESSION);
       out.write(1);
       assertFails(ErrorCode.NOT_FOUND, out::close);

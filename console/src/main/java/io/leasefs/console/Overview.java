@@ -13,7 +13,6 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.NodeSearch;
 import io.leasefs.common.api.Rebalance;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.admin.AdminRequest;
@@ -124,7 +123,7 @@ final class Overview {
         actions.progress(),
         await(leader.files().listLocks("", MAX_ROWS)),
         await(admin.rebalance(Rebalance.Request.STATUS)),
-        Tolerated.ifSupported(() -> await(leader.files().listMirrors())).orElse(List.of()),
+        await(leader.files().listMirrors()),
         history.space());
   }
 

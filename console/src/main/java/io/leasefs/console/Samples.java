@@ -22,7 +22,7 @@ final class Samples {
   /** Counters that are further apart give no rate. */
   private static final long MAX_INTERVAL_MILLIS = 60_000;
 
-  /** A live chunkserver. {@code statistics} is empty if it did not answer or is too old to. */
+  /** A live chunkserver. {@code statistics} is empty if it did not answer . */
   record Reading(
       ServerId server,
       long incarnation,

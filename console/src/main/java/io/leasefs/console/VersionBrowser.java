@@ -4,7 +4,6 @@ import io.leasefs.client.FileVersion;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.RestorePlan;
 import io.leasefs.client.RestorePlan.Action;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -14,7 +13,6 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Lists and restores the versions of a path, as the caller. */
 record VersionBrowser(ConsoleAccess access, UserClients clients) {
@@ -89,18 +87,7 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
         request,
         client -> {
           RestorePlan plan = plan(client, request);
-          try {
-            return outcome(client, request, plan, plan.apply());
-          } catch (LeaseFsException e) {
-            if (e.reason() != ErrorReason.UNSUPPORTED
-                || Stream.of("id", "at", "target")
-                    .anyMatch(name -> request.parameter(name).isPresent())) {
-              throw e;
-            }
-            // Below feature level 4, a master can restore only the last entry of the path itself.
-            client.restore(request.required("path"));
-            return outcome(client, request, plan, List.of());
-          }
+          return outcome(client, request, plan, plan.apply());
         });
   }
 

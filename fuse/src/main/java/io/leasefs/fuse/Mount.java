@@ -6,7 +6,6 @@ import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.Program;
-import io.leasefs.client.blocking.MasterSupport;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.meta.MasterRouter;
@@ -199,7 +198,7 @@ public final class Mount implements AutoCloseable {
   }
 
   private static FileStatus rootDirectory(LeaseFs fs, String root) {
-    MasterSupport.requireFileDetails(fs.greeting());
+
     FileStatus directory = fs.stat(root);
     if (!directory.isDirectory()) {
       throw new LeaseFsException(

@@ -1,11 +1,9 @@
 package io.leasefs.mirror;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
-import static io.leasefs.common.model.Feature.SITE_LEASE_WITHDRAWAL;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.leasefs.client.edge.Futures;
-import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Round;
@@ -48,13 +46,13 @@ record Direction(Side source, Side standby) {
   }
 
   /** Needs no new round, because users may first have to delete a file that makes rounds fail. */
-  CompletableFuture<Direction> endUnwantedLease(Attempt attempt) {
+  CompletableFuture<Direction> endUnwantedLease() {
     State state = source.state();
     if (state.settings().maxLagNanos() > 0 || state.leaseNanos() == 0) {
       return completedFuture(this);
     }
     if (source.rounds() == 0) {
-      return withdrawLease(attempt).thenApply(_ -> this);
+      return withdrawLease().thenApply(_ -> this);
     }
     var grant = new MirrorStep.Grant(source.lastRound(), state.progress(), 0, List.of(), 0);
     return standby
@@ -67,20 +65,8 @@ record Direction(Side source, Side standby) {
    * Ends a lease that the first round has started before it failed. The standby has no round
    * either, so it has promised nothing, and this mirror's admission has fenced a delayed one.
    */
-  private CompletableFuture<Void> withdrawLease(Attempt attempt) {
-    return source
-        .site
-        .askAdmin(AdminApi::status)
-        .thenCompose(status -> {
-          if (status.featureLevel().filter(it -> it.has(SITE_LEASE_WITHDRAWAL)).isPresent()) {
-            return source.step(new MirrorStep.Restrict(0, List.of()));
-          }
-          attempt.notice(
-              source.site
-                  + " keeps its site lease until a round is complete; if rounds fail, run"
-                  + " 'leasefs upgrade finalize' or 'leasefs mirror end' there");
-          return Futures.done();
-        });
+  private CompletableFuture<Void> withdrawLease() {
+    return source.step(new MirrorStep.Restrict(0, List.of()));
   }
 
   private CompletableFuture<Void> thaw(Attempt attempt) {

@@ -1,13 +1,9 @@
 package io.leasefs.mirror;
 
 import io.leasefs.client.edge.Futures;
-import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.List;
 import java.util.Optional;
@@ -91,24 +87,10 @@ final class GapLog {
                 .map(copy -> new TreeTransfer.Base(sent.snapshot(), copy.snapshot(), unusable)));
   }
 
-  /** Call it before a round is logged. Fails if the standby's cluster cannot log gaps yet. */
+  /** Call it before a round is logged. */
   CompletableFuture<Void> add(List<String> skipped) {
     Set<String> all = new TreeSet<>(standby.state().gaps());
-    if (!all.addAll(skipped)) {
-      return Futures.done();
-    }
-    return standby
-        .site
-        .askAdmin(AdminApi::status)
-        .thenCompose(status -> {
-          if (status.featureLevel().filter(level -> level.has(Feature.MIRROR_GAPS)).isEmpty()) {
-            throw new LeaseFsException(
-                ErrorCode.CORRUPT,
-                source.site + ": cannot read " + skipped.getFirst(),
-                "repair or delete it; after 'leasefs upgrade finalize' at the standby, rounds continue without such files");
-          }
-          return set(standby, List.copyOf(all));
-        });
+    return all.addAll(skipped) ? set(standby, List.copyOf(all)) : Futures.done();
   }
 
   /** Call it after both sides have logged the round that skipped these files. */

@@ -201,7 +201,7 @@ public final class Mirror {
     return Pairing.find(one, other, ifNew, options.settings())
         .thenCompose(
             states -> admit(attempt, one, other, states, options.settingsAfter(states.settings())))
-        .thenCompose(direction -> direction.endUnwantedLease(attempt))
+        .thenCompose(Direction::endUnwantedLease)
         .thenApply(direction -> rounds(attempt, direction));
   }
 

@@ -52,14 +52,14 @@ final class Rollback {
       return Futures.done(); // The first copy accepts any content, and reuses what it can.
     }
     String present = site.snapshots().newName(standby.rounds());
+    var progress =
+        new StandbyProgress(
+            StandbyProgress.Stage.ROLLING_BACK, TreeTransfer.Phase.FIRST, present, 0);
     return new UnsealableFiles(
             attempt, site, /* ofUsers= */ before.stage() == StandbyProgress.Stage.DIVERGED)
         .removeFor(() -> standby.snapshot(attempt, present, before.pinning(present)))
-        .thenCompose(_ -> TreeTransfer.firstPhase(site.files(), site.files()))
-        .thenApply(
-            phase -> new StandbyProgress(StandbyProgress.Stage.ROLLING_BACK, phase, present, 0))
-        .thenCompose(
-            progress -> standby.save(progress.pinning(present)).thenCompose(_ -> finish(progress)));
+        .thenCompose(_ -> standby.save(progress.pinning(present)))
+        .thenCompose(_ -> finish(progress));
   }
 
   private CompletableFuture<Void> finish(StandbyProgress progress) {

@@ -215,12 +215,13 @@ final class Rounds {
   private CompletableFuture<Outcome> snapshotAndSend(Start start) {
     String name = source.site.snapshots().newName(number());
     long takenMillis = source.site.edges().clock().wallMillis();
+    var progress =
+        new StandbyProgress(
+            StandbyProgress.Stage.COPYING, TreeTransfer.Phase.FIRST, name, takenMillis);
     return source
         .snapshot(attempt, name, new Progress("", List.of(name)))
-        .thenCompose(_ -> TreeTransfer.firstPhase(source.site.files(), standby.site.files()))
-        .thenApply(
-            phase -> new StandbyProgress(StandbyProgress.Stage.COPYING, phase, name, takenMillis))
-        .thenCompose(progress -> save(progress).thenCompose(_ -> send(progress, start)));
+        .thenCompose(_ -> save(progress))
+        .thenCompose(_ -> send(progress, start));
   }
 
   /** Keeps the snapshot pinned that a {@link Rollback} has left. */

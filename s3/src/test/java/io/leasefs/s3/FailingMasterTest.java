@@ -201,20 +201,6 @@ class FailingMasterTest {
   }
 
   @Test
-  void directoriesComeAndGoWithMastersThatHaveNoAtomicGroups() {
-    failure =
-        LeaseFsException.decode(
-            ErrorCode.INVALID_ARGUMENT, "unknown or missing file change in a message");
-    fails = "writeFiles"::equals;
-
-    execute("PUT", "/" + bucket + "/jobs/day/", Map.of(), new byte[0]);
-    assertThat(keys(bucket, "")).containsExactly("jobs/day/");
-    store.delete(new ObjectKey(new Bucket(bucket), "jobs/day/"), DeleteCondition.NONE);
-
-    assertThat(entries(bucket)).isZero();
-  }
-
-  @Test
   void aQuotaThatIsSetDuringPruningKeepsItsDirectory() {
     String jobs = "/" + bucket + "/jobs";
     put(bucket, "jobs/task", new byte[0]);
@@ -229,18 +215,6 @@ class FailingMasterTest {
     store.delete(new ObjectKey(new Bucket(bucket), "jobs/task"), DeleteCondition.NONE);
 
     assertThat(fs.list(jobs)).isExhausted();
-  }
-
-  @Test
-  void objectsExpireWithMastersThatCannotTellWhatIsInUse() {
-    put(bucket, "old", new byte[0]);
-    var expirations = store.expirations(fs.stat("/" + bucket));
-    AtomicBoolean refused = new AtomicBoolean();
-    failure = LeaseFsException.decode(ErrorCode.INVALID_ARGUMENT, "unknown kind of change");
-    fails = method -> method.equals("writeFiles") && !refused.getAndSet(true);
-
-    assertThat(expirations.delete(store.stat(new ObjectKey(new Bucket(bucket), "old")))).isTrue();
-    assertThat(entries(bucket)).isZero();
   }
 
   @Test

@@ -6,7 +6,6 @@ import io.leasefs.client.InternalAccess;
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.config.DurationText;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.text.Printable;
 import java.util.List;
 import java.util.Locale;
@@ -15,11 +14,10 @@ import java.util.Optional;
 
 /** What {@code leasefs status} says about mirrored directories. */
 record MirrorSummary(List<MirrorApi.Status> mirrors) {
-  /** Empty if the master is too old to have mirrors. */
+
   static MirrorSummary of(BaseCommand command) {
     var masters = new RoutedMirrors(InternalAccess.files(command.client()).router());
-    return new MirrorSummary(
-        Tolerated.ifSupported(() -> command.await(masters.list())).orElse(List.of()));
+    return new MirrorSummary(command.await(masters.list()));
   }
 
   List<String> lines() {

@@ -97,7 +97,7 @@ final class RemainingNodes {
                 + " stop, and those that are being written may be unreadable");
   }
 
-  /** An older master reports no disks. */
+  /** A node has no disk reports until its first heartbeat has reached the leader. */
   private static boolean takesWrites(NodeStatus node, BiPredicate<ServerId, String> isLeaving) {
     ServerId server = node.server();
     if (node.state() != NodeState.LIVE) {

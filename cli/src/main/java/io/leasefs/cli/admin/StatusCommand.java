@@ -14,7 +14,6 @@ import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.config.DurationText;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
@@ -61,7 +60,7 @@ final class StatusCommand extends BaseCommand {
   protected int run() throws InterruptedException {
     while (true) {
       ClusterStatus status = await(client().admin().status());
-      List<MasterStatus> masters = masters(this);
+      List<MasterStatus> masters = await(client().admin().masters().list());
       ClusterHealth health = SchedulePaths.addTo(ClusterHealth.of(status, masters), client());
       Map<String, Object> json = new LinkedHashMap<>(json(status, health.state().text()));
       json.put("problems", health.problems().stream().map(StatusCommand::json).toList());
@@ -82,12 +81,6 @@ final class StatusCommand extends BaseCommand {
       }
       Thread.sleep(PAUSE_MILLIS);
     }
-  }
-
-  /** Empty if the master is too old to list its group. */
-  static List<MasterStatus> masters(BaseCommand command) {
-    return Tolerated.ifSupported(() -> command.await(command.client().admin().masters().list()))
-        .orElse(List.of());
   }
 
   private static Map<String, Object> json(Problem problem) {

@@ -42,15 +42,7 @@ final class UpgradeCommand extends CommandGroup {
     @Override
     protected int run() {
       ClusterStatus status = await(client().admin().status());
-      FeatureLevel before =
-          status
-              .featureLevel()
-              .orElseThrow(() ->
-                  invalid(
-                      "cannot raise the feature level: the leader, "
-                          + status.leader()
-                          + ", is too old",
-                      "upgrade all masters and chunkservers first"));
+      FeatureLevel before = status.featureLevel().orElseThrow();
       requireUpgradedLeader(await(client().admin().masters().list()), status.leader());
       FeatureLevel level = await(client().admin().finalizeUpgrade());
       out()

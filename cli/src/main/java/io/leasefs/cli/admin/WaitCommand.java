@@ -57,7 +57,7 @@ final class WaitCommand extends BaseCommand {
           yield false;
         }
         ClusterStatus status = status();
-        List<MasterStatus> masters = StatusCommand.masters(this);
+        List<MasterStatus> masters = await(client().admin().masters().list());
         ClusterHealth health = ClusterHealth.of(status, masters);
         now = "it is " + health.state().text() + StatusCommand.causes(health);
         if (status.underReplicated() + status.damaged() + status.unavailable() > 0) {

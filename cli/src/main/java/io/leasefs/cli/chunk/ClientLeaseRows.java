@@ -7,7 +7,6 @@ import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.config.DurationText;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,11 +27,6 @@ final class ClientLeaseRows {
       } while (!after.isEmpty());
     }
     return all;
-  }
-
-  /** Like {@link #fetch}, but empty if the master is of a release that cannot list them. */
-  static List<ClientLease> fetchIfSupported(BaseCommand command, ClientLease.Kind... kinds) {
-    return Tolerated.ifSupported(() -> fetch(command, kinds)).orElse(List.of());
   }
 
   static void print(Output out, List<ClientLease> leases) {

@@ -124,8 +124,7 @@ final class LeaseCommand extends CommandGroup {
       }
       listChunks(limit);
       if (node == null && !out().isJson() && out().format() != OutputFormat.NAME) {
-        List<ClientLease> held =
-            ClientLeaseRows.fetchIfSupported(this, kinds).stream().filter(shown).toList();
+        List<ClientLease> held = ClientLeaseRows.fetch(this, kinds).stream().filter(shown).toList();
         if (!held.isEmpty()) {
           out().line("");
           ClientLeaseRows.print(out(), held);

@@ -97,7 +97,7 @@ final class WhyCommand extends BaseCommand {
     List<String> locks = List.of();
     if (chunk.startsWith("/")) {
       FilePath file = FilePath.parse(chunk);
-      found = HolderLines.fetchIfSupported(this, file).orElse(found);
+      found = await(client().admin().fileHolders(file));
       locks = describeLocks(file, found);
     }
     locks.forEach(out()::line);
@@ -161,7 +161,7 @@ final class WhyCommand extends BaseCommand {
 
   private List<String> describeLocks(FilePath file, Clients.Holders found) {
     List<String> lines = new ArrayList<>();
-    for (ClientLease lock : ClientLeaseRows.fetchIfSupported(this, ClientLease.Kind.RANGE_LOCK)) {
+    for (ClientLease lock : ClientLeaseRows.fetch(this, ClientLease.Kind.RANGE_LOCK)) {
       if (lock.path().filter(file::equals).isPresent()) {
         lines.add(
             Printable.of(lock.holder())

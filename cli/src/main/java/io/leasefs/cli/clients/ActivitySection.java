@@ -87,7 +87,7 @@ final class ActivitySection {
     out.line(
         time.reported().isPresent()
             ? "* As the client reports it."
-            : "It has sent no report, as no client before 0.7 does. Its bytes, its directories,\n"
+            : "It has sent no report yet. Its bytes, its directories,\n"
                 + "and its waits for locks and chunkservers are unknown.");
     return text.toString(UTF_8).stripTrailing();
   }

@@ -76,7 +76,7 @@ final class ActivityTables {
       out.line(
           "? Unknown: no report from "
               + Quantities.count(sample.unreportedClients(), "client", "clients")
-              + " (new, short-lived, or older than 0.7).");
+              + " (new or short-lived).");
       out.line("  The totals have only REQ/S of those.");
     }
   }

@@ -41,7 +41,7 @@ public final class ClientText {
         "sessionName", known(status.sessionName()));
   }
 
-  /** The program and its detail, or else the name of an older client's sessions. */
+  /** The program and its detail, or the name of its sessions until it has described itself. */
   public static String program(Clients.Status status) {
     ClientDescription said = status.description();
     return said.program().isEmpty()

@@ -1,26 +1,17 @@
 package io.leasefs.cli.clients;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.Clients;
-import io.leasefs.common.error.Tolerated;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /** Says who holds a file, for {@code stat} and {@code why}. */
 public final class HolderLines {
   private HolderLines() {}
-
-  /** Empty if the master is too old to tell. */
-  public static Optional<Clients.Holders> fetchIfSupported(BaseCommand command, FilePath path) {
-    return Tolerated.ifSupported(() -> command.await(command.client().admin().fileHolders(path)));
-  }
 
   /** Adds the holders to a file's JSON. */
   public static void addTo(Map<String, Object> file, Clients.Holders found) {

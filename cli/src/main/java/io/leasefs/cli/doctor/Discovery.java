@@ -28,7 +28,7 @@ final class Discovery {
    * What one address answered.
    *
    * @param nodes known only to the leader
-   * @param registered unknown to an older master
+   * @param registered empty if the master has not answered
    */
   private record Contact(
       Link link,

@@ -12,7 +12,6 @@ import io.leasefs.common.api.DiagnosticsApi.Link;
 import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.DiagnosticsClient;
 import java.net.InetSocketAddress;
@@ -141,15 +140,7 @@ final class Examination {
     if (!answers(server)) {
       return;
     }
-    HostReport host = describe(server).orElse(null);
-    if (host == null) {
-      findings.add(
-          Check.SERVERS.notChecked(
-              server.name(),
-              "runs an older release, so only connections to it were tested",
-              "upgrade it"));
-      return;
-    }
+    HostReport host = await(client.diagnostics(server).describeHost());
     hosts.put(server, host);
     firstSamples.put(server, sample(server));
     host.admin()
@@ -164,14 +155,6 @@ final class Examination {
                     "allow it in the firewall if this host needs the metrics or the console")));
   }
 
-  /** Empty if the server is too old. In secure mode, it denies the calls that it does not know. */
-  private Optional<HostReport> describe(Target server) {
-    return Tolerated.get(
-            () -> Tolerated.ifSupported(() -> await(client.diagnostics(server).describeHost())),
-            ErrorCode.PERMISSION)
-        .flatMap(host -> host);
-  }
-
   private void examineLinks(List<Target> running) throws InterruptedException {
     List<Target> sources = running.stream().filter(hosts::containsKey).toList();
     Target relay = cluster.relay().orElse(null);
@@ -180,8 +163,8 @@ final class Examination {
           findings.add(
               Check.PORTS.notChecked(
                   source.name(),
-                  "its connections can be tested only through a master of this release",
-                  "upgrade the masters")));
+                  "its connections can be tested only through a master, and none has answered",
+                  "correct the masters' errors, and run the command again")));
       return;
     }
     List<ServerId> names = running.stream().map(server -> new ServerId(server.name())).toList();

@@ -12,7 +12,6 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
@@ -25,7 +24,6 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -155,8 +153,8 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
         below.merge(top.path(), one, Held::plus);
       }
     } catch (LeaseFsException e) {
-      // An older master has no snapshots, and the walk reports a directory that it cannot list.
-      if (e.reason() != ErrorReason.UNSUPPORTED && e.code() != ErrorCode.PERMISSION) {
+      // The walk reports a directory that it cannot list.
+      if (e.code() != ErrorCode.PERMISSION) {
         throw e;
       }
     }
@@ -177,11 +175,10 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
   }
 
   private void noteTrash(FilePath directory) {
-    Supplier<Optional<QuotaUsage>> usage =
-        () -> Tolerated.ifSupported(() -> client().quota(directory.text()));
+    Supplier<QuotaUsage> usage = () -> client().quota(directory.text());
     long trashBytes =
         Tolerated.get(usage, ErrorCode.PERMISSION, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
-            .flatMap(known -> known.flatMap(QuotaUsage::retained))
+            .flatMap(QuotaUsage::retained)
             .map(RetainedBytes::trashBytes)
             .orElse(0L);
     if (trashBytes > 0) {

@@ -87,26 +87,9 @@ class RestoreCommand extends BaseCommand {
   private void restore(FilePath path, Optional<Instant> time) {
     FilePath target = to == null ? path : FilePath.parse(to);
     try {
-      restore(path, time, target);
-    } catch (LeaseFsException e) {
-      throw e.hint() == null ? withHint(e, target) : e;
-    }
-  }
-
-  private void restore(FilePath path, Optional<Instant> time, FilePath target) {
-    try {
       carryOut(plan(path.text(), time, target.text()), path, target);
     } catch (LeaseFsException e) {
-      if (e.reason() != ErrorReason.UNSUPPORTED
-          || at != null
-          || id != null
-          || to != null
-          || dryRun) {
-        throw e;
-      }
-      // Below feature level 4, a master can restore only the last entry of the path itself.
-      out().changed(client().restore(path.text()));
-      note(path + ": restored");
+      throw e.hint() == null ? withHint(e, target) : e;
     }
   }
 

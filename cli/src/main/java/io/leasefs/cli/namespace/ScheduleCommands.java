@@ -10,10 +10,8 @@ import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.model.SnapshotTiers;
@@ -162,7 +160,7 @@ final class ScheduleCommands {
     private void confirmWeakening(ScheduleStatus old, SnapshotTiers tiers) {
       boolean shorter = tiers.longestExpiryMillis() < old.tiers().longestExpiryMillis();
       String fate =
-          shorten || (shorter && !clusterHasTiers())
+          shorten
               ? "deletes up to %d of its %s now, and shortens the life of the others"
                   .formatted(countExpired(old.directory(), tiers), snapshots(old))
               : "keeps less from now on, but does not shorten the life of its " + snapshots(old);
@@ -174,13 +172,6 @@ final class ScheduleCommands {
       } else {
         confirmAtTerminal(question);
       }
-    }
-
-    private boolean clusterHasTiers() {
-      return await(client().admin().status())
-          .featureLevel()
-          .filter(level -> level.has(Feature.SCHEDULE_TIERS))
-          .isPresent();
     }
 
     /** An upper bound, because a snapshot of an earlier schedule has the same kind of name. */
@@ -205,22 +196,12 @@ final class ScheduleCommands {
 
     private void set(SnapshotTiers tiers, Optional<Duration> time) {
       Snapshots snapshots = client().snapshots();
-      try {
-        if (shorten) {
-          snapshots.shortenTiers(directory, tiers);
-        } else if (time.isPresent()) {
-          snapshots.setLockedTiers(directory, tiers, time.get());
-        } else {
-          snapshots.setTiers(directory, tiers);
-        }
-      } catch (LeaseFsException e) {
-        if (e.reason() != ErrorReason.UNSUPPORTED || tiers.tiers().size() > 1) {
-          throw e;
-        }
-        SnapshotSchedule only = tiers.tiers().getFirst();
-        time.ifPresentOrElse(
-            duration -> snapshots.setLockedSchedule(directory, only, duration),
-            () -> snapshots.setSchedule(directory, only));
+      if (shorten) {
+        snapshots.shortenTiers(directory, tiers);
+      } else if (time.isPresent()) {
+        snapshots.setLockedTiers(directory, tiers, time.get());
+      } else {
+        snapshots.setTiers(directory, tiers);
       }
     }
   }

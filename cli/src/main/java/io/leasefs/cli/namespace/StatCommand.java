@@ -82,7 +82,7 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
         status.openWriters() > 0
             || (!status.isDirectory() && !status.isSymlink() && !out().isJson());
     return wanted && !acceptsStaleLookups()
-        ? HolderLines.fetchIfSupported(this, path)
+        ? Optional.of(await(client().admin().fileHolders(path)))
         : Optional.empty();
   }
 }

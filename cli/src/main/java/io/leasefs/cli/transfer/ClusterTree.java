@@ -325,12 +325,11 @@ final class ClusterTree implements FileTree<FilePath> {
     return tryLink(path, existing);
   }
 
-  /** Returns false if the masters are too old, or the file has too many names. */
+  /** Returns false if the file has too many names. */
   private boolean tryLink(FilePath path, FilePath existing) {
     try {
-      return client
-          .tryAtomically(List.of(new PathChange.CreateLink(existing).at(path)))
-          .isPresent();
+      client.apply(List.of(new PathChange.CreateLink(existing).at(path)));
+      return true;
     } catch (LeaseFsException failure) {
       if (failure.reason() != ErrorReason.LINK_LIMIT) {
         throw failure;

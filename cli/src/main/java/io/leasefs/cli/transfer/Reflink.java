@@ -19,8 +19,8 @@ enum Reflink {
   NEVER;
 
   /**
-   * The master is too old, the source has too many clones, too many clones are in progress, or a
-   * chunk cannot be sealed.
+   * The source cannot be cloned there, it has too many clones, too many clones are in progress, or
+   * a chunk cannot be sealed.
    */
   private static final Set<ErrorCode> COPY_MAY_SUCCEED =
       Set.of(

@@ -29,7 +29,8 @@ public final class MasterCalls {
   private final SmallFileClient smallFiles;
   private final Optional<String> clusterId;
   private final ServerAddress firstMaster;
-  private volatile boolean clusterChecked;
+  private volatile boolean greeted;
+  private volatile boolean clusterIdChecked;
 
   public MasterCalls(
       Clock clock,
@@ -49,9 +50,15 @@ public final class MasterCalls {
     return router;
   }
 
-  /** Fails with WRONG_CLUSTER if another cluster id is configured. */
+  /** Fails if the cluster is too old, and with WRONG_CLUSTER if another id is configured. */
   public Greeting greeting() {
     Greeting greeting = Waits.join(router.greeting());
+    checkClusterId(greeting);
+    greeted = true;
+    return greeting;
+  }
+
+  private void checkClusterId(Greeting greeting) {
     if (clusterId.isPresent() && !clusterId.get().equals(greeting.clusterId())) {
       throw new LeaseFsException(
           ErrorCode.WRONG_CLUSTER,
@@ -59,7 +66,7 @@ public final class MasterCalls {
               .formatted(firstMaster, greeting.clusterId(), clusterId.get()),
           "check the master address and the configured cluster id");
     }
-    return greeting;
+    clusterIdChecked = true;
   }
 
   /** This client's time, in milliseconds since the epoch. */
@@ -67,19 +74,18 @@ public final class MasterCalls {
     return clock.wallMillis();
   }
 
-  /** Fails if a master would ignore the options. Adds the time that a retention needs. */
+  /** Adds the time that a retention needs. */
   public PublishOptions prepare(PublishOptions options) {
-    MasterSupport.requireSupport(options, this::greeting);
+
     return options.lock().isNone() || options.clientMillis() != 0
         ? options
         : options.withLock(options.lock(), wallMillis());
   }
 
-  /** Verifies the configured cluster id, if any, once per client. */
+  /** Makes the checks of {@link #greeting}, until they have passed once. */
   public void checkCluster() {
-    if (!clusterChecked && clusterId.isPresent()) {
+    if (!greeted) {
       Greeting unused = greeting();
-      clusterChecked = true;
     }
   }
 
@@ -88,6 +94,17 @@ public final class MasterCalls {
    */
   public void beforeRequest() {
     checkCluster();
+    Waits.join(smallFiles.flushCloses());
+  }
+
+  /**
+   * Like {@link #beforeRequest}, but it accepts any feature level, so that an upgrade can be
+   * finished. It needs a leader only to verify a configured cluster id.
+   */
+  public void beforeAdminRequest() {
+    if (clusterId.isPresent() && !clusterIdChecked) {
+      checkClusterId(Waits.join(router.currentGreeting()));
+    }
     Waits.join(smallFiles.flushCloses());
   }
 

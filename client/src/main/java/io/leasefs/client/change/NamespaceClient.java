@@ -20,7 +20,6 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -40,7 +39,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>A delegation, if the caller names inodes. A change by path would recall it.
  *   <li>A batch, if there are several changes, cache leases to release, or no RPC for the change.
- *   <li>{@link SingleChangeRpcs}, which also take over if the masters are too old for the batch.
+ *   <li>{@link SingleChangeRpcs}, which cost the master less than a batch of one.
  * </ol>
  */
 public final class NamespaceClient {
@@ -51,7 +50,7 @@ public final class NamespaceClient {
   private final ClientSession session;
   private final SmallFileClient smallFiles;
   private final OpenFileTable files;
-  private final SingleChangeRpcs released;
+  private final SingleChangeRpcs rpcs;
   private final RandomSource random;
   private volatile Optional<DelegationClient> delegations = Optional.empty();
   private volatile boolean skipTrash;
@@ -62,7 +61,7 @@ public final class NamespaceClient {
     this.smallFiles = context.smallFiles();
     this.files = files;
     this.random = context.edges().random();
-    this.released = new SingleChangeRpcs(router, session);
+    this.rpcs = new SingleChangeRpcs(router, session);
   }
 
   public void use(DelegationClient holder) {
@@ -75,29 +74,26 @@ public final class NamespaceClient {
   }
 
   /**
-   * Makes changes in one step or, with older masters, one by one. Completes with the status after
-   * the last, unless that is a deletion.
+   * Makes changes in one step. Completes with the status after the last, unless that is a deletion.
    */
   public CompletableFuture<Optional<FileStatus>> apply(List<PathChange.At> changes) {
     Preconditions.checkArgument(!changes.isEmpty(), "no changes");
     PathChange last = changes.get(changes.size() - 1).change();
-    if (changes.size() == 1 && SingleChangeRpcs.isExact(last) && !router.releasesLeases()) {
-      return smallFiles.flushCloses().thenCompose(closed -> released.send(changes));
+    if (changes.size() == 1 && SingleChangeRpcs.canSend(last) && !router.releasesLeases()) {
+      return smallFiles.flushCloses().thenCompose(closed -> rpcs.send(changes.get(0)));
     }
-    return Futures.ifUnsupported(
-        atomically(changes)
-            .thenApply(all ->
-                last instanceof PathChange.Delete
-                    ? Optional.<FileStatus>empty()
-                    : Optional.of(all.get(all.size() - 1))),
-        () -> released.send(changes));
+    return atomically(changes)
+        .thenApply(all ->
+            last instanceof PathChange.Delete
+                ? Optional.<FileStatus>empty()
+                : Optional.of(all.get(all.size() - 1)));
   }
 
   public CompletableFuture<Optional<FileStatus>> apply(FilePath path, PathChange change) {
     return apply(List.of(change.at(path)));
   }
 
-  /** Completes with the status after each change. Older masters refuse it as UNSUPPORTED. */
+  /** Completes with the status after each change. */
   public CompletableFuture<List<FileStatus>> atomically(List<PathChange.At> changes) {
     ChangeGroup group = new ChangeGroup(List.copyOf(changes));
     return smallFiles
@@ -105,10 +101,7 @@ public final class NamespaceClient {
         .thenCompose(closed -> smallFiles.apply(SingleChangeRpcs.describe(changes.get(0)), group));
   }
 
-  /**
-   * Creates a directory, a symbolic link or an empty file, with all its settings in one step. With
-   * masters that have no atomic groups, a file begins with the default owner and group.
-   */
+  /** Creates a directory, a symbolic link or an empty file, with all its settings in one step. */
   public CompletableFuture<FileStatus> create(FileStatus directory, String name, NewEntry entry) {
     FilePath path = address(directory, name);
     List<PathChange> changes =
@@ -238,8 +231,7 @@ public final class NamespaceClient {
   /** Begins or ends a hold at the master. Its RPC names the session that must then be renewed. */
   public CompletableFuture<?> setHeld(FileId file, boolean held) {
     PathChange.At hold = new PathChange.Hold(held).at(FilePath.ofId(file));
-    return ifDelegating(holder -> holder.settle(file))
-        .thenCompose(done -> released.send(List.of(hold)));
+    return ifDelegating(holder -> holder.settle(file)).thenCompose(done -> rpcs.send(hold));
   }
 
   /** Begins or ends holds in one batch. Each succeeds or fails on its own. */
@@ -271,20 +263,15 @@ public final class NamespaceClient {
 
   private CompletableFuture<Created> createOpen(FilePath path, NewEntry entry) {
     SmallFiles.Create file = entry.fileAt(path).asExclusive(false);
-    return router
-        .greeting()
-        .thenCompose(
-            master -> smallFiles.create(file, hasGroups(master) ? entry.settings() : List.of()))
+    return smallFiles
+        .create(file, entry.settings())
         .thenApply(creator -> new Created(creator.status(), files.adopt(creator)));
   }
 
   private CompletableFuture<FileStatus> createEmpty(FilePath path, NewEntry entry) {
-    return router
-        .greeting()
-        .thenCompose(master ->
-            entry.assignment().isPresent() && hasGroups(master)
-                ? createAndClose(path, entry)
-                : putEmpty(path, entry, master));
+    return entry.assignment().isPresent()
+        ? createAndClose(path, entry)
+        : router.greeting().thenCompose(master -> putEmpty(path, entry, master));
   }
 
   /** No change can follow a put in a group. The file exists whatever becomes of the close. */
@@ -303,11 +290,6 @@ public final class NamespaceClient {
         false,
         Optional.empty(),
         PublishOptions.NONE.withXattrs(entry.xattrs()));
-  }
-
-  /** An older master would refuse the whole batch, with the changes of other callers. */
-  private static boolean hasGroups(MasterApi.Greeting master) {
-    return master.featureLevel().has(Feature.CHANGE_GROUPS);
   }
 
   private static FilePath address(FileStatus directory, String name) {

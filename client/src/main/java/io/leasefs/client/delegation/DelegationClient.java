@@ -188,7 +188,7 @@ public final class DelegationClient {
 
   /**
    * The removal of a file or an empty directory. Unless it skips the trash, it leaves an expendable
-   * entry there. The master decides that by its feature level, so a mount need not know the level.
+   * entry there.
    */
   public static PathChange removing(boolean skipTrash) {
     return new PathChange.Delete(false, /* skipTrash= */ true, /* expendable= */ !skipTrash);

@@ -13,7 +13,6 @@ import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
@@ -113,8 +112,8 @@ final class TreeChanges {
             .filter(PathChange.CreateSymlink.class::isInstance)
             .map(creation -> ((PathChange.CreateSymlink) creation).target());
     boolean file = entry.creation().isEmpty();
-    boolean setgid = directory && defaults.featureLevel().has(Feature.INHERITED_SETGID);
-    int mode = entry.mode() | (setgid ? parent.mode & FileMode.SETGID : 0);
+
+    int mode = entry.mode() | (directory ? parent.mode & FileMode.SETGID : 0);
     Acl.Inherited inherited =
         link.isPresent() ? LINK_PERMISSIONS : parent.acl.inherit(mode, directory);
     FileDefaults settings =
@@ -294,17 +293,15 @@ final class TreeChanges {
         .equals(permissions);
   }
 
-  /** Whether the master accepts and approves these depends on the user and the feature level. */
+  /** Whether the master accepts and approves these depends on the user. */
   private void checkXattrNames(Node node, Set<String> names) {
-    if (names.stream().anyMatch(Xattrs::isPrivileged)
-        && (trees.isRestricted() || !defaults.featureLevel().has(Feature.PRIVILEGED_XATTRS))) {
+    if (names.stream().anyMatch(Xattrs::isPrivileged) && trees.isRestricted()) {
       throw new Miss(Miss.Need.MASTER, node);
     }
   }
 
-  private boolean isCertain(Node node, PathChange.SetAcl set) {
-    return defaults.featureLevel().has(Feature.ACLS)
-        && !node.status().isSymlink()
+  private static boolean isCertain(Node node, PathChange.SetAcl set) {
+    return !node.status().isSymlink()
         && (node.isDirectory() || set.defaults().map(List::isEmpty).orElse(true));
   }
 

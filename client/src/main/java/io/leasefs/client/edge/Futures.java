@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.Iterator;
 import java.util.List;
@@ -55,13 +54,6 @@ public final class Futures {
   /** Completes {@code to} with the outcome of {@code from}. */
   public static <T> void pass(CompletableFuture<T> from, CompletableFuture<T> to) {
     onDone(from, to::complete, to::completeExceptionally);
-  }
-
-  /** Turns to the fallback if a server is too old for the request, which then had no effect. */
-  public static <T> CompletableFuture<T> ifUnsupported(
-      CompletableFuture<T> request, Supplier<CompletableFuture<T>> fallback) {
-    return request.exceptionallyCompose(failure ->
-        failureOf(failure).reason() == ErrorReason.UNSUPPORTED ? fallback.get() : request);
   }
 
   /** Discards the future's result or failure. */

@@ -8,7 +8,6 @@ import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
@@ -257,12 +256,11 @@ final class ExtentSender {
 
   /** Makes the file at least this long. */
   private CompletableFuture<Void> grow(long wanted) {
-    return editor(true).thenCompose(open -> Growth.extend(context, open, address, 0, wanted));
+    return editor(true).thenCompose(open -> Growth.extend(context, open, wanted));
   }
 
   private CompletableFuture<Void> growFrom(long length, long wanted) {
-    return editor(true)
-        .thenCompose(open -> Growth.extendFrom(context, open, address, 0, length, wanted));
+    return editor(true).thenCompose(open -> open.extend(length, wanted));
   }
 
   /** Frees the chunks within a range. The caller overwrites what is left of it. */
@@ -278,11 +276,7 @@ final class ExtentSender {
             return open.makeHole(range);
           }
           return open.isSparse() ? Futures.done() : open.makeHole(HoleChange.MARK);
-        })
-        .exceptionallyCompose(failure ->
-            Futures.failureOf(failure).reason() == ErrorReason.UNSUPPORTED
-                ? Futures.done()
-                : CompletableFuture.failedFuture(failure));
+        });
   }
 
   /** The exact length, or a failure. */

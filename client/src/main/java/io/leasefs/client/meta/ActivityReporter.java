@@ -17,14 +17,11 @@ public final class ActivityReporter {
   /** How long a closing client waits for the answer to its last report. */
   private static final long CLOSING_NANOS = 200_000_000L;
 
-  /** How long to leave an older master alone, until it may have been upgraded. */
-  private static final long UNSUPPORTED_NANOS = 600_000_000_000L;
-
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ActivityMeter meter;
   private final AtomicBoolean scheduled = new AtomicBoolean();
-  private volatile long silentUntilNanos = Long.MIN_VALUE;
+
   private volatile boolean closed;
 
   public ActivityReporter(ClientEdges edges, MasterRouter router) {
@@ -42,7 +39,6 @@ public final class ActivityReporter {
     closed = true;
     return meter
         .takeLast()
-        .filter(report -> isWanted())
         .<CompletableFuture<?>>map(report -> router.askLeaderOnce(CLOSING_NANOS, call(report)))
         .orElseGet(() -> CompletableFuture.completedFuture(true));
   }
@@ -55,7 +51,7 @@ public final class ActivityReporter {
 
   private void tick() {
     if (!closed) {
-      meter.takeUnlessRenewing().filter(report -> isWanted()).ifPresent(this::send);
+      meter.takeUnlessRenewing().ifPresent(this::send);
     }
     scheduled.set(false);
     if (meter.isActive()) {
@@ -77,16 +73,6 @@ public final class ActivityReporter {
   }
 
   private Function<MasterApi, CompletableFuture<Boolean>> call(ActivityReport report) {
-    return master ->
-        Futures.ifUnsupported(
-            master.reportActivity(router.client(), report).thenApply(done -> true),
-            () -> {
-              silentUntilNanos = edges.clock().nanos() + UNSUPPORTED_NANOS;
-              return CompletableFuture.completedFuture(false);
-            });
-  }
-
-  private boolean isWanted() {
-    return edges.clock().nanos() >= silentUntilNanos;
+    return master -> master.reportActivity(router.client(), report).thenApply(done -> true);
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; never blocks.
  */
 public final class Announcer {
-  /** After a failure, which includes the refusal by a master from before release 0.7. */
+  /** The pause after a failed announcement. */
   static final long RETRY_NANOS = 30_000_000_000L;
 
   /** Closing waits no longer than this, because the list corrects itself. */

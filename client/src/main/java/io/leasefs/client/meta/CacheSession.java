@@ -41,9 +41,6 @@ final class CacheSession {
 
   final Caching.Session id;
 
-  /** Cleared when the leader turns out to be too old for listings. */
-  volatile boolean lists = true;
-
   private final int maxNames;
   private final Clock clock;
   private final Consumer<FilePath> dropped;
@@ -157,7 +154,7 @@ final class CacheSession {
             .distinct()
             .limit(Caching.Release.MAX_PATHS)
             .toList();
-    if (releases == 0 || released.isEmpty() || loanWaitNanos(released) > 0) {
+    if (released.isEmpty() || loanWaitNanos(released) > 0) {
       return null;
     }
     released.forEach(this::remove);

@@ -15,7 +15,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.RequestId;
@@ -199,7 +198,10 @@ public final class MasterRouter {
     firstTimeoutNanos = Math.min(timeoutNanos, TimeUnit.NANOSECONDS.convert(limit));
   }
 
-  /** Returns the cluster's id and defaults, which are cached. */
+  /**
+   * Returns the cluster's id and defaults, which are cached. Fails if the cluster is too old for
+   * this client, and so does every change; see {@link OldClusters}.
+   */
   public CompletableFuture<Greeting> greeting() {
     CompletableFuture<Greeting> asked;
     synchronized (this) {
@@ -209,14 +211,14 @@ public final class MasterRouter {
       asked = new CompletableFuture<>();
       greeting = asked;
     }
-    // Its time is mostly that of connecting, which must not make an idle client look active.
-    Futures.pass(poll("the cluster", 0, this::greet), asked);
+    Futures.pass(currentGreeting().thenApply(OldClusters::refuse), asked);
     return asked;
   }
 
-  /** Asks for the feature level, which may have risen since the cached greeting. */
-  public CompletableFuture<FeatureLevel> featureLevel() {
-    return ask("the cluster", this::greet).thenApply(Greeting::featureLevel);
+  /** Asks a master, because the feature level may have risen. It accepts a cluster of any age. */
+  public CompletableFuture<Greeting> currentGreeting() {
+    // Its time is mostly that of connecting, which must not make an idle client look active.
+    return poll("the cluster", 0, this::greet);
   }
 
   private CompletableFuture<Greeting> greet(MasterApi master) {
@@ -966,7 +968,7 @@ public final class MasterRouter {
           ? Optional.of(ServerAddress.parse(hint))
           : Optional.empty();
     } catch (LeaseFsException notAnAddress) {
-      return Optional.empty(); // Older masters send a name.
+      return Optional.empty(); // A refusal by Ratis gives only the leader's name.
     }
   }
 }

@@ -204,15 +204,13 @@ public final class MetadataCache {
           if (failure.code().reaction() != ErrorCode.Reaction.TELL) {
             throw failure;
           }
-          if (failure.reason() == ErrorReason.UNSUPPORTED) {
-            session.lists = false;
-          }
+
           return Optional.empty();
         });
   }
 
   private Optional<FileStatus> listable(CacheSession session, FilePath path) {
-    return Optional.ofNullable(session.lists ? session.get(path.text()) : null)
+    return Optional.ofNullable(session.get(path.text()))
         .flatMap(Entry::found)
         .map(FileLayout::status)
         .filter(FileStatus::isDirectory);

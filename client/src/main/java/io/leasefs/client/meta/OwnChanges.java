@@ -1,6 +1,5 @@
 package io.leasefs.client.meta;
 
-import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
@@ -25,8 +24,7 @@ final class OwnChanges {
   }
 
   boolean releasesLeases() {
-    CacheSession session = current.get();
-    return session != null && session.id.releases() > 0;
+    return current.get() != null;
   }
 
   /** Makes one attempt. */
@@ -37,14 +35,11 @@ final class OwnChanges {
     if (session == null || release == null) {
       return master.writeFiles(id, batch);
     }
-    // An older master may have become the leader. The request id keeps this safe.
-    return Futures.ifUnsupported(
-        master
-            .cacheWriteFiles(id, batch, release)
-            .thenApply(reply -> {
-              session.put(release, reply.lookups());
-              return reply.result();
-            }),
-        () -> master.writeFiles(id, batch));
+    return master
+        .cacheWriteFiles(id, batch, release)
+        .thenApply(reply -> {
+          session.put(release, reply.lookups());
+          return reply.result();
+        });
   }
 }

@@ -52,7 +52,12 @@ public final class RoutedAdmin implements AdminApi {
 
   @Override
   public CompletableFuture<ClusterStatus> status() {
-    return ask("status", 0, AdminApi::status);
+    return ask("status", 0, admin -> admin.status().thenApply(RoutedAdmin::checked));
+  }
+
+  private static ClusterStatus checked(ClusterStatus status) {
+    OldClusters.refuseRelease(status.leader(), status.version());
+    return status;
   }
 
   @Override
@@ -72,7 +77,7 @@ public final class RoutedAdmin implements AdminApi {
 
   @Override
   public CompletableFuture<Space> space() {
-    return Futures.ifUnsupported(ask("free space", 0, AdminApi::space), AdminApi.super::space);
+    return ask("free space", 0, AdminApi::space);
   }
 
   @Override
@@ -142,14 +147,12 @@ public final class RoutedAdmin implements AdminApi {
 
   private CompletableFuture<List<LeaseStatus>> remainingLeases(
       Optional<ServerId> server, List<LeaseStatus> found) {
-    int before = found.size();
-    ChunkHandle after = before == 0 ? new ChunkHandle(0) : found.get(before - 1).chunk();
+    ChunkHandle after = found.isEmpty() ? new ChunkHandle(0) : found.get(found.size() - 1).chunk();
     return router
         .askAdmin("list of leases", 0, admin -> admin.leases(server, after, LEASE_PAGE))
         .thenCompose(page -> {
-          // An older master ignores the cursor.
-          page.stream().filter(lease -> lease.chunk().compareTo(after) > 0).forEach(found::add);
-          return found.size() - before == LEASE_PAGE
+          found.addAll(page);
+          return page.size() == LEASE_PAGE
               ? remainingLeases(server, found)
               : CompletableFuture.completedFuture(found);
         });

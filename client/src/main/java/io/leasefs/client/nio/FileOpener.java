@@ -179,9 +179,9 @@ final class FileOpener {
         .register(new ClusterFileChannel(path, stablePath(handle.status()), flags, handle));
   }
 
-  /** Returns a path that follows the file when it is renamed, unless the master is too old. */
-  private String stablePath(FileStatus file) {
-    return (client.greeting().fileDetails() ? FilePath.ofId(file.id()) : file.path()).text();
+  /** Returns a path that follows the file when it is renamed. */
+  private static String stablePath(FileStatus file) {
+    return FilePath.ofId(file.id()).text();
   }
 
   /**
@@ -218,7 +218,7 @@ final class FileOpener {
     if (streams) {
       return new Prepared(client.handles().create(text, options), true);
     }
-    if ((mode & OWNER_WRITE) == 0 && client.greeting().fileDetails()) {
+    if ((mode & OWNER_WRITE) == 0) {
       return createReadOnly(text, options);
     }
     FileWriter creator = client.create(text, options);

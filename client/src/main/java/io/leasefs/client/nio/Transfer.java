@@ -22,7 +22,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -219,14 +218,14 @@ final class Transfer {
     if (limit != null) {
       return limit.settings();
     }
-    return !from.acl().isEmpty() && keepsAcls()
+    return !from.acl().isEmpty()
         ? List.of(PathChange.SetAcl.exactly(from.mode(), from.acl()))
         : List.of();
   }
 
   private @Nullable Replacement limitOf(FileStatus replaced) {
     FileStatus directory = target.client().stat(FilePath.parse(to.path()).parent().text());
-    Acl acl = keepsAcls() ? from.acl() : Acl.NONE;
+    Acl acl = from.acl();
     return Replacement.of(acl.applyTo(initialMode(false)), acl, replaced, directory).orElse(null);
   }
 
@@ -234,13 +233,7 @@ final class Transfer {
     return !entry.isDirectory() && !entry.isSymlink();
   }
 
-  /** A greeting may be older than the upgrade that has allowed the source's ACL. */
-  private boolean keepsAcls() {
-    return source.getFileSystem() == target.getFileSystem()
-        || target.client().greeting().featureLevel().has(Feature.ACLS);
-  }
-
-  /** The copy keeps this mode in a cluster that has no ACLs. */
+  /** Until the copy has its ACL, this mode admits nobody whom the ACL keeps out. */
   private int initialMode(boolean withAttributes) {
     int setId = withAttributes || from.isDirectory() ? 0 : FileMode.SETUID | FileMode.SETGID;
     return limit != null ? limit.creationMode() : from.acl().narrow(from.mode()) & ~setId;
@@ -287,7 +280,6 @@ final class Transfer {
             .orElse(FileDefaults.NONE);
     CreateOptions wanted = fileSystem.newFiles().following(directory);
     return source.getFileSystem() == fileSystem
-        && cluster.fileDetails()
         && from.openWriters() == 0
         && from.replication()
             == (wanted.replication() == 0 ? cluster.replication() : wanted.replication())

@@ -122,7 +122,7 @@ public final class ChunkReads {
     return invalid("the read was cancelled");
   }
 
-  /** Asks a replica for {@link ReadEnd#data}, which an older one leaves out. */
+  /** Asks a replica for {@link ReadEnd#data}. */
   CompletableFuture<ReadEnd> findData(ChunkLayout chunk, long offset, ReadMode mode) {
     return findData(chunk, offset, mode, new ReadCancellation());
   }

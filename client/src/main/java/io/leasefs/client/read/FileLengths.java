@@ -49,12 +49,14 @@ public final class FileLengths {
   }
 
   public FileStatus complete(FileStatus status, IfUnavailable policy) {
-    return mayGrow(status) ? completeAll(List.of(status), policy).get(0) : status;
+    return status.lengthIncomplete() ? completeAll(List.of(status), policy).get(0) : status;
   }
 
   public List<FileStatus> completeAll(List<FileStatus> entries, IfUnavailable policy) {
     Map<FileId, FilePath> open = new LinkedHashMap<>();
-    entries.stream().filter(FileLengths::mayGrow).forEach(file -> open.put(file.id(), file.path()));
+    entries.stream()
+        .filter(FileStatus::lengthIncomplete)
+        .forEach(file -> open.put(file.id(), file.path()));
     if (open.isEmpty()) {
       return entries;
     }
@@ -97,12 +99,6 @@ public final class FileLengths {
         usage.chunks(),
         unknown,
         usage.moreOpenChunks());
-  }
-
-  /** Older masters do not mark incomplete lengths. */
-  private static boolean mayGrow(FileStatus status) {
-    return status.lengthIncomplete()
-        || (!status.isDirectory() && status.openWriters() > 0 && status.chunkCount() > 0);
   }
 
   /** Returns the lengths that could be determined. */

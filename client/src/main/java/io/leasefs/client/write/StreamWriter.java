@@ -17,7 +17,6 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.Durability;
@@ -179,29 +178,28 @@ public final class StreamWriter implements AutoCloseable {
     }
     if (bytes < Frame.PIECE) {
       write(Zeros.of((int) bytes));
-    } else if (bytes >= Frame.MAX_PAYLOAD && tryMakeHole(new HoleChange.Extend(written + bytes))) {
+    } else if (bytes >= Frame.MAX_PAYLOAD) {
+      makeHole(new HoleChange.Extend(written + bytes));
       written += bytes;
       acknowledged += bytes;
     } else {
-      sparse = sparse || tryMakeHole(HoleChange.MARK);
+      if (!sparse) {
+        makeHole(HoleChange.MARK);
+        sparse = true;
+      }
       sendZeros(bytes);
     }
   }
 
-  /** Returns false if a master is too old. */
-  private boolean tryMakeHole(HoleChange hole) {
+  private void makeHole(HoleChange hole) {
     mayBeSmall = false;
     flush();
     try {
       await(appender.makeHole(hole));
-      return true;
     } catch (LeaseFsException failed) {
-      if (failed.reason() != ErrorReason.UNSUPPORTED) {
-        failure = failed;
-        inDoubt += hole instanceof HoleChange.Extend to ? to.lengthBytes() - written : 0;
-        throwFailure();
-      }
-      return false;
+      failure = failed;
+      inDoubt += hole instanceof HoleChange.Extend to ? to.lengthBytes() - written : 0;
+      throwFailure();
     }
   }
 

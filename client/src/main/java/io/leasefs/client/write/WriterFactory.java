@@ -64,9 +64,7 @@ public final class WriterFactory {
         }
       }
     }
-    return masters.greeting().smallFiles()
-        ? writer(createInBatch(file), true, endsSession).allowingSmallFile()
-        : writer(createAlone(file, true), true, endsSession);
+    return writer(createInBatch(file), true, endsSession).allowingSmallFile();
   }
 
   public StreamWriter createWithChunk(SmallFiles.Create file) {
@@ -75,7 +73,6 @@ public final class WriterFactory {
   }
 
   public StreamWriter createExclusive(SmallFiles.Create file, boolean overwrite) {
-    masters.checkCluster();
     return writer(createInBatch(file.asExclusive(overwrite)), true, shortLived).allowingSmallFile();
   }
 
@@ -86,6 +83,7 @@ public final class WriterFactory {
   }
 
   public AsyncAppender createInBatch(SmallFiles.Create file) {
+    masters.checkCluster();
     return opened(context.smallFiles().create(file));
   }
 
@@ -198,7 +196,7 @@ public final class WriterFactory {
     }
     AsyncEditor editor = openEditor(path, token);
     try {
-      Waits.change(Growth.extend(context, editor, FilePath.parse(path), token, length));
+      Waits.change(Growth.extend(context, editor, length));
       Waits.change(editor.finish());
     } finally {
       // If the close fails, the editor's session expires and closes the file.

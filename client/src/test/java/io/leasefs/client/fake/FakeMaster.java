@@ -8,6 +8,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -22,6 +23,29 @@ import java.util.concurrent.CompletableFuture;
 
 /** A master that can do nothing; tests override what they need. */
 public class FakeMaster implements MasterApi {
+  /** The greeting of a cluster at the newest feature level. */
+  public static Greeting greeting(long newestForgetting, long chunkBytes, int replication) {
+    return greeting("0.8.0", FeatureLevel.NEWEST, newestForgetting, chunkBytes, replication);
+  }
+
+  public static Greeting greeting(
+      String version, FeatureLevel level, long newestForgetting, long chunkBytes, int replication) {
+    return new Greeting(
+        "cluster",
+        version,
+        new ServerId("m1"),
+        1,
+        0,
+        newestForgetting,
+        10_000_000_000L,
+        chunkBytes,
+        replication,
+        true,
+        true,
+        level,
+        "");
+  }
+
   protected static <T> CompletableFuture<T> failure(ErrorCode code, String message) {
     return CompletableFuture.failedFuture(new LeaseFsException(code, message));
   }

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 /** Servers by address. */
 public final class FakeNetwork implements Network {
   public final Map<String, MasterApi> masters = new TreeMap<>();
+  public final Map<String, AdminApi> admins = new TreeMap<>();
   public final Map<String, ChunkApi> chunkServers = new TreeMap<>();
 
   private static <T> T find(Map<String, T> servers, ServerAddress address) {
@@ -30,7 +31,7 @@ public final class FakeNetwork implements Network {
 
   @Override
   public AdminApi admin(ServerAddress address) {
-    throw new LeaseFsException(ErrorCode.INTERNAL, "not expected in this test");
+    return find(admins, address);
   }
 
   @Override

@@ -89,7 +89,7 @@ public final class Layouts {
         chunks,
         "",
         "",
-        /* lengthIncomplete= */ false,
+        /* lengthIncomplete= */ writers > 0 && chunks > 0,
         FileDetails.UNKNOWN);
   }
 }

@@ -6,6 +6,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -17,7 +18,6 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -44,7 +44,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** A master and one chunkserver in memory, that do what they promise and nothing goes wrong. */
+/**
+ * A master and one chunkserver in memory, that do what they promise and nothing goes wrong. The
+ * master declines every small file at its close, so all data travels in frames.
+ */
 public final class MemoryCluster {
   /** The chunkserver. */
   public final ChunkApi chunkServer = new Server();
@@ -122,7 +125,7 @@ public final class MemoryCluster {
   }
 
   private MemoryFile at(FilePath path) {
-    MemoryFile file = files.get(path);
+    MemoryFile file = path.anchor().map(this::by).orElseGet(() -> files.get(path));
     if (file == null) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not found");
     }
@@ -157,7 +160,7 @@ public final class MemoryCluster {
         file.chunks.size(),
         "",
         "",
-        /* lengthIncomplete= */ false,
+        !file.chunks.isEmpty() && file.chunks.get(file.chunks.size() - 1).seal.isEmpty(),
         FileDetails.UNKNOWN);
   }
 
@@ -197,21 +200,7 @@ public final class MemoryCluster {
   private final class Master extends FakeMaster {
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
-      return answer(() ->
-          new Greeting(
-              "cluster",
-              "0",
-              new ServerId("m1"),
-              1,
-              0,
-              0,
-              10_000_000_000L,
-              chunkBytes,
-              1,
-              /* smallFiles= */ false,
-              /* fileDetails= */ false,
-              FeatureLevel.INITIAL,
-              ""));
+      return answer(() -> greeting(0, chunkBytes, 1));
     }
 
     private OpenFile open(MemoryFile file) {
@@ -226,15 +215,7 @@ public final class MemoryCluster {
     @Override
     public CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
       return answer(() -> {
-        if (files.containsKey(request.path())) {
-          throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, request.path() + ": exists already");
-        }
-        if (!files.containsKey(request.path().parent())) {
-          throw new LeaseFsException(
-              ErrorCode.NOT_FOUND, request.path() + ": parent directory does not exist");
-        }
-        MemoryFile file = new MemoryFile(new FileId(nextId++), false);
-        files.put(request.path(), file);
+        MemoryFile file = newFile(request.path());
         if (request.firstChunk()) {
           MemoryCluster.this.addChunk(file);
         }
@@ -242,9 +223,69 @@ public final class MemoryCluster {
       });
     }
 
+    private MemoryFile newFile(FilePath path) {
+      if (files.containsKey(path)) {
+        throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");
+      }
+      if (!files.containsKey(path.parent())) {
+        throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": parent directory does not exist");
+      }
+      MemoryFile file = new MemoryFile(new FileId(nextId++), false);
+      files.put(path, file);
+      return file;
+    }
+
+    @Override
+    public CompletableFuture<SmallFiles.Reservation> reserveChunks(
+        RequestId id, int count, int replication, List<ServerId> avoid) {
+      var target = new SmallFiles.Target(new ServerId("cs1"), new DiskId("disk"), address);
+      return answer(() ->
+          new SmallFiles.Reservation(
+              new SessionId(1),
+              new ChunkHandle(1 << 20),
+              new FileId(1 << 20),
+              count,
+              List.of(target),
+              true,
+              true));
+    }
+
+    @Override
+    public CompletableFuture<SmallFiles.BatchResult> writeFiles(
+        RequestId id, SmallFiles.Batch batch) {
+      return answer(() ->
+          new SmallFiles.BatchResult(
+              new SessionId(1), nextId++, batch.changes().stream().map(this::outcome).toList()));
+    }
+
+    private SmallFiles.Outcome outcome(SmallFiles.Change change) {
+      try {
+        if (change instanceof SmallFiles.Create create) {
+          return new SmallFiles.Succeeded(open(newFile(create.path())).status());
+        }
+        if (change instanceof SmallFiles.Close close && close.content().isEmpty()) {
+          return new SmallFiles.Succeeded(close(close.file(), close.publication()));
+        }
+        throw LeaseFsException.invalid("declined: " + change);
+      } catch (LeaseFsException refused) {
+        return new SmallFiles.Failed(refused.code(), refused.getMessage(), refused.reason(), "");
+      }
+    }
+
     @Override
     public CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
       return answer(() -> open(at(path)));
+    }
+
+    @Override
+    public CompletableFuture<OpenFile> reopenForWrite(
+        RequestId id, FilePath path, long token, FileId file) {
+      return answer(() -> {
+        if (!at(path).id.equals(file)) {
+          throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": has been moved or replaced");
+        }
+        return open(at(path));
+      });
     }
 
     @Override
@@ -268,25 +309,27 @@ public final class MemoryCluster {
         Optional<SealedChunk> sealed,
         Optional<Publication> publication,
         boolean endSession) {
-      return answer(() -> {
-        MemoryFile found = by(file);
-        if (publication.isPresent()) {
-          FilePath target = publication.get().target();
-          if (files.containsKey(target) && !publication.get().replace()) {
-            throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, target + ": exists already");
-          }
-          files.values().remove(found);
-          files.put(target, found);
+      return answer(() -> close(file, publication));
+    }
+
+    private FileStatus close(FileId file, Optional<Publication> publication) {
+      MemoryFile found = by(file);
+      if (publication.isPresent()) {
+        FilePath target = publication.get().target();
+        if (files.containsKey(target) && !publication.get().replace()) {
+          throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, target + ": exists already");
         }
-        found.writers--;
-        if (found.writers == 0 && !found.chunks.isEmpty()) {
-          MemoryChunk last = found.chunks.get(found.chunks.size() - 1);
-          if (last.seal.isEmpty()) {
-            last.seal = Optional.of(new ChunkSeal(++last.serial, last.length, 0));
-          }
+        files.values().remove(found);
+        files.put(target, found);
+      }
+      found.writers--;
+      if (found.writers == 0 && !found.chunks.isEmpty()) {
+        MemoryChunk last = found.chunks.get(found.chunks.size() - 1);
+        if (last.seal.isEmpty()) {
+          last.seal = Optional.of(new ChunkSeal(++last.serial, last.length, 0));
         }
-        return status(found);
-      });
+      }
+      return status(found);
     }
 
     private FileLayout layout(MemoryFile file, int fromIndex, int limit) {
@@ -425,6 +468,12 @@ public final class MemoryCluster {
           broken.accept("closed");
         }
       };
+    }
+
+    @Override
+    public CompletableFuture<Void> storeChunks(
+        DiskId disk, List<SmallFiles.Chunk> small, List<ServerId> chain) {
+      return CompletableFuture.completedFuture(null);
     }
 
     @Override

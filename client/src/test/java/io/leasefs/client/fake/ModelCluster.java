@@ -10,14 +10,12 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -660,21 +658,7 @@ public final class ModelCluster {
 
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
-      return later(() ->
-          new Greeting(
-              "cluster",
-              "0",
-              new ServerId("m1"),
-              1,
-              0,
-              0,
-              10_000_000_000L,
-              1 << 20,
-              1,
-              /* smallFiles= */ false,
-              /* fileDetails= */ false,
-              FeatureLevel.INITIAL,
-              ""));
+      return later(() -> greeting(0, 1 << 20, 1));
     }
 
     @Override

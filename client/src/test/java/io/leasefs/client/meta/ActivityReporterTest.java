@@ -11,7 +11,6 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Locality;
@@ -144,15 +143,6 @@ class ActivityReporterTest {
     first.refusal = new LeaseFsException(ErrorCode.NOT_LEADER, "not the leader");
     readFor(2);
     assertThat(second.alone).hasSize(1);
-  }
-
-  @Test
-  void anOlderMasterIsAskedOnceInTenMinutes() {
-    first.refusal =
-        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, ErrorReason.UNSUPPORTED, "unknown call");
-    readFor(900);
-    assertThat(first.alone).hasSize(2);
-    assertThat(second.alone).isEmpty();
   }
 
   private void readFor(int seconds) {

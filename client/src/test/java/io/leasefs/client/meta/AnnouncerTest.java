@@ -118,8 +118,8 @@ class AnnouncerTest {
   }
 
   @Test
-  void anOlderMasterIsAskedRarely() {
-    answer = failedFuture(LeaseFsException.invalid("no such method"));
+  void refusedAnnouncementIsRepeatedRarely() {
+    answer = failedFuture(LeaseFsException.invalid("refused"));
     statAndWait(40);
     assertThat(announcer.close()).isCompleted();
     assertThat(heard).containsExactly("m1", "m1");

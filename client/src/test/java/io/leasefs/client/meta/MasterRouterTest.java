@@ -15,12 +15,10 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.model.ServerId;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,21 +71,7 @@ class MasterRouterTest {
     @Override
     public CompletableFuture<Greeting> greet(ClientId client) {
       greetings++;
-      return CompletableFuture.completedFuture(
-          new Greeting(
-              "cluster",
-              "0",
-              new ServerId("m1"),
-              1,
-              0,
-              forgetting,
-              SECOND,
-              1 << 20,
-              1,
-              /* smallFiles= */ false,
-              /* fileDetails= */ false,
-              FeatureLevel.INITIAL,
-              ""));
+      return CompletableFuture.completedFuture(greeting(forgetting, 1 << 20, 1));
     }
 
     @Override

@@ -38,7 +38,6 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -251,21 +250,7 @@ class QueuedWritesTest {
   private final class Master extends FakeMaster {
     @Override
     public CompletableFuture<Greeting> greet(ClientId id) {
-      return CompletableFuture.completedFuture(
-          new Greeting(
-              "c",
-              "v",
-              new ServerId("m"),
-              1,
-              0,
-              0,
-              SECOND,
-              1 << 20,
-              1,
-              true,
-              /* fileDetails= */ false,
-              FeatureLevel.INITIAL,
-              ""));
+      return CompletableFuture.completedFuture(greeting(0, 1 << 20, 1));
     }
 
     @Override

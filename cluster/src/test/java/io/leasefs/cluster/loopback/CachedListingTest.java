@@ -14,9 +14,6 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
@@ -26,7 +23,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -58,7 +54,7 @@ class CachedListingTest {
   private final AtomicLong acknowledged = new AtomicLong();
   private final Set<Long> evictions = ConcurrentHashMap.newKeySet();
   private final AtomicLong listed = new AtomicLong();
-  private volatile Set<String> unsupported = Set.of();
+
   private RemoteNetwork network;
 
   @BeforeAll
@@ -165,17 +161,6 @@ class CachedListingTest {
   }
 
   @Test
-  void anOlderMasterIsAskedForALeasedListingOnlyOnce() {
-    fill("/old");
-    unsupported = Set.of("cacheList");
-    try (LeaseFs reader = caching(100)) {
-      assertThat(reader.list("/old", "", 100)).hasSize(FILES);
-      assertThat(reader.list("/old", "", 100)).hasSize(FILES);
-      assertThat(calls).containsExactly("cacheLookup", "cacheList", "list", "list");
-    }
-  }
-
-  @Test
   void filesThatAreReadInOrderArriveInOneBatchAndAreNeverStale() throws IOException {
     List<String> files = fill("/read");
     try (LeaseFs reader = caching(100)) {
@@ -237,10 +222,6 @@ class CachedListingTest {
       writer.setMode("/own/c", 0711);
       assertThat(acknowledged).hasValue(1);
       assertThat(author.stat("/own/c").mode()).isEqualTo(0711);
-
-      unsupported = Set.of("cacheWriteFiles");
-      author.setMode("/own/c", 0700);
-      assertThat(author.stat("/own/c").mode()).isEqualTo(0700);
     }
   }
 
@@ -290,13 +271,7 @@ class CachedListingTest {
               if (name.equals("cacheList")) {
                 listed.addAndGet((Integer) arguments[3]);
               }
-              if (unsupported.contains(name)) {
-                return CompletableFuture.failedFuture(
-                    new LeaseFsException(
-                        ErrorCode.INVALID_ARGUMENT,
-                        ErrorReason.UNSUPPORTED,
-                        "does not offer " + name));
-              }
+
               try {
                 Object result = method.invoke(target, arguments);
                 return api == Network.class && result != null

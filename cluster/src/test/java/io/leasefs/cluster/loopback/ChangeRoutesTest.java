@@ -20,7 +20,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
@@ -54,8 +53,8 @@ class ChangeRoutesTest {
   enum Route {
     DELEGATION,
     BATCH,
-    /** The master refuses batches of path changes, with the answer of a released one. */
-    RELEASED_RPC
+
+    SINGLE_RPC
   }
 
   private static InProcessCluster cluster;
@@ -63,7 +62,7 @@ class ChangeRoutesTest {
   @AutoClose private final LeaseFs observer = cluster.client();
 
   private final List<Route> requests = new CopyOnWriteArrayList<>();
-  private final AtomicInteger refusals = new AtomicInteger();
+
   private Route route;
   private LeaseFs client;
   private NamespaceClient namespace;
@@ -92,7 +91,7 @@ class ChangeRoutesTest {
     FileStatus sub =
         join(namespace.create(top, "sub", NewEntry.of(MKDIR).with(Optional.of(owner))));
     join(namespace.create(sub, "link", NewEntry.of(new PathChange.CreateSymlink("target"))));
-    assertThat(requests).containsOnly(route);
+    assertThat(requests).containsOnly(routeOfGroups(), route);
     join(namespace.create(sub, "empty", FILE));
     NewEntry open = NewEntry.openFile(0600, Durability.REPLICATED);
     try (FileHandle file = InternalAccess.createFile(client, sub, "file", open)) {
@@ -118,13 +117,13 @@ class ChangeRoutesTest {
     FileStatus directory = join(namespace.create(top, "d", NewEntry.of(MKDIR)));
     FileStatus oldDirectory = join(namespace.create(top, "e", NewEntry.of(MKDIR)));
     requests.clear();
-    refusals.set(0);
+
     join(namespace.rename(top, "a", top, "b", false, Optional.empty()));
     join(namespace.rename(top, "b", top, "c", true, Optional.of(oldFile)));
     join(namespace.rename(top, "d", top, "e", true, Optional.of(oldDirectory)));
 
     assertThat(requests).containsExactly(route, route, route);
-    assertThat(refusals).hasValue(0);
+
     assertThat(observer.entries(top.path().text()))
         .extracting(FileStatus::id)
         .containsExactly(file.id(), directory.id());
@@ -145,12 +144,11 @@ class ChangeRoutesTest {
             new PathChange.SetXattr(TAG, true, false));
     join(namespace.change(sub.id(), sub.path(), changes));
 
-    assertThat(requests).containsOnly(route);
+    assertThat(requests).containsExactly(route, routeOfGroups());
     FileStatus changed = seen("sub");
     assertThat(changed.mode()).isEqualTo(0700);
     assertThat(changed.details().xattrs()).isEqualTo(TAG);
-    assertThat(changed.modifiedTime())
-        .isEqualTo(time.minusNanos(route == Route.RELEASED_RPC ? 1 : 0));
+    assertThat(changed.modifiedTime()).isEqualTo(time);
   }
 
   @ParameterizedTest
@@ -169,13 +167,11 @@ class ChangeRoutesTest {
 
   @ParameterizedTest
   @EnumSource
-  void linksUnlessAMasterIsTooOld(Route tested) {
+  void createsHardLinks(Route tested) {
     connect(tested);
     FileStatus file = join(namespace.create(top, "file", FILE));
-    var link = namespace.link(file.id(), file.path(), top, "other");
-    boolean linked = Tolerated.ifSupported(() -> join(link)).isPresent();
-    assertThat(linked).isEqualTo(route != Route.RELEASED_RPC);
-    assertThat(seen("file").details().links()).isEqualTo(linked ? 2 : 1);
+    join(namespace.link(file.id(), file.path(), top, "other"));
+    assertThat(seen("file").details().links()).isEqualTo(2);
   }
 
   @ParameterizedTest
@@ -201,17 +197,13 @@ class ChangeRoutesTest {
 
   @ParameterizedTest
   @EnumSource
-  void invalidArgumentIsNotTakenForAnOlderMaster(Route tested) {
+  void refusesAnInvalidArgument(Route tested) {
     connect(tested);
     FileStatus file = join(namespace.create(top, "file", FILE));
     var invalid = new PathChange.SetAttributes(Optional.of(99), Optional.empty(), Optional.empty());
     List<PathChange.At> changes = List.of(invalid.at(file.path()));
     assertThatThrownBy(() -> client.apply(changes)).hasMessageContaining("replication");
-    if (route == Route.RELEASED_RPC) {
-      assertThat(client.tryAtomically(changes)).isEmpty();
-    } else {
-      assertThatThrownBy(() -> client.tryAtomically(changes)).hasMessageContaining("replication");
-    }
+    assertThatThrownBy(() -> client.tryAtomically(changes)).hasMessageContaining("replication");
   }
 
   private void connect(Route tested) {
@@ -239,27 +231,25 @@ class ChangeRoutesTest {
             api.getClassLoader(),
             new Class<?>[] {api},
             (_, method, arguments) -> {
-              if (arguments != null && arguments[0] instanceof RequestId && !admit(arguments[1])) {
-                return CompletableFuture.failedFuture(
-                    LeaseFsException.decode(
-                        ErrorCode.INVALID_ARGUMENT, "unknown or missing file change in a message"));
+              if (arguments != null && arguments[0] instanceof RequestId) {
+                requests.add(routeOf(arguments[1]));
               }
               Object result = method.invoke(target, arguments);
               return method.getName().equals("master") ? watched(MasterApi.class, result) : result;
             }));
   }
 
-  private boolean admit(Object request) {
+  /** Several changes have no RPC. */
+  private Route routeOfGroups() {
+    return route == Route.SINGLE_RPC ? Route.BATCH : route;
+  }
+
+  private static Route routeOf(Object request) {
     if (!(request instanceof SmallFiles.Batch batch)) {
-      return requests.add(Route.RELEASED_RPC);
-    }
-    if (route == Route.RELEASED_RPC
-        && batch.members().stream().anyMatch(PathChange.At.class::isInstance)) {
-      refusals.incrementAndGet();
-      return false;
+      return Route.SINGLE_RPC;
     }
     boolean delegated = batch.changes().stream().anyMatch(Delegating.Changes.class::isInstance);
-    return requests.add(delegated ? Route.DELEGATION : Route.BATCH);
+    return delegated ? Route.DELEGATION : Route.BATCH;
   }
 
   private FileStatus seen(String name) {

@@ -1,16 +1,15 @@
 package io.leasefs.common.error;
 
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A specific cause of a failure, for callers that need more than its {@link ErrorCode}.
  *
- * <p>Failed RPCs, refused frames, logged results and batch results carry the reason by name. Older
- * servers send only a code and a message, from which {@link #decode} recovers it. Older clients
- * match the same text, so neither names nor texts may change.
+ * <p>Failed RPCs, refused frames, logged results and batch results carry the reason by name. Some
+ * stored results have only a code and a message, from which {@link #decode} recovers it, so neither
+ * names nor texts may change.
  */
 public enum ErrorReason {
   /** The error code says all that is known. */
@@ -136,17 +135,6 @@ public enum ErrorReason {
   /** The request needs a higher feature level, or an RPC that the server does not offer. */
   UNSUPPORTED(ErrorCode.INVALID_ARGUMENT, "feature level ", String::startsWith);
 
-  /** The text with which older masters report {@link #NO_SUCH_PATH}. */
-  private static final String OLD_NO_SUCH_PATH = ": no such file or folder";
-
-  /** The messages with which older masters report {@link #UNSUPPORTED}. */
-  private static final Set<String> OLD_UNSUPPORTED =
-      Set.of(
-          "unknown or missing file change in a message",
-          "unknown kind of change",
-          "not every master is known to support this batch",
-          "an older master does not support holes");
-
   private final @Nullable ErrorCode code;
   private final String text;
 
@@ -200,11 +188,6 @@ public enum ErrorReason {
         return reason;
       }
     }
-    if (code == ErrorCode.INVALID_ARGUMENT && OLD_UNSUPPORTED.contains(message)) {
-      return UNSUPPORTED;
-    }
-    return code == ErrorCode.NOT_FOUND && message.endsWith(OLD_NO_SUCH_PATH)
-        ? NO_SUCH_PATH
-        : UNSPECIFIED;
+    return UNSPECIFIED;
   }
 }

@@ -20,18 +20,6 @@ public final class Tolerated {
     }
   }
 
-  /** Returns the result, or nothing if a server is too old for the call. */
-  public static <T> Optional<T> ifSupported(Supplier<T> call) {
-    try {
-      return Optional.ofNullable(call.get());
-    } catch (LeaseFsException failure) {
-      if (failure.reason() == ErrorReason.UNSUPPORTED) {
-        return Optional.empty();
-      }
-      throw failure;
-    }
-  }
-
   /** Returns true if the call succeeds, and false if it fails with one of the codes. */
   public static boolean run(Runnable call, ErrorCode... codes) {
     return get(

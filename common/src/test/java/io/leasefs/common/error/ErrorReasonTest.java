@@ -15,7 +15,6 @@ class ErrorReasonTest {
           NO_QUORUM | NOT_LEADER | no quorum: m1 reaches 1 of 3 masters, itself included
           STALE_TOKEN | BUSY | the access token has expired or its key is unknown here
           NO_SUCH_PATH | NOT_FOUND | /a: no such file or directory
-          NO_SUCH_PATH | NOT_FOUND | /a: no such file or folder
           SEQUENCE_REUSED | INVALID_ARGUMENT | sequence 7 was another mutation
           NO_PARENT | NOT_FOUND | /a/b: parent directory does not exist
           ROOT_NOT_WRITABLE | PERMISSION | /a: permission denied: u needs -w- on / (rwxr-xr-x a:b)
@@ -24,7 +23,7 @@ class ErrorReasonTest {
           UNSPECIFIED | NOT_FOUND | /a: parent directory does not exist: not in the trash
           UNSPECIFIED | UNREACHABLE | /a: no answer from master m1
           """)
-  void decodesTheMessagesOfReleasedServers(ErrorReason reason, ErrorCode code, String message) {
+  void decodesMessagesThatCarryNoReason(ErrorReason reason, ErrorCode code, String message) {
     assertThat(ErrorReason.decode(code, message)).isEqualTo(reason);
   }
 

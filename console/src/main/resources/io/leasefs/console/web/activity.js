@@ -18,7 +18,7 @@ export const textCell = (text) => (text ? nameCell(text) : "–");
 /** @param {string} client */
 export const clientLink = (client) => h("a", { href: link({ client }) }, client);
 
-/** The program and its detail, or else the name of an older client's sessions. @param {Client} client */
+/** The program and its detail, or else the name of its sessions. @param {Client} client */
 export const program = ({ description: said, sessionName }) =>
   said.program ? `${said.program} ${said.detail}`.trim() : sessionName;
 
@@ -75,7 +75,7 @@ function busiestClients({ activeClients, unreportedClients, total, clients }) {
       "note",
       `${NOT_VERIFIED} The master itself counts the requests.`,
       unreportedClients > 0 &&
-        ` It has no report from ${count(unreportedClients, "client")} (new, short-lived, or older than 0.7), so the totals have only their requests.`,
+        ` It has no report from ${count(unreportedClients, "client")} (new or short-lived), so the totals have only their requests.`,
     ),
   ];
 }

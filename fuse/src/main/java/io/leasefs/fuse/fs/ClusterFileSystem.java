@@ -100,9 +100,9 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.entries =
         new DirectoryEntries(fs, delegations, inodes, lookups, attributes, openFiles, owners);
     this.exported = new ExportedInodes(fs, delegations, inodes, lookups, attributes);
-    ClusterFeatures features = new ClusterFeatures(InternalAccess.files(fs).router());
-    this.xattrs = new ExtendedAttributes(fs, lookups, owners, features);
-    this.acls = new InodeAcls(InternalAccess.namespace(fs), lookups, leases, owners, features);
+
+    this.xattrs = new ExtendedAttributes(fs, lookups, owners);
+    this.acls = new InodeAcls(InternalAccess.namespace(fs), lookups, leases, owners);
     this.locks = new FileLocks(fs, delegations);
     this.pageWaits = new OpenFileWaits(inodes, openFiles, pages);
     this.clones = new FileClones(fs, delegations, lookups);

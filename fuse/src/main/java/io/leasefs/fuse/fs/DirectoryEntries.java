@@ -11,7 +11,6 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -113,14 +112,11 @@ final class DirectoryEntries {
     return add(caller, directory, name, NewEntry.emptyFile(mode & ~Stat.TYPE_MASK, type));
   }
 
-  /** Programs take EPERM to mean that there are no hard links, which is so with older masters. */
   Stat link(Inode file, Inode directory, String name) {
     FileStatus parent = parentOf(directory, name);
     FileStatus before = lookups.exactStatus(file);
     FilePath lastPath = file.isUnlinked() ? directory.path.child(name) : before.path();
-    var link = namespace.link(file.id, lastPath, parent, name);
-    FileStatus linked =
-        Tolerated.ifSupported(() -> Waits.change(link)).orElseThrow(Errno.EPERM::exception);
+    FileStatus linked = Waits.change(namespace.link(file.id, lastPath, parent, name));
     // The reply to a change lacks the extended attributes, which hold the type of a special file.
     FileStatus complete =
         linked.withDetails(linked.details().withXattrs(before.details().xattrs()));

@@ -9,7 +9,6 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
@@ -34,14 +33,12 @@ final class ExtendedAttributes {
   private final NamespaceClient namespace;
   private final Lookups lookups;
   private final Owners owners;
-  private final ClusterFeatures features;
 
-  ExtendedAttributes(LeaseFs fs, Lookups lookups, Owners owners, ClusterFeatures features) {
+  ExtendedAttributes(LeaseFs fs, Lookups lookups, Owners owners) {
     this.fs = fs;
     this.namespace = InternalAccess.namespace(fs);
     this.lookups = lookups;
     this.owners = owners;
-    this.features = features;
   }
 
   byte[] get(Inode inode, String name) {
@@ -72,7 +69,7 @@ final class ExtendedAttributes {
   }
 
   void set(Inode inode, String name, byte[] value, Operations.XattrMode mode) {
-    checkChange(name);
+    check(name);
     if (name.equals(Xattrs.CAPABILITY)) {
       if (!onlyRootMayWrite(lookups.status(inode))) {
         throw Errno.EOPNOTSUPP.exception();
@@ -87,7 +84,7 @@ final class ExtendedAttributes {
   }
 
   void remove(Inode inode, String name) {
-    checkChange(name);
+    check(name);
     change(inode, new PathChange.RemoveXattr(name));
   }
 
@@ -139,13 +136,6 @@ final class ExtendedAttributes {
   private void check(String name) {
     if (!isServed(name)) {
       throw Errno.EOPNOTSUPP.exception();
-    }
-  }
-
-  private void checkChange(String name) {
-    check(name);
-    if (Xattrs.isPrivileged(name)) {
-      features.require(Feature.PRIVILEGED_XATTRS);
     }
   }
 }

@@ -5,7 +5,6 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import java.time.Duration;
@@ -22,20 +21,15 @@ final class InodeAcls {
   private final NamespaceClient namespace;
   private final Lookups lookups;
   private final AttributeLeases leases;
-  private final ClusterFeatures features;
+
   private final AclFormat format;
   private final boolean hidden;
 
-  InodeAcls(
-      NamespaceClient namespace,
-      Lookups lookups,
-      AttributeLeases leases,
-      Owners owners,
-      ClusterFeatures features) {
+  InodeAcls(NamespaceClient namespace, Lookups lookups, AttributeLeases leases, Owners owners) {
     this.namespace = namespace;
     this.lookups = lookups;
     this.leases = leases;
-    this.features = features;
+
     this.hidden = !owners.seesAcls;
     this.format = new AclFormat(owners.users, owners.groups);
   }
@@ -52,7 +46,7 @@ final class InodeAcls {
     return name.equals(ACCESS) ? acl.access() : acl.defaults();
   }
 
-  /** Any error but ENODATA would fail the kernel's check of access, also at a low feature level. */
+  /** Any error but ENODATA would fail the kernel's check of access. */
   byte[] get(Inode inode, String name) {
     Acl acl = hidden ? Acl.NONE : inode.acl.withoutLease().orElseGet(() -> fetch(inode));
     List<AclEntry> entries = entries(acl, name);
@@ -91,7 +85,7 @@ final class InodeAcls {
       if (!status.isDirectory()) {
         throw Errno.EACCES.exception();
       }
-      features.require(Feature.ACLS);
+
       change(inode, List.of(new PathChange.SetAcl(Optional.empty(), Optional.of(entries))));
     } else {
       setAccess(
@@ -99,7 +93,7 @@ final class InodeAcls {
     }
   }
 
-  /** {@code cp -a} sets every file's mode in this way, so that must work at every feature level. */
+  /** {@code cp -a} sets every file's mode in this way, which needs no change of an ACL. */
   private void setAccess(
       Inode inode, FileStatus status, List<AclEntry> entries, boolean clearSetgid) {
     Acl wanted = Acl.NONE.withAccess(entries);
@@ -111,7 +105,7 @@ final class InodeAcls {
       steps.add(new PathChange.SetAttributes(Optional.empty(), newMode, Optional.empty()));
     }
     if (!onlyMode) {
-      features.require(Feature.ACLS);
+
       steps.add(new PathChange.SetAcl(Optional.of(entries), Optional.empty()));
     }
     change(inode, steps);

@@ -8,7 +8,6 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import java.util.List;
 import java.util.Map;
@@ -99,11 +98,10 @@ final class OpenFileHolds implements AutoCloseable {
     }
   }
 
-  /** Older masters refuse the request, and other clients' deletions then end the files. */
   private synchronized void hold(List<OpenInode> files) {
     List<FileId> ids = files.stream().map(file -> file.inode.id).toList();
     requested.addAll(ids);
-    Tolerated.ifSupported(() -> Waits.change(namespace.setAllHeld(ids, true)));
+    Waits.change(namespace.setAllHeld(ids, true));
     files.forEach(file -> held.put(file.inode.id, file));
   }
 
@@ -111,7 +109,7 @@ final class OpenFileHolds implements AutoCloseable {
     List<FileId> closed = requested.stream().filter(id -> !open.containsKey(id)).toList();
     for (List<FileId> batch : Lists.partition(closed, SmallFiles.MAX_BATCH)) {
       batch.forEach(held::remove);
-      Tolerated.ifSupported(() -> Waits.change(namespace.setAllHeld(batch, false)));
+      Waits.change(namespace.setAllHeld(batch, false));
       batch.forEach(requested::remove);
     }
   }

@@ -36,7 +36,7 @@ final class ReadOnlyMirrors {
         .anyMatch(mirror -> !mirror.writable() && path.isWithin(mirror.state().directory()));
   }
 
-  /** An older, slow or unreachable master counts as one without mirrors. */
+  /** A slow or unreachable master counts as one without mirrors. */
   private synchronized CompletableFuture<List<Status>> mirrors() {
     if (request.isDone() && nanos.getAsLong() - askedNanos >= REFRESH_NANOS) {
       askedNanos = nanos.getAsLong();

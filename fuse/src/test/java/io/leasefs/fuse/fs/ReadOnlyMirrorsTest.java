@@ -2,13 +2,14 @@ package io.leasefs.fuse.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.api.MirrorApi;
 import io.leasefs.common.api.MirrorApi.Peer;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Role;
 import io.leasefs.common.api.MirrorApi.Settings;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorApi.Status;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.Optional;
@@ -34,8 +35,8 @@ class ReadOnlyMirrorsTest {
   }
 
   @Test
-  void anOlderMasterHasNoMirrors() {
-    reply = new MirrorApi() {}.listMirrors();
+  void unreachableMasterCountsAsOneWithoutMirrors() {
+    reply = CompletableFuture.failedFuture(new LeaseFsException(ErrorCode.UNREACHABLE, "down"));
     assertThat(mirrors.mayContain(STANDBY)).isFalse();
   }
 

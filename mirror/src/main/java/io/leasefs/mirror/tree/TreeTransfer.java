@@ -5,10 +5,8 @@ import static io.leasefs.client.edge.Futures.done;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.ImmutableMap;
-import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -113,6 +111,8 @@ public final class TreeTransfer {
   /**
    * Each phase can be repeated, but the first must not run once the second has begun. A job must
    * pair the entries of its snapshots in the same way in all its runs, so the phase records how.
+   * Only a job that was begun below feature level 4, and then interrupted, pairs them by their
+   * origins.
    */
   public enum Phase {
     /** Deletes entries, and sets aside those that are renamed. Pairs entries by their origins. */
@@ -122,6 +122,9 @@ public final class TreeTransfer {
     /** Like {@link #DETACH}, but pairs entries as {@link SnapshotApi#matchDirectories} does. */
     DETACH_BY_PATH,
     BUILD_BY_PATH;
+
+    /** The phase with which a new job begins. */
+    public static final Phase FIRST = DETACH_BY_PATH;
 
     public boolean isDetach() {
       return this == DETACH || this == DETACH_BY_PATH;
@@ -170,26 +173,10 @@ public final class TreeTransfer {
     return new TreeTransfer(cluster, cluster, job, 0, /* sameCluster= */ true);
   }
 
-  /** The phase with which a new job between these clusters, or within one, should begin. */
-  public static CompletableFuture<Phase> firstPhase(ClusterFiles source, ClusterFiles target) {
-    return matchesByPath(source)
-        .thenCombine(
-            matchesByPath(target),
-            (one, other) -> one && other ? Phase.DETACH_BY_PATH : Phase.DETACH);
-  }
-
-  /** The router's cached greeting may be from before the level was raised. */
-  private static CompletableFuture<Boolean> matchesByPath(ClusterFiles cluster) {
-    MasterRouter router = cluster.router();
-    return router
-        .ask("the cluster", master -> master.greet(router.client(), cluster.edges().locality()))
-        .thenApply(greeting -> greeting.featureLevel().has(Feature.MIRROR_GAPS));
-  }
-
   /**
    * Starts the run; call it once. It fails with its first error, after its requests have ended.
    *
-   * @param resumeAt the phase that was last saved, or {@link #firstPhase}
+   * @param resumeAt the phase that was last saved, or {@link Phase#FIRST}
    * @param save stores a phase durably, before that phase begins
    */
   public CompletableFuture<Void> run(Phase resumeAt, Function<Phase, CompletableFuture<?>> save) {
@@ -314,7 +301,7 @@ public final class TreeTransfer {
         });
   }
 
-  /** A rollback must be complete, and a cluster that cannot pair by path cannot log gaps. */
+  /** A rollback must be complete, and so must a job that began when gaps could not be logged. */
   private boolean mayLeaveOut(Phase phase) {
     return !sameCluster && phase.isByPath();
   }

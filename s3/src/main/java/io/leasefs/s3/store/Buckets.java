@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /** Creates, lists and deletes buckets. */
@@ -87,7 +86,7 @@ public final class Buckets {
     changes.add(
         new PathChange.SetVersioning(Optional.of(Versioning.State.ENABLED), true, Optional.empty())
             .at(path));
-    var _ = fs.tryAtomically(changes).orElseThrow(Buckets::belowLevel);
+    fs.apply(changes);
   }
 
   /** Whether a name follows S3's rules, so that clients may put it into a host name. */
@@ -159,14 +158,9 @@ public final class Buckets {
     changeVersioning(bucket, () -> fs.versions().enableLock(bucket.path(), defaults));
   }
 
-  private static S3Exception belowLevel() {
-    return S3Error.NOT_IMPLEMENTED.exception(
-        "Versioning needs feature level 4. Upgrade the cluster and finalize the upgrade.");
-  }
-
-  private static void changeVersioning(Bucket bucket, Supplier<FileStatus> change) {
+  private static void changeVersioning(Bucket bucket, Runnable change) {
     try {
-      var _ = Tolerated.ifSupported(change).orElseThrow(Buckets::belowLevel);
+      change.run();
     } catch (LeaseFsException failure) {
       if (failure.reason() == ErrorReason.VERSIONING_STATE) {
         throw S3Error.INVALID_BUCKET_STATE.exception(String.valueOf(failure.getMessage()));

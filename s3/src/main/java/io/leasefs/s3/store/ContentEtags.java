@@ -3,7 +3,6 @@ package io.leasefs.s3.store;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Checksums;
-import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
@@ -45,18 +44,16 @@ final class ContentEtags {
         && S3Attributes.metadata(status).isEmpty();
   }
 
-  /** Returns none below feature level 4. */
   private static List<Optional<Integer>> checksums(LeaseFs fs, List<Checksums.Seen> files) {
     List<Optional<Integer>> checksums = new ArrayList<>();
     while (checksums.size() < files.size()) {
       var request = new Checksums.Request(files.subList(checksums.size(), files.size()));
-      Optional<Checksums.Page> page =
-          Tolerated.ifSupported(() ->
-              LeaseFs.join(
-                  InternalAccess.files(fs)
-                      .router()
-                      .ask("the checksums of files", master -> master.checksums(request))));
-      if (page.isEmpty() || !checksums.addAll(page.get().checksums())) {
+      Checksums.Page page =
+          LeaseFs.join(
+              InternalAccess.files(fs)
+                  .router()
+                  .ask("the checksums of files", master -> master.checksums(request)));
+      if (!checksums.addAll(page.checksums())) {
         break;
       }
     }

@@ -6,12 +6,9 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.s3.protocol.S3Error;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 
 /** Changes that the master makes only if a file or directory is still as it was seen. */
 final class GuardedChanges {
@@ -25,38 +22,20 @@ final class GuardedChanges {
         .at(path);
   }
 
-  /**
-   * Deletes a path unless it is in use or a precondition fails, and returns whether it did.
-   *
-   * @param belowLevel makes the changes in a cluster that cannot tell what is in use
-   */
+  /** Deletes a path unless it is in use or a precondition fails, and returns whether it did. */
   static boolean deleteIfUnused(
-      LeaseFs fs,
-      List<PathChange.At> preconditions,
-      PathChange.At delete,
-      Predicate<List<PathChange.At>> belowLevel) {
+      LeaseFs fs, List<PathChange.At> preconditions, PathChange.At delete) {
     List<PathChange.At> changes = new ArrayList<>(preconditions);
+    changes.addFirst(new PathChange.RequireUnused().at(delete.path()));
     changes.add(delete);
-    List<PathChange.At> guarded = new ArrayList<>(changes);
-    guarded.addFirst(new PathChange.RequireUnused().at(delete.path()));
-    return ifPreconditionsHold(
-        () -> fs.tryAtomically(guarded).isPresent() || belowLevel.test(changes));
+    return apply(fs, changes);
   }
 
   /** Returns false, having changed nothing, if a precondition fails or its path is gone. */
   static boolean apply(LeaseFs fs, List<PathChange.At> changes) {
-    return ifPreconditionsHold(() -> {
-      if (fs.tryAtomically(changes).isEmpty()) {
-        throw S3Error.NOT_IMPLEMENTED.exception(
-            "The masters are too old for this request. Upgrade them.");
-      }
-      return true;
-    });
-  }
-
-  private static boolean ifPreconditionsHold(BooleanSupplier change) {
     try {
-      return change.getAsBoolean();
+      fs.apply(changes);
+      return true;
     } catch (LeaseFsException failure) {
       if (failure.reason() == ErrorReason.CONDITION_FAILED || Lookups.isMissing(failure)) {
         return false;

@@ -7,7 +7,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.Quota;
 import io.leasefs.s3.protocol.S3Error;
 import java.util.ArrayList;
 import java.util.List;
@@ -174,20 +173,8 @@ final class ImplicitDirectories {
     List<PathChange.At> all = new ArrayList<>(preconditions);
     all.add(GuardedChanges.unchanged(directory, path));
     PathChange.At delete = new PathChange.Delete(false, true, false).at(path);
-    return Tolerated.get(
-            () ->
-                GuardedChanges.deleteIfUnused(
-                    fs, all, delete, changes -> applyUnlessLimited(directory, changes)),
-            ErrorCode.NOT_EMPTY)
+    return Tolerated.get(() -> GuardedChanges.deleteIfUnused(fs, all, delete), ErrorCode.NOT_EMPTY)
         .orElse(false);
-  }
-
-  private boolean applyUnlessLimited(FileStatus directory, List<PathChange.At> changes) {
-    if (!fs.quota(directory.path().text()).quota().equals(Quota.NONE)) {
-      return false;
-    }
-    fs.apply(changes);
-    return true;
   }
 
   private static boolean isDisposable(FileStatus directory) {

@@ -73,8 +73,7 @@ final class ObjectDeletion {
           return GuardedChanges.deleteIfUnused(
               fs,
               List.of(precondition, GuardedChanges.unchanged(object, path)),
-              fileDeletion.at(path),
-              changes -> GuardedChanges.apply(fs, changes));
+              fileDeletion.at(path));
         });
   }
 

@@ -125,11 +125,8 @@ final class Copies {
         .thenApply(_ -> copy);
   }
 
-  /** Makes an ordinary clone until the upgrade is finalized. */
   private CompletableFuture<FileStatus> preservingClone(FilePath source, FilePath target) {
-    return Futures.ifUnsupported(
-        request(source, target, SnapshotApi.CloneMode.PRESERVE),
-        () -> writableClone(source, target));
+    return request(source, target, SnapshotApi.CloneMode.PRESERVE);
   }
 
   CompletableFuture<FileStatus> writableClone(FilePath source, FilePath target) {

@@ -5,7 +5,6 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.ServerChild;
@@ -105,8 +104,7 @@ final class DiskWorkload implements Workload {
       }
       if (Outcome.of(e.code()).isTemporary()
           || e.code() == ErrorCode.NOT_EMPTY
-          || e.code() == ErrorCode.NO_SPACE
-          || e.reason() == ErrorReason.UNSUPPORTED) {
+          || e.code() == ErrorCode.NO_SPACE) {
         return false;
       }
       throw e;

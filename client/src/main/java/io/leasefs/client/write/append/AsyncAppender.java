@@ -115,7 +115,7 @@ public final class AsyncAppender {
     return writes.sync(stream, token);
   }
 
-  /** Call it while no append is in flight. Fails as UNSUPPORTED if a master is too old. */
+  /** Call it while no append is in flight. */
   public CompletableFuture<Void> makeHole(HoleChange hole) {
     return writes.makeHole(hole);
   }

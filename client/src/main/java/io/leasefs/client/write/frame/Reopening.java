@@ -15,24 +15,22 @@ import java.util.concurrent.CompletableFuture;
 public final class Reopening {
   private Reopening() {}
 
-  /** Checks the path first, because older masters would open and fence any file there. */
+  /** Fails with NOT_FOUND if the path no longer leads to this file. */
   public static CompletableFuture<OpenFile> request(
       MasterRouter router, QueueTime queueTime, FilePath path, long token, FileId file) {
-    return router
-        .ask("stat " + path, master -> master.stat(path))
-        .thenCompose(found ->
-            found.id().equals(file)
-                ? router.change(
-                    path + ": opening it in a new session",
-                    queueTime,
-                    (master, id) -> master.reopenForWrite(id, path, token, file))
-                : CompletableFuture.failedFuture(replaced()));
+    return router.change(
+        path + ": opening it in a new session",
+        queueTime,
+        (master, id) -> master.reopenForWrite(id, path, token, file));
   }
 
   /** Returns the reason why the writer may not continue in the new opening, if there is one. */
   public static Optional<LeaseFsException> refusal(OpenFile first, OpenFile again) {
+
     if (!again.status().id().equals(first.status().id())) {
-      return Optional.of(replaced());
+      return Optional.of(
+          new LeaseFsException(
+              ErrorCode.NOT_FOUND, "the session expired and the file has been moved or replaced"));
     }
     if (spansRestore(first, again)) {
       return Optional.of(
@@ -47,10 +45,5 @@ public final class Reopening {
   public static boolean spansRestore(OpenFile first, OpenFile again) {
     return Ordinal.generation(first.session().value())
         != Ordinal.generation(again.session().value());
-  }
-
-  private static LeaseFsException replaced() {
-    return new LeaseFsException(
-        ErrorCode.NOT_FOUND, "the session expired and the file has been moved or replaced");
   }
 }

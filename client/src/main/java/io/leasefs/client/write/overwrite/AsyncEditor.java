@@ -331,7 +331,7 @@ public final class AsyncEditor {
 
   /**
    * Atomically makes the file at least this long. A short gap is added to the last chunk, so that
-   * many of them do not split the file. Fails as UNSUPPORTED if a master is too old.
+   * many of them do not split the file.
    *
    * @param recentLength a length that the file has had
    */
@@ -376,7 +376,6 @@ public final class AsyncEditor {
     return madeHole || opening.status().isSparse();
   }
 
-  /** Fails as UNSUPPORTED if a master is too old. */
   public CompletableFuture<Void> makeHole(HoleChange hole) {
     return change("make a hole in ", (master, id) -> master.makeHole(id, file, hole))
         .thenRun(() -> madeHole = true);

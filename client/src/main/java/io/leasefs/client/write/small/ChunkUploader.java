@@ -7,7 +7,6 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.QueueTime;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.write.frame.WriteLimits;
-import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Chunk;
 import io.leasefs.common.api.SmallFiles.Content;
@@ -21,12 +20,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -240,9 +237,6 @@ final class ChunkUploader {
     private final List<Entry> entries = new ArrayList<>();
     private final List<Chunk> chunks = new ArrayList<>();
 
-    /** The chunks that need a second request, because a server may be too old for the flag. */
-    private final List<Chunk> toSync = new ArrayList<>();
-
     private final Set<ServerId> awaited = new TreeSet<>();
     private boolean ended;
     private int bytes;
@@ -276,45 +270,18 @@ final class ChunkUploader {
       entries.add(entry);
       chunks.add(chunk);
       bytes += entry.bytes();
-      if (entry.upload.needsSync() && !chunk.sync()) {
-        toSync.add(chunk);
-      }
     }
 
     /** Sends the batch to the first of these servers, which answers for all of them. */
     private void send(List<Target> route) {
       Target first = route.get(0);
       List<ServerId> chain = Loops.map(route.subList(1, route.size()), Target::server);
-      call(
-          first,
-          server -> server.storeChunks(first.disk(), chunks, chain),
-          () -> route.forEach(this::stored));
-    }
-
-    private void stored(Target target) {
-      if (toSync.isEmpty()) {
-        acknowledged(target.server());
-      } else {
-        call(target, this::sync, () -> acknowledged(target.server()));
-      }
-    }
-
-    private void call(
-        Target target, Function<ChunkApi, CompletableFuture<Void>> request, Runnable next) {
       Futures.onDone(
-          CompletableFuture.completedFuture(target.address())
+          CompletableFuture.completedFuture(first.address())
               .thenApply(edges.network()::chunkServer)
-              .thenCompose(request),
-          done -> serial.execute(next),
-          failure -> serial.execute(() -> failed(target.server(), failure)));
-    }
-
-    private CompletableFuture<Void> sync(ChunkApi server) {
-      return CompletableFuture.allOf(
-          toSync.stream()
-              .map(chunk ->
-                  server.sync(chunk.spec().handle(), 1, Optional.of(chunk.summary().seal())))
-              .toArray(CompletableFuture<?>[]::new));
+              .thenCompose(server -> server.storeChunks(first.disk(), chunks, chain)),
+          done -> serial.execute(() -> route.forEach(target -> acknowledged(target.server()))),
+          failure -> serial.execute(() -> failed(first.server(), failure)));
     }
 
     private void acknowledged(ServerId server) {

@@ -35,7 +35,7 @@ final class HandleRange {
   }
 
   boolean canChain() {
-    return reservation.forwards() && targets().size() > 1;
+    return targets().size() > 1;
   }
 
   int taken() {
@@ -58,7 +58,7 @@ final class HandleRange {
         new ChunkSpec(handle, file, upload.chunkBytes(), upload.durability(), upload.origin()),
         upload.checksum(),
         upload.content(),
-        upload.needsSync() && reservation.syncs());
+        upload.needsSync());
   }
 
   /** This many handles have been committed or given up. */

@@ -290,8 +290,8 @@ public final class SmallFileClient {
   }
 
   /**
-   * Applies an atomic group, and returns the status after each member. An older master refuses the
-   * whole batch, so the group travels alone.
+   * Applies an atomic group, and returns the status after each member. The group travels alone,
+   * because a master refuses the whole batch if its feature level does not allow a member.
    */
   public CompletableFuture<List<FileStatus>> apply(String what, ChangeGroup group) {
     Batch batch = new Batch(List.of(group), List.of(), false);

@@ -33,11 +33,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -74,9 +72,7 @@ class SmallFileClientTest {
   private boolean masterSilent;
   private int staleBatches;
   private int storeCalls;
-  private boolean forwards;
-  private boolean syncs;
-  private int syncCalls;
+
   private int syncedStores;
   private boolean peersCut;
   private long sentBytes;
@@ -163,7 +159,7 @@ class SmallFileClientTest {
 
   @Test
   void slowWriterSendsEachFileOnceAndSeveralAtATime() {
-    forwards = true;
+
     storeNanos = 100 * MILLI;
     var puts = put(60, 100_000);
     time.pass(50 * MILLI);
@@ -175,7 +171,7 @@ class SmallFileClientTest {
 
   @Test
   void fastWriterSendsToEachServerOnceItKnowsItsRate() {
-    forwards = true;
+
     for (int i = 0; i < 2; i++) {
       put(1, 100_000);
       time.pass(SECOND);
@@ -183,10 +179,8 @@ class SmallFileClientTest {
     assertThat(storeCalls).isEqualTo(1 + 3);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void onlyOlderServersAreAskedToSyncSeparately(boolean older) {
-    syncs = !older;
+  @Test
+  void storeSyncsInTheSameRequest() {
     FileStatus file = Layouts.status(0, 0, 0);
     Draft draft =
         new Draft(
@@ -200,21 +194,14 @@ class SmallFileClientTest {
     time.pass(SECOND);
 
     assertThat(committed).isCompleted();
-    assertThat(syncCalls).isEqualTo(older ? 3 : 0);
-    assertThat(syncedStores).isEqualTo(older ? 0 : 3);
-  }
 
-  @Test
-  void olderServersGetNoChain() {
-    put(1, 100_000);
-    time.pass(SECOND);
-    assertThat(storeCalls).isEqualTo(3);
+    assertThat(syncedStores).isEqualTo(3);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
   void onlyTheFailedMemberOfAChainIsReplaced(int failed) {
-    forwards = true;
+
     silentServers.add(failed);
     put(20, 100_000);
     time.pass(10 * SECOND);
@@ -229,7 +216,7 @@ class SmallFileClientTest {
 
   @Test
   void serversThatCannotReachEachOtherAreAllKept() {
-    forwards = true;
+
     peersCut = true;
     put(20, 100_000);
     time.pass(SECOND);
@@ -338,12 +325,6 @@ class SmallFileClientTest {
 
   private FakeChunkServer chunkServer(int number) {
     return new FakeChunkServer() {
-      @Override
-      public CompletableFuture<Void> sync(
-          ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-        syncCalls++;
-        return later(null);
-      }
 
       @Override
       public CompletableFuture<Void> storeChunks(
@@ -371,21 +352,7 @@ class SmallFileClientTest {
   private final class Master extends FakeMaster {
     @Override
     public CompletableFuture<Greeting> greet(ClientId id) {
-      return later(
-          new Greeting(
-              "c",
-              "v",
-              new ServerId("m"),
-              1,
-              0,
-              0,
-              SECOND,
-              1 << 20,
-              3,
-              true,
-              /* fileDetails= */ false,
-              FeatureLevel.INITIAL,
-              ""));
+      return later(greeting(0, 1 << 20, 3));
     }
 
     @Override
@@ -400,7 +367,7 @@ class SmallFileClientTest {
       long first = 10_000L * (reservations.size() + 1);
       Reservation reservation =
           new Reservation(
-              SESSION, new ChunkHandle(first), new FileId(first), count, targets, forwards, syncs);
+              SESSION, new ChunkHandle(first), new FileId(first), count, targets, true, true);
       reservations.add(reservation);
       return later(reservation);
     }
