@@ -74,7 +74,13 @@ public final class ControlLoop {
         new ControlQueue(threads, clock, environment.settings().limits().maxPending(), this::run);
     this.streams = new HeartbeatStreams(queue::urgent, this::heartbeats);
     this.lookups = new LookupGate(environment.log(), clock, leadership);
-    this.upgrade = new StartupUpgrade(environment, queue);
+    this.upgrade =
+        new StartupUpgrade(
+            environment.settings(),
+            environment.state(),
+            environment.log(),
+            environment.scheduler(),
+            queue);
     this.mirrorTimers =
         new MirrorTimers(clock, environment.random(), environment.settings().terms());
     this.leader = newLeaderState();
