@@ -30,10 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds one page of the versions that a caller may see. */
 public final class VersionReads {
-  /** Work is counted in bytes of the reply, and so is what is visited but not returned. */
-  private static final int PAGE_WORK = 512 << 10;
 
-  private static final int ITEM_WORK = 200;
   private static final int VISIT_WORK = 25;
 
   private final Namespace namespace;
@@ -41,7 +38,7 @@ public final class VersionReads {
   private final FileAccess access;
   private final TrashAccess trash;
   private final List<Item> items = new ArrayList<>();
-  private long work;
+  private final PageWork work = new PageWork();
 
   public VersionReads(Namespace namespace, FileReads files, FileAccess access) {
     this.namespace = namespace;
@@ -83,7 +80,7 @@ public final class VersionReads {
         String after = depth == firstDepth ? cursor.substring(slash + 1) : "";
         for (Inode snapshot : holder.children.above(Names.bytes(after), holder.children.size())) {
           addSnapshot(snapshot, names.subList(depth, names.size()));
-          if (work >= PAGE_WORK) {
+          if (work.isUsedUp()) {
             return Optional.of(depth + "/" + snapshot.nameText());
           }
         }
@@ -94,7 +91,7 @@ public final class VersionReads {
   }
 
   private void addSnapshot(Inode snapshot, List<String> names) {
-    work += (long) VISIT_WORK * (1 + names.size());
+    work.add((long) VISIT_WORK * (1 + names.size()));
     FilePath root = namespace.lookup.pathOf(snapshot);
     Inode at = snapshot;
     for (String name : names) {
@@ -122,12 +119,12 @@ public final class VersionReads {
       byPath.add(namespace.trash().kept.at(at, before));
     }
     for (Trash.Entry entry : Trash.newestFirst(byPath)) {
-      work += VISIT_WORK + path.text().length() - entry.path().text().length();
+      work.add(VISIT_WORK + path.text().length() - entry.path().text().length());
       Inode inode = trash.find(entry, path);
       if (inode != null || trash.find(entry, entry.path()) != null) {
         add(store(entry), path, inode);
       }
-      if (work >= PAGE_WORK) {
+      if (work.isUsedUp()) {
         return Optional.of(Long.toString(entry.ordinal()));
       }
     }
@@ -144,12 +141,12 @@ public final class VersionReads {
         namespace.buckets().overlaps(path) ? namespace.trash().kept.before(before) : List.of();
     for (Trash.Entry entry :
         Trash.newestFirst(List.of(namespace.trash().before(before, Optional.empty()), kept))) {
-      work += VISIT_WORK;
+      work.add(VISIT_WORK);
       Inode inode = entry.path().text().startsWith(prefix) ? trash.find(entry, entry.path()) : null;
       if (inode != null && mayLearnPath(entry, path)) {
         add(store(entry), entry.path(), inode);
       }
-      if (work >= PAGE_WORK) {
+      if (work.isUsedUp()) {
         return Optional.of(Long.toString(entry.ordinal()));
       }
     }
@@ -174,11 +171,11 @@ public final class VersionReads {
       throw access.denied(path, "may not list it");
     }
     Iterator<Inode> rest =
-        namespace.lookup.list(directory, after, PAGE_WORK / ITEM_WORK + 1).iterator();
+        namespace.lookup.list(directory, after, PageWork.LIMIT / PageWork.ITEM + 1).iterator();
     while (rest.hasNext()) {
       Inode child = rest.next();
       add(Store.LIVE, path.child(child.nameText()), child);
-      if (work >= PAGE_WORK) {
+      if (work.isUsedUp()) {
         return Optional.of(child.nameText());
       }
     }
@@ -196,14 +193,15 @@ public final class VersionReads {
   }
 
   private void add(Store store, FilePath path, @Nullable Inode entry) {
-    work += ITEM_WORK + store.root().text().length() + path.text().length();
+    work.add(PageWork.ITEM + store.root().text().length() + path.text().length());
     items.add(new Item(store, Optional.ofNullable(entry).map(found -> node(store, path, found))));
   }
 
   private Node node(Store store, FilePath path, Inode entry) {
     FileStatus status = access.withXattrs(files.status(path, entry));
-    work += status.details().xattrs().sizeBytes() + entry.named().linkTarget().orElse("").length();
-    work += status.acl().sizeBytes();
+    work.add(
+        status.details().xattrs().sizeBytes() + entry.named().linkTarget().orElse("").length());
+    work.add(status.acl().sizeBytes());
     Usage usage = store.own() && path.equals(store.root()) ? namespace.usage(entry) : null;
     return new Node(
         status,
@@ -225,7 +223,7 @@ public final class VersionReads {
     long since = file.changedMillis;
     if (entry instanceof Inode.Link) {
       for (Inode name : namespace.tree.links.entries(file)) {
-        work += VISIT_WORK;
+        work.add(VISIT_WORK);
         Trash.Entry removal = namespace.trash().ofInode(name.id);
         if (removal != null && removal.deletedMillis() == file.changedMillis) {
           since = Math.min(since, Math.max(file.createdMillis, file.modifiedMillis));
@@ -237,7 +235,7 @@ public final class VersionReads {
 
   /** A shared chunk is copied before it is changed, so equal handles mean equal content. */
   private long contentKey(Inode.File file) {
-    work += file.chunks.size();
+    work.add(file.chunks.size());
     Hasher hasher = Hashing.murmur3_128().newHasher();
     file.chunks.forEach(chunk -> hasher.putLong(chunk.value()));
     return hasher.hash().asLong();
