@@ -86,7 +86,15 @@ public sealed interface OperationResult {
       implements Value {}
 
   /** A file's next chunk, or a spare for it. {@code born} is true if this entry created it. */
-  record Added(ChunkHandle chunk, int index, boolean born) implements Value {}
+  record Added(ChunkHandle chunk, int index, boolean born) implements Value {
+    public static Added ofNew(ChunkHandle chunk, int index) {
+      return new Added(chunk, index, /* born= */ true);
+    }
+
+    public static Added ofExisting(ChunkHandle chunk, int index) {
+      return new Added(chunk, index, /* born= */ false);
+    }
+  }
 
   /**
    * The result of a change to one file or directory.

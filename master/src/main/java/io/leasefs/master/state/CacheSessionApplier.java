@@ -48,7 +48,7 @@ final class CacheSessionApplier {
     sessions.add(entry);
     identities.addSession(entry.session(), IdentityTable.SessionKind.CACHE, operation.creator());
     if (entry.delegates()) {
-      markOpenings(entry, false);
+      markOpenings(entry, /* expired= */ false);
     }
     return Done.DONE;
   }
@@ -60,7 +60,7 @@ final class CacheSessionApplier {
       namespace.quotas().allowances().releaseAll(id);
       ended
           .filter(entry -> operation.expiresOpenings() && entry.delegates() && !hasSuccessor(entry))
-          .ifPresent(entry -> markOpenings(entry, true));
+          .ifPresent(entry -> markOpenings(entry, /* expired= */ true));
       identities.removeSession(id);
     }
     return Done.DONE;

@@ -60,7 +60,8 @@ public final class ChangeRules {
     return switch (operation) {
       case Operation.ChangePath o -> Touch.of(o.path(), o.change());
       case Operation.CreateFile o -> Touch.of(o.change());
-      case Operation.CloseFile o -> Touch.ofClose(o.file(), false, o.publication());
+      case Operation.CloseFile o ->
+          Touch.ofClose(o.file(), /* addsContent= */ false, o.publication());
       case Operation.OpenForWrite o -> List.of(new Touch.Modifies(o.path()));
       case Operation.OpenExclusive o -> List.of(new Touch.Modifies(o.path()));
       case Operation.RecoverLease _, Operation.AllocateSpare _ -> List.of();
@@ -95,7 +96,7 @@ public final class ChangeRules {
               (to, in) -> to.smallFiles.close(c, in));
       case Delegating.Rewrite c ->
           rule(
-              may -> may.checkClose(c.file(), true, Optional.empty()),
+              may -> may.checkClose(c.file(), /* addsContent= */ true, Optional.empty()),
               (to, in) -> to.smallFiles.rewrite(c, in));
       case ChangeGroup _, Delegating.Changes _ ->
           throw new IllegalArgumentException("not one change: " + change);
@@ -113,11 +114,10 @@ public final class ChangeRules {
       case PathChange.RequirePermissions c ->
           reversible(may -> may.checkAccess(path, 0), (to, _) -> to.paths.require(path, c));
       case PathChange.Mkdir c ->
-          rule(may -> may.checkCreate(path, false), (to, in) -> to.paths.mkdir(path, c, in))
+          rule(may -> may.checkCreate(path), (to, in) -> to.paths.mkdir(path, c, in))
               .reversibleIf(!c.parents());
       case PathChange.CreateSymlink c ->
-          reversible(
-              may -> may.checkCreate(path, false), (to, in) -> to.paths.symlink(path, c, in));
+          reversible(may -> may.checkCreate(path), (to, in) -> to.paths.symlink(path, c, in));
       case PathChange.CreateLink c ->
           rule(may -> may.checkLink(path, c.existing()), (to, in) -> to.paths.link(path, c, in));
       case PathChange.Exchange c ->
@@ -143,11 +143,11 @@ public final class ChangeRules {
               may -> may.checkDelete(path, c.recursive()),
               (to, in) -> to.paths.delete(path, c, in));
       case PathChange.Restore _ ->
-          rule(may -> may.checkCreate(path, false), (to, in) -> to.paths.restore(path, in));
+          rule(may -> may.checkCreate(path), (to, in) -> to.paths.restore(path, in));
       // These effects check the caller's access to the chosen version.
       case PathChange.RestoreEntry c ->
           rule(
-              may -> may.checkCreate(path, false),
+              may -> may.checkCreate(path),
               (to, in) -> to.paths.recoveries(in).restore(path, c, in.wallMillis()));
       case PathChange.DeleteVersion c ->
           rule(_ -> {}, (to, in) -> to.paths.deleteVersion(path, c, in));
@@ -213,7 +213,7 @@ public final class ChangeRules {
       case Operation.CreateFile o -> creating(o.change(), (to, in) -> to.files.create(o, in));
       case Operation.CloseFile o ->
           rule(
-              may -> may.checkClose(o.file(), false, o.publication()),
+              may -> may.checkClose(o.file(), /* addsContent= */ false, o.publication()),
               (to, in) -> to.files.close(o, /* withContent= */ false, in.session(), in.ordinal()));
       case Operation.OpenForWrite o ->
           rule(
@@ -258,12 +258,12 @@ public final class ChangeRules {
   private static <T> Rule<T> rule(
       Consumer<OperationPermissions> permission,
       BiFunction<ChangeApplier, ChangeContext, T> effect) {
-    return new Rule<>(permission, effect, false);
+    return new Rule<>(permission, effect, /* reversible= */ false);
   }
 
   private static Rule<Inode> reversible(
       Consumer<OperationPermissions> permission,
       BiFunction<ChangeApplier, ChangeContext, Inode> effect) {
-    return new Rule<>(permission, effect, true);
+    return new Rule<>(permission, effect, /* reversible= */ true);
   }
 }

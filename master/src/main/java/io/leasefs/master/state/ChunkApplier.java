@@ -147,9 +147,9 @@ final class ChunkApplier {
         new Configuration(1, Optional.of(first.server()), members, 0),
         initial,
         Optional.empty(),
-        Optional.of(new Lease(first.session(), first.server(), 1, ordinal, false)),
+        Optional.of(new Lease(first.session(), first.server(), 1, ordinal, /* revoked= */ false)),
         ChunkContent.OPEN,
-        false,
+        /* sealedForEver= */ false,
         List.of(),
         OptionalLong.empty());
   }
@@ -312,10 +312,15 @@ final class ChunkApplier {
                     operation.version(), Optional.of(primary), members, operation.firstSerial()),
                 List.of())
             .withPending(Optional.empty())
-            .withContent(ChunkContent.OPEN, false)
+            .withContent(ChunkContent.OPEN, /* forEver= */ false)
             .withLease(
                 Optional.of(
-                    new Lease(operation.primary(), primary, operation.version(), token, false)));
+                    new Lease(
+                        operation.primary(),
+                        primary,
+                        operation.version(),
+                        token,
+                        /* revoked= */ false)));
     chunks.put(active);
     if (chunk.isSealed()) {
       times.reopened(chunk.spec().file());
@@ -558,7 +563,10 @@ final class ChunkApplier {
 
   private static ChunkEntry revoked(ChunkEntry chunk) {
     return chunk.withLease(
-        chunk.lease().map(l -> new Lease(l.session(), l.server(), l.version(), l.token(), true)));
+        chunk
+            .lease()
+            .map(l ->
+                new Lease(l.session(), l.server(), l.version(), l.token(), /* revoked= */ true)));
   }
 
   // ---------------------------------------------------------------- replicas

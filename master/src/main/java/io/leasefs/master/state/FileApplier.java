@@ -186,10 +186,12 @@ final class FileApplier {
     if (operation.token() > namespace.writers().fenceFloor(id)) {
       chunks.inUse(id).forEach(chunks.effects()::changed);
     }
-    namespace.writers().open(file, new Opening(session, ordinal, operation.token(), false));
+    namespace
+        .writers()
+        .open(file, new Opening(session, ordinal, operation.token(), /* exclusive= */ false));
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
-    return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
+    return new Opened(id, session, ordinal, lastChunk(file), /* born= */ false, Optional.empty());
   }
 
   Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
@@ -202,10 +204,10 @@ final class FileApplier {
     if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
       throw LeaseFsException.at(operation.path().text(), ErrorCode.BUSY, "is still being closed");
     }
-    namespace.writers().open(file, new Opening(session, ordinal, 0, true));
+    namespace.writers().open(file, new Opening(session, ordinal, 0, /* exclusive= */ true));
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
-    return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
+    return new Opened(id, session, ordinal, lastChunk(file), /* born= */ false, Optional.empty());
   }
 
   Value recoverLease(Operation.RecoverLease operation) {
@@ -235,7 +237,7 @@ final class FileApplier {
     boolean truncated = namespace.references().reusesIndexes(operation.file());
     Optional<ChunkHandle> last = lastChunk(file);
     if (truncated && last.isPresent() && chunks.get(last.get()).loggedLength().isEmpty()) {
-      return new Added(last.get(), count - 1, false);
+      return Added.ofExisting(last.get(), count - 1);
     }
     int index = truncated ? count - 1 : operation.afterIndex();
     Optional<ChunkSeal> seal = truncated ? Optional.empty() : operation.seal();
@@ -243,7 +245,7 @@ final class FileApplier {
       throw invalid("file " + operation.file() + ": no chunk " + index + " among " + count);
     }
     if (index + 1 < count) {
-      return new Added(file.chunks.get(index + 1), index + 1, false);
+      return Added.ofExisting(file.chunks.get(index + 1), index + 1);
     }
     checkNotDeleted(file);
     if (operation.placements().isEmpty()) {
@@ -256,7 +258,7 @@ final class FileApplier {
       sealBeforeSuccessor(file, index, seal, operation.wallMillis());
     }
     ChunkHandle chunk = chunkApplier.create(file, capacity, operation.placements(), ordinal);
-    return new Added(chunk, index + 1, true);
+    return Added.ofNew(chunk, index + 1);
   }
 
   /** Returns the capacity of the file's next chunk, or throws if its quotas have no room. */

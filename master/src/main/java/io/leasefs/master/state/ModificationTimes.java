@@ -53,21 +53,21 @@ final class ModificationTimes {
     namespace.edit(inode).modifiedMillis = modifiedMillis;
     FileId id = new FileId(inode.id);
     if (inode instanceof Inode.File file && openChunks(file) > 0) {
-      namespace.writers().setFinalTime(id, true);
+      namespace.writers().setFinalTime(id, /* isFinal= */ true);
     } else if (namespace.has(RuleChange.TIMES_SET_WHILE_OPEN)
         && !namespace.writers().openings(id).isEmpty()) {
-      namespace.writers().markTimeSetSinceWrite(id, true);
+      namespace.writers().markTimeSetSinceWrite(id, /* isSet= */ true);
     }
   }
 
   /** The file's content has changed, or can change from now on without the master's knowledge. */
   void mayBeWritten(FileId file) {
-    namespace.writers().markTimeSetSinceWrite(file, false);
+    namespace.writers().markTimeSetSinceWrite(file, /* isSet= */ false);
   }
 
   /** A writer is closing the file, and may have written since a time was set. */
   void closing(FileId file) {
-    namespace.writers().setFinalTime(file, false);
+    namespace.writers().setFinalTime(file, /* isFinal= */ false);
   }
 
   /** A file's times at one moment. */
@@ -124,7 +124,7 @@ final class ModificationTimes {
     file.changedMillis = Math.max(before.changedMillis, time);
     FileId id = new FileId(file.id);
     if (namespace.writers().openings(id).isEmpty() && openChunks(file) > 0) {
-      namespace.writers().setFinalTime(id, true);
+      namespace.writers().setFinalTime(id, /* isFinal= */ true);
     }
   }
 
@@ -136,7 +136,7 @@ final class ModificationTimes {
     mayBeWritten(file);
     if (namespace.writers().openings(file).isEmpty()
         && openChunks(namespace.lookup.requireFile(file)) == 1) {
-      namespace.writers().setFinalTime(file, true);
+      namespace.writers().setFinalTime(file, /* isFinal= */ true);
     }
   }
 

@@ -141,7 +141,7 @@ public final class ObjectLockApplier {
       retain(file, options.lock().retention().get(), options.clientMillis(), wallMillis);
     }
     if (options.lock().legalHold()) {
-      locks.setLegalHold(file, true);
+      locks.setLegalHold(file, /* on= */ true);
     }
     locks.placed(entry, wallMillis);
   }

@@ -150,8 +150,13 @@ final class PathChangeApplier {
     if (namespace.lookup.entryOrNull(from) == null) {
       var create =
           new SmallFiles.Create(
-              from, false, WHITEOUT_REPLICATION, ChunkSpec.MIN_CAPACITY, Durability.REPLICATED, 0);
-      InodeLookup.Slot slot = namespace.lookup.slotFor(from, false);
+              from,
+              /* parents= */ false,
+              WHITEOUT_REPLICATION,
+              ChunkSpec.MIN_CAPACITY,
+              Durability.REPLICATED,
+              0);
+      InodeLookup.Slot slot = namespace.lookup.slotFor(from);
       Inode left =
           namespace.createFile(
               slot, create, in.session(), in.user(), in.ids(namespace), in.wallMillis());

@@ -197,7 +197,7 @@ final class RestoreApplier {
       fixedLength = OptionalLong.of(length);
     }
     return adopted
-        .withContent(ChunkContent.fromSeal(operation.seal()), false)
+        .withContent(ChunkContent.fromSeal(operation.seal()), /* forEver= */ false)
         .withFixedLength(fixedLength);
   }
 

@@ -126,7 +126,7 @@ final class SmallFileApplier {
                 close.openNumber(),
                 Optional.empty(),
                 close.publication(),
-                false,
+                /* endSession= */ false,
                 in.wallMillis(),
                 close.writtenMillis()),
             close.content().isPresent(),

@@ -68,7 +68,7 @@ final class SpareApplier {
                 operation.predecessor(),
                 namespace.writers().fenceFloor(id),
                 operation.placements()));
-    return new Added(chunk.handle(), chunk.index(), true);
+    return Added.ofNew(chunk.handle(), chunk.index());
   }
 
   /** Returns {@link Done} only if the spare has never been in the file, and never will be. */
@@ -95,7 +95,7 @@ final class SpareApplier {
     }
     sessions.spares().remove(spare);
     Inode.File file = namespace.lookup.requireFile(operation.file());
-    return new Added(chunkApplier.append(file, spare.chunk()), spare.chunk().index(), true);
+    return Added.ofNew(chunkApplier.append(file, spare.chunk()), spare.chunk().index());
   }
 
   /**
@@ -142,7 +142,7 @@ final class SpareApplier {
     var _ = files.requireOpen(id, session);
     ChunkEntry chunk = chunks.find(operation.spare());
     if (chunk != null && chunk.spec().file().equals(id)) {
-      return new Added(chunk.handle(), chunk.index(), false);
+      return Added.ofExisting(chunk.handle(), chunk.index());
     }
     if (chunk != null || namespace.references().reusesIndexes(id)) {
       throw refusal(ErrorCode.NOT_FOUND, id, "was truncated during the write");

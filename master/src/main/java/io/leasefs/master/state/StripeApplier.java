@@ -76,8 +76,9 @@ final class StripeApplier {
       Reserved reserved = sessions.reservations().findActive(replica.chunk()).orElseThrow();
       sessions.reservations().release(reserved.session(), reserved.firstChunk());
     }
-    members.forEach(member -> chunks.put(member.withContent(member.content(), true)));
-    chunks.put(new Stripe(scheme, handles, lengths.getSum(), lengths.getMax(), false));
+    members.forEach(member -> chunks.put(member.asSealedForEver()));
+    chunks.put(
+        new Stripe(scheme, handles, lengths.getSum(), lengths.getMax(), /* dissolving= */ false));
   }
 
   /** An open file's writers may still need the results that the chunk's replicas hold. */

@@ -114,7 +114,8 @@ public final class FileAccess {
   public void checkListByName(FilePath path) {
     checkList(path);
     FilePath canonical = lookup.canonical(path);
-    if (!unrestricted && !knownNames(List.of(path), false).shown(canonical).equals(canonical)) {
+    if (!unrestricted
+        && !knownNames(List.of(path), /* opened= */ false).shown(canonical).equals(canonical)) {
       throw denied(path, "must name this directory by its path");
     }
   }
@@ -157,7 +158,7 @@ public final class FileAccess {
   /** Fails as a recursive delete of the path would, and changes nothing. */
   public void checkDelete(FilePath path) {
     if (!unrestricted) {
-      new OperationPermissions(this).checkDelete(path, true);
+      new OperationPermissions(this).checkDelete(path, /* recursive= */ true);
     }
     snapshotLocks.checkNoneWithin(lookup.require(path));
     snapshots.checkNoneWithin(lookup.require(path), path, lookup::pathOf);

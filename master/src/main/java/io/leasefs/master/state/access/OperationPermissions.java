@@ -96,12 +96,12 @@ public final class OperationPermissions {
     if (file != null && !access.owns(file)) {
       access.require(existing, file, FileMode.READ | FileMode.WRITE);
     }
-    checkCreate(path, false);
+    checkCreate(path);
   }
 
   public void checkExchange(FilePath path, FilePath other) {
-    checkDelete(path, false);
-    checkDelete(other, false);
+    checkDeleteEntry(path);
+    checkDeleteEntry(other);
   }
 
   /** The permission for the move includes that to create an entry in its place. */
@@ -140,12 +140,16 @@ public final class OperationPermissions {
     return found;
   }
 
+  public void checkCreate(FilePath path) {
+    checkCreate(path, /* replace= */ false);
+  }
+
   public void checkCreate(FilePath path, boolean replace) {
     FileAccess.Resolved found = resolveEntry(path);
     if (found.inode() == null) {
       checkChangeEntries(path, found.directory());
     } else if (replace) {
-      checkDelete(path, false);
+      checkDeleteEntry(path);
     }
   }
 
@@ -170,7 +174,7 @@ public final class OperationPermissions {
   }
 
   private void checkRename(FilePath from, FilePath to, boolean replace) {
-    checkDelete(from, false);
+    checkDeleteEntry(from);
     checkCreate(to, replace);
   }
 
@@ -187,8 +191,12 @@ public final class OperationPermissions {
     access.check(concat.target(), FileMode.WRITE);
     for (FilePath source : concat.sources()) {
       access.check(source, FileMode.READ);
-      checkDelete(source, false);
+      checkDeleteEntry(source);
     }
+  }
+
+  private void checkDeleteEntry(FilePath path) {
+    checkDelete(path, /* recursive= */ false);
   }
 
   public void checkDelete(FilePath path, boolean recursive) {

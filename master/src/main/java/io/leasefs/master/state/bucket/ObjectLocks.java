@@ -98,7 +98,7 @@ public final class ObjectLocks {
   }
 
   /** The file's last retention, which may have ended. */
-  Optional<Retention> retention(Inode.File file) {
+  public Optional<Retention> retention(Inode.File file) {
     return Optional.ofNullable(retentions.get(file.id))
         .map(shown -> new Retention(shown.mode, Instant.ofEpochMilli(shown.untilMillis)));
   }

@@ -110,7 +110,7 @@ public record ChunkEntry(
         Optional.empty(),
         Optional.empty(),
         ChunkContent.fromSeal(Optional.of(seal)),
-        false,
+        /* sealedForEver= */ false,
         List.of(),
         OptionalLong.empty());
   }
@@ -120,7 +120,7 @@ public record ChunkEntry(
     long length = spec.handle().holeBytes();
     ChunkEntry zeros =
         sealed(spec, index, List.of(), new ChunkSeal(1, length, Crc32c.ofZeros(length)));
-    return zeros.withContent(zeros.content(), true);
+    return zeros.asSealedForEver();
   }
 
   public boolean isHole() {
@@ -274,6 +274,10 @@ public record ChunkEntry(
         fixedLength);
   }
 
+  public ChunkEntry asSealedForEver() {
+    return withContent(content, /* forEver= */ true);
+  }
+
   public ChunkEntry withContent(ChunkContent newContent, boolean forEver) {
     return new ChunkEntry(
         spec,
@@ -298,7 +302,7 @@ public record ChunkEntry(
    * length in force, which a replica that is found later may still exceed.
    */
   public ChunkEntry asLost() {
-    return withContent(new ChunkContent.Lost(fixedLength.orElse(0) + 1), false);
+    return withContent(new ChunkContent.Lost(fixedLength.orElse(0) + 1), /* forEver= */ false);
   }
 
   /** Describes a chunk that the log lacks as a lost one in this one's place. */

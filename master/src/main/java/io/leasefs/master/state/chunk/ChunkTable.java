@@ -94,9 +94,7 @@ public final class ChunkTable {
       return entry;
     }
     entry = packed.find(handle.value());
-    return entry != null && isDetached(handle)
-        ? entry.at(Stripe.NO_FILE).withContent(entry.content(), true)
-        : entry;
+    return entry != null && isDetached(handle) ? entry.at(Stripe.NO_FILE).asSealedForEver() : entry;
   }
 
   /** Unlike {@link #find}, also describes a hole, which no file owns. */
@@ -131,7 +129,7 @@ public final class ChunkTable {
     Usage before = old == null ? NO_USAGE : usage(old);
     if (old != null) {
       count(old, -1);
-      index(old, false);
+      index(old, /* add= */ false);
     }
     if (entry.loggedLength().isPresent() || before.lengthBytes() == 0) {
       reopenedLengths.remove(entry.handle());
@@ -145,7 +143,7 @@ public final class ChunkTable {
       if (active.put(entry.handle(), entry) == null && old != null) {
         packed.remove(entry.handle().value());
       }
-      index(entry, true);
+      index(entry, /* add= */ true);
     }
     count(entry, 1);
     reportUsage(entry, before, usage(entry));
@@ -158,7 +156,7 @@ public final class ChunkTable {
       packed.remove(handle.value());
     }
     count(old, -1);
-    index(old, false);
+    index(old, /* add= */ false);
     reportUsage(old, usage(old), NO_USAGE);
     reopenedLengths.remove(handle);
   }
@@ -267,7 +265,7 @@ public final class ChunkTable {
     next.ifPresent(heir -> release(handle, heir));
     remove(handle);
     // The former owner's writers may still name this handle, so it is never written again.
-    put(entry.at(next.orElse(Stripe.NO_FILE)).withContent(entry.content(), true));
+    put(entry.at(next.orElse(Stripe.NO_FILE)).asSealedForEver());
   }
 
   public boolean isShared(ChunkHandle handle) {
@@ -548,7 +546,7 @@ public final class ChunkTable {
     }
     for (ChunkEntry entry : ChunkEntryCodec.readList(source, ChunkEntryCodec::read)) {
       active.put(entry.handle(), entry);
-      index(entry, true);
+      index(entry, /* add= */ true);
     }
     packed.read(source);
     if (source.format() >= 6) {
@@ -575,7 +573,7 @@ public final class ChunkTable {
     forEach(entry -> {
       ChunkInvariants.check(entry);
       fresh.count(entry, 1);
-      fresh.index(entry, true);
+      fresh.index(entry, /* add= */ true);
     });
     stripes.forEach(stripe -> ChunkInvariants.check(stripe, this));
     boolean equal =

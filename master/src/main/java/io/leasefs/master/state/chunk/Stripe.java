@@ -47,6 +47,6 @@ public record Stripe(
   }
 
   public Stripe asDissolving() {
-    return new Stripe(scheme, members, dataBytes, longestBytes, true);
+    return new Stripe(scheme, members, dataBytes, longestBytes, /* dissolving= */ true);
   }
 }

@@ -34,25 +34,41 @@ public record InodeAttributes(
 
   public static InodeAttributes ofDirectory(int mode) {
     return new InodeAttributes(
-        mode, Acl.NONE, "", "", 0, FileDefaults.NONE.durability(), 0, false, false);
+        mode,
+        Acl.NONE,
+        "",
+        "",
+        0,
+        FileDefaults.NONE.durability(),
+        0,
+        /* sparse= */ false,
+        /* named= */ false);
   }
 
   public static InodeAttributes ofFile(
       int mode, int replication, Durability durability, long chunkBytes) {
     return new InodeAttributes(
-        mode, Acl.NONE, "", "", replication, durability, chunkBytes, false, false);
+        mode,
+        Acl.NONE,
+        "",
+        "",
+        replication,
+        durability,
+        chunkBytes,
+        /* sparse= */ false,
+        /* named= */ false);
   }
 
   public static InodeAttributes ofDirectory(int creationMode, Inode.Directory parent) {
     return ofDirectory(0)
         .withFileDefaults(parent.attributes.fileDefaults())
-        .inheriting(parent.attributes.acl, creationMode, true);
+        .inheriting(parent.attributes.acl, creationMode, /* directory= */ true);
   }
 
   public static InodeAttributes ofFile(
       SmallFiles.Create file, Inode.Directory parent, FeatureLevel level) {
     return ofFile(0, file.replication(), file.durability().at(level), file.chunkBytes())
-        .inheriting(parent.attributes.acl, file.mode(), false);
+        .inheriting(parent.attributes.acl, file.mode(), /* directory= */ false);
   }
 
   /** Like chmod, this also sets the mask of an ACL. */
@@ -107,7 +123,7 @@ public record InodeAttributes(
 
   InodeAttributes asSparse() {
     return new InodeAttributes(
-        mode, acl, owner, group, replication, durability, chunkBytes, true, named);
+        mode, acl, owner, group, replication, durability, chunkBytes, /* sparse= */ true, named);
   }
 
   public InodeAttributes withNamed(boolean isNamed) {

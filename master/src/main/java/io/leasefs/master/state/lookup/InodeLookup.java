@@ -279,6 +279,11 @@ public final class InodeLookup {
   /** The position of a new entry, once the missing directories have been created. */
   public record Slot(Inode.Directory existing, List<String> missing, String name) {}
 
+  /** Checks that an entry can be created at this path, in a directory that exists. */
+  public Slot slotFor(FilePath requested) {
+    return slotFor(requested, /* parents= */ false);
+  }
+
   /** Checks that an entry can be created at this path. */
   public Slot slotFor(FilePath requested, boolean parents) {
     FilePath path = entryPath(requested);

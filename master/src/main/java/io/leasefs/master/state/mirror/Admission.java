@@ -25,7 +25,8 @@ public record Admission(
   }
 
   static Admission first(Operation.ClientCall call, Settings settings, long token) {
-    return new Admission(token, call.id().client().high(), call.user(), settings, List.of(), false);
+    return new Admission(
+        token, call.id().client().high(), call.user(), settings, List.of(), /* needsAcls= */ false);
   }
 
   Admission replacedBy(Admission next, Role role) {
@@ -38,7 +39,7 @@ public record Admission(
   }
 
   Admission needingAcls() {
-    return new Admission(token, client, user, settings, former, true);
+    return new Admission(token, client, user, settings, former, /* needsAcls= */ true);
   }
 
   boolean admits(ClientId caller, String name) {

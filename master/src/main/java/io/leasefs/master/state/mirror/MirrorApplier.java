@@ -107,7 +107,7 @@ public final class MirrorApplier {
         Progress.NONE,
         SiteLease.NONE,
         pair.role().receives() ? ordinal : 0,
-        false,
+        /* restored= */ false,
         List.of());
   }
 
@@ -166,7 +166,7 @@ public final class MirrorApplier {
             ? null
             : chunks.get(file.chunks.getLast());
     if (last != null && last.isShareable()) {
-      chunks.put(last.withContent(last.content(), true));
+      chunks.put(last.asSealedForEver());
     }
   }
 }

@@ -114,6 +114,15 @@ public record MirrorEntry(
 
   MirrorEntry asRestored() {
     return new MirrorEntry(
-        pairing, role, epoch, admission, lastRound, progress, lease, stoppedAt, true, gaps);
+        pairing,
+        role,
+        epoch,
+        admission,
+        lastRound,
+        progress,
+        lease,
+        stoppedAt,
+        /* restored= */ true,
+        gaps);
   }
 }

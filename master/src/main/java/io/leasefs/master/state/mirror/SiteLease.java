@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param expired whether a leader of the source has logged that it has run out
  */
 public record SiteLease(long lengthNanos, long ordinal, List<Start> starts, boolean expired) {
-  static final SiteLease NONE = new SiteLease(0, 0, List.of(), false);
+  static final SiteLease NONE = new SiteLease(0, 0, List.of(), /* expired= */ false);
 
   private static final long HOUR_NANOS = 3_600_000_000_000L;
 
@@ -62,7 +62,10 @@ public record SiteLease(long lengthNanos, long ordinal, List<Start> starts, bool
     tickets.forEach(ticket -> newest.putIfAbsent(ticket.process(), new Start(ticket, lateNanos)));
     starts.forEach(start -> newest.putIfAbsent(start.ticket.process(), start));
     return new SiteLease(
-        newLengthNanos, at, newest.values().stream().limit(MirrorApi.MAX_TICKETS).toList(), false);
+        newLengthNanos,
+        at,
+        newest.values().stream().limit(MirrorApi.MAX_TICKETS).toList(),
+        /* expired= */ false);
   }
 
   SiteLease restricted(long maxNanos, List<Ticket> tickets, long at) {
@@ -73,6 +76,6 @@ public record SiteLease(long lengthNanos, long ordinal, List<Start> starts, bool
   }
 
   SiteLease asExpired() {
-    return new SiteLease(lengthNanos, ordinal, starts, true);
+    return new SiteLease(lengthNanos, ordinal, starts, /* expired= */ true);
   }
 }

@@ -80,7 +80,7 @@ public final class HardLinks {
     if (!nameless && (!isVisible(file) || !file.isListed())) {
       throw ErrorReason.NO_SUCH_PATH.at(existing.text());
     }
-    InodeLookup.Slot slot = lookup.slotFor(path, false);
+    InodeLookup.Slot slot = lookup.slotFor(path);
     Names.checkNotReserved(slot.name());
     boolean full = tree.links.entries(file).size() >= PathChange.CreateLink.MAX_NAMES;
     Optional<Inode> displaced = full ? expendableNames(file).findFirst() : Optional.empty();

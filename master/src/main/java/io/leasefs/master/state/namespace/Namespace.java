@@ -54,6 +54,7 @@ import io.leasefs.master.state.removal.Holds;
 import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.removal.Purges;
 import io.leasefs.master.state.removal.Removals;
+import io.leasefs.master.state.removal.Successor;
 import io.leasefs.master.state.removal.TrashMoves;
 import io.leasefs.master.state.snapshot.history.HistoryCodec;
 import io.leasefs.master.state.snapshot.history.HistoryInvariants;
@@ -447,7 +448,7 @@ public final class Namespace {
 
   /** Creates the only directory that has a reserved name. */
   public Inode.Directory createPutAside(int mode, String user, LongSupplier ids, long wallMillis) {
-    Slot slot = lookup.slotFor(FilePath.PUT_ASIDE, false);
+    Slot slot = lookup.slotFor(FilePath.PUT_ASIDE);
     checkQuota(slot, 0);
     return addDirectory(root, slot.name(), mode, user, ids, wallMillis);
   }
@@ -502,7 +503,7 @@ public final class Namespace {
 
   public Inode createSymlink(
       FilePath path, String target, String user, LongSupplier ids, long wallMillis) {
-    Slot slot = lookup.slotFor(path, false);
+    Slot slot = lookup.slotFor(path);
     Names.checkNotReserved(slot.name());
     checkQuota(slot, 0);
     InodeAttributes attributes = owned(LINK_ATTRIBUTES, user, slot.existing());
@@ -529,7 +530,7 @@ public final class Namespace {
     if (existing != null && ifExists != IfExists.FAIL) {
       writers.checkReplace(path, existing.named().id, id);
       quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
-      removals.remove(existing, path, ifExists, true, user, ordinal, wallMillis);
+      removals.remove(existing, path, ifExists, Successor.REGULAR_FILE, user, ordinal, wallMillis);
     }
     Slot slot = lookup.slotFor(path, create.parents());
     if (existing == null) {
@@ -581,9 +582,7 @@ public final class Namespace {
       snapshotLocks.checkNoneWithin(existing);
     }
     Inode.Directory target =
-        existing == null
-            ? lookup.slotFor(to, false).existing()
-            : Objects.requireNonNull(existing.parent);
+        existing == null ? lookup.slotFor(to).existing() : Objects.requireNonNull(existing.parent);
     if (moved instanceof Inode.Directory directory
         && !InodeTree.pathsFit(directory, Names.bytes(to.text()).length)) {
       throw LeaseFsException.at(
@@ -593,7 +592,7 @@ public final class Namespace {
     quotas.checkMove(moved, 0, target, existing);
     if (existing != null) {
       writers.checkReplace(to, existing.named().id, moved.named().id);
-      removals.remove(existing, to, ifExists, moved.isRegularFile(), user, ordinal, wallMillis);
+      removals.remove(existing, to, ifExists, Successor.of(moved), user, ordinal, wallMillis);
     }
     tree.detach(moved, wallMillis);
     edit(moved).name = Names.bytes(to.name());

@@ -23,6 +23,7 @@ import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.removal.BucketVersions;
 import io.leasefs.master.state.removal.IfExists;
+import io.leasefs.master.state.removal.Successor;
 import io.leasefs.master.state.trash.FormerAncestors;
 import io.leasefs.master.state.trash.Trash;
 import java.util.LinkedHashSet;
@@ -54,7 +55,7 @@ public final class Recoveries {
 
   public Inode restore(FilePath path, PathChange.RestoreEntry restore, long wallMillis) {
     Trash.Entry entry = trash.requireEntry(restore.entry(), path);
-    Inode.Directory parent = namespace.lookup.slotFor(path, false).existing();
+    Inode.Directory parent = namespace.lookup.slotFor(path).existing();
     long modifiedMillis = restore.keepParentTime() ? parent.modifiedMillis : wallMillis;
     Inode inode = namespace.removals().putBack(entry, parent, wallMillis);
     parent.modifiedMillis = modifiedMillis;
@@ -73,7 +74,7 @@ public final class Recoveries {
       throw access.denied(path, "did not remove it, and so may not purge it");
     }
     Inode inode = namespace.lookup.known(entry.inode());
-    namespace.removals().evict(List.of(entry.ordinal()), true);
+    namespace.removals().evict(List.of(entry.ordinal()), /* anyKind= */ true);
     return inode;
   }
 
@@ -93,7 +94,7 @@ public final class Recoveries {
     }
     Inode.Directory parent =
         existing == null
-            ? namespace.lookup.slotFor(path, false).existing()
+            ? namespace.lookup.slotFor(path).existing()
             : Objects.requireNonNull(existing.parent);
     long bytes = 0;
     if (source instanceof Inode.File file) {
@@ -113,7 +114,7 @@ public final class Recoveries {
               existing,
               path,
               IfExists.TRASH,
-              source.isRegularFile(),
+              Successor.of(source),
               user,
               trashOrdinals.getAsLong(),
               wallMillis);

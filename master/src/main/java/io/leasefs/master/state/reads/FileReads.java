@@ -79,7 +79,7 @@ public final class FileReads {
           new FileStatus(
               path,
               id,
-              true,
+              /* folder= */ true,
               0,
               inode.attributes.replication(),
               inode.attributes.chunkBytes(),
@@ -91,7 +91,7 @@ public final class FileReads {
               visibleChildren(directory),
               inode.attributes.owner(),
               inode.attributes.group(),
-              false,
+              /* lengthIncomplete= */ false,
               new FileDetails(
                   inode.changedMillis,
                   0,
@@ -100,8 +100,8 @@ public final class FileReads {
                   2 + directory.subdirectoryCount() - (directory.snapshotHolder() == null ? 0 : 1),
                   inode.exactTimes(),
                   OptionalLong.empty(),
-                  false,
-                  false,
+                  /* xattrsHidden= */ false,
+                  /* timeSetSinceWrite= */ false,
                   inode.attributes.acl(),
                   versions(directory),
                   0));
@@ -111,7 +111,7 @@ public final class FileReads {
         yield new FileStatus(
             path,
             id,
-            false,
+            /* folder= */ false,
             length,
             file.replication(),
             file.chunkBytes(),
@@ -138,7 +138,7 @@ public final class FileReads {
                 file.attributes.sparse()
                     ? OptionalLong.of(index.holeBytes())
                     : OptionalLong.empty(),
-                false,
+                /* xattrsHidden= */ false,
                 namespace.writers().isTimeSetSinceWrite(id),
                 inode.attributes.acl(),
                 versions(file),

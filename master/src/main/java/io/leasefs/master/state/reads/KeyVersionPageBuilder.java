@@ -108,7 +108,7 @@ final class KeyVersionPageBuilder {
     return new FileStatus(
         below.path(),
         below.id(),
-        false,
+        /* folder= */ false,
         0,
         below.replication(),
         below.chunkBytes(),
@@ -120,7 +120,7 @@ final class KeyVersionPageBuilder {
         0,
         below.owner(),
         below.group(),
-        false,
+        /* lengthIncomplete= */ false,
         new FileDetails(
                 millis,
                 0,

@@ -73,7 +73,7 @@ public final class ScheduleReads {
     long bytes = 0;
     long next = 0;
     do {
-      SchedulePage page = page(access, new ScheduleQuery(path, true, next));
+      SchedulePage page = page(access, new ScheduleQuery(path, /* recursive= */ true, next));
       for (ScheduleStatus one : page.entries()) {
         found.add(one);
         bytes +=

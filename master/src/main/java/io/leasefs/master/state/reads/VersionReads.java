@@ -102,7 +102,16 @@ public final class VersionReads {
     }
     FilePath path = at == null || names.isEmpty() ? root : inside(root, names);
     if (path != null) {
-      add(new Store(0, root, snapshot.createdMillis, false, false, /* kept= */ false), path, at);
+      add(
+          new Store(
+              0,
+              root,
+              snapshot.createdMillis,
+              /* expendable= */ false,
+              /* own= */ false,
+              /* kept= */ false),
+          path,
+          at);
     }
   }
 

@@ -141,7 +141,7 @@ public final class BucketVersions {
     } else if (old != null) {
       replace(
           old,
-          new Trash.Entry(ordinals.getAsLong(), old.inode(), key, wallMillis, old.user(), true));
+          Trash.Entry.ofExpendable(ordinals.getAsLong(), old.inode(), key, wallMillis, old.user()));
     }
   }
 
@@ -223,7 +223,7 @@ public final class BucketVersions {
       checkRoom(
           bucket,
           growthByMarker(bucket, from)
-              + (existing == null ? 0 : growth(bucket, existing, to, true)));
+              + (existing == null ? 0 : growth(bucket, existing, to, Successor.REGULAR_FILE)));
     }
   }
 
@@ -256,10 +256,8 @@ public final class BucketVersions {
 
   /**
    * Removes an entry if it is or contains a file of a versioned bucket, and returns whether it has.
-   *
-   * @param replaced whether a regular file takes its place
    */
-  boolean remove(Inode entry, FilePath path, boolean replaced, String user, long wallMillis) {
+  boolean remove(Inode entry, FilePath path, Successor successor, String user, long wallMillis) {
     if (buckets.isBucket(entry)) {
       checkEmpty(entry, path);
     }
@@ -272,22 +270,23 @@ public final class BucketVersions {
       return true;
     }
     if (entry.isRegularFile()) {
-      checkRemove(bucket, entry, path, replaced);
-      var _ = removeFile(bucket, entry, path, replaced, user, wallMillis);
+      checkRemove(bucket, entry, path, successor);
+      var _ = removeFile(bucket, entry, path, successor, user, wallMillis);
     }
     return entry.isRegularFile();
   }
 
   /** Fails as the replacement of this entry by a regular file, or by something else, would. */
-  public void checkReplace(Inode entry, boolean byRegularFile) {
+  public void checkReplace(Inode entry, Successor successor) {
     Inode.Directory bucket = entry.isRegularFile() ? buckets.bucketOf(entry) : null;
     if (bucket != null) {
-      checkRemove(bucket, entry, lookup.pathOf(entry), byRegularFile);
+      checkRemove(bucket, entry, lookup.pathOf(entry), successor);
     }
   }
 
-  private void checkRemove(Inode.Directory bucket, Inode entry, FilePath path, boolean replaced) {
-    checkRoom(bucket, growth(bucket, entry, path, replaced));
+  private void checkRemove(
+      Inode.Directory bucket, Inode entry, FilePath path, Successor successor) {
+    checkRoom(bucket, growth(bucket, entry, path, successor));
     moves.checkRetention(entry, keeps(bucket, entry) ? IfExists.TRASH : IfExists.TRASH_EXPENDABLE);
   }
 
@@ -296,11 +295,12 @@ public final class BucketVersions {
   }
 
   /** How many more old versions and markers the bucket has after a removal, at most. */
-  private int growth(Inode.Directory bucket, Inode entry, FilePath path, boolean replaced) {
+  private int growth(Inode.Directory bucket, Inode entry, FilePath path, Successor successor) {
     if (!entry.isRegularFile()) {
       return 0;
     }
-    return (keeps(bucket, entry) ? 1 : 0) + (replaced ? 0 : growthByMarker(bucket, path));
+    return (keeps(bucket, entry) ? 1 : 0)
+        + (successor == Successor.REGULAR_FILE ? 0 : growthByMarker(bucket, path));
   }
 
   private int growthByMarker(Inode.Directory bucket, FilePath key) {
@@ -320,7 +320,7 @@ public final class BucketVersions {
       Inode.Directory bucket,
       Inode entry,
       FilePath path,
-      boolean replaced,
+      Successor successor,
       String user,
       long wallMillis) {
     VersionedKey key = key(path);
@@ -328,7 +328,7 @@ public final class BucketVersions {
     arrivals.keep(entry);
     Kept kept =
         keeps(bucket, entry)
-            ? new Kept(false, entry.named().attributes.named(), key.directory.attributes)
+            ? Kept.ofFile(entry.named().attributes.named(), key.directory.attributes)
             : null;
     moves.moveToTrash(
         entry,
@@ -337,7 +337,7 @@ public final class BucketVersions {
     if (kept == null) {
       deleted.recent.add(entry);
     }
-    return replaced ? entry : addMarker(bucket, key, user, wallMillis);
+    return successor == Successor.REGULAR_FILE ? entry : addMarker(bucket, key, user, wallMillis);
   }
 
   /** An old null version that went by its file id because of the live file keeps that id. */
@@ -366,14 +366,8 @@ public final class BucketVersions {
     tree.inodes.add(marker);
     deleted.formerAncestors.add(marker, key.directory);
     trash.add(
-        new Trash.Entry(
-            ordinal,
-            marker.id,
-            key.path,
-            wallMillis,
-            user,
-            false,
-            new Kept(true, named, directory)));
+        Trash.Entry.ofKept(
+            ordinal, marker.id, key.path, wallMillis, user, Kept.ofMarker(named, directory)));
     deleted.charge(marker, key.directory);
     return marker;
   }
@@ -387,7 +381,7 @@ public final class BucketVersions {
     boolean keepsAny = false;
     for (Inode entry : entries) {
       if (hasVersions(entry)) {
-        added += growth(bucket, entry, lookup.pathOf(entry), false);
+        added += growth(bucket, entry, lookup.pathOf(entry), Successor.NO_FILE);
         keepsAny |= keeps(bucket, entry);
       }
     }
@@ -398,10 +392,10 @@ public final class BucketVersions {
     for (Inode entry : entries.reversed()) {
       FilePath at = lookup.pathOf(entry);
       if (hasVersions(entry)) {
-        var _ = removeFile(bucket, entry, at, false, user, wallMillis);
+        var _ = removeFile(bucket, entry, at, Successor.NO_FILE, user, wallMillis);
       } else if (entry.isListed()) {
         moves.moveToTrash(
-            entry, new Trash.Entry(ordinals.getAsLong(), entry.id, at, wallMillis, user, true));
+            entry, Trash.Entry.ofExpendable(ordinals.getAsLong(), entry.id, at, wallMillis, user));
       } else {
         moves.deletePermanently(entry, wallMillis);
       }
@@ -533,8 +527,8 @@ public final class BucketVersions {
       checkRoom(bucket, growthByMarker(bucket, key.path));
       return addMarker(bucket, key, user, wallMillis);
     }
-    checkRemove(bucket, key.live, key.path, false);
-    return removeFile(bucket, key.live, key.path, false, user, wallMillis);
+    checkRemove(bucket, key.live, key.path, Successor.NO_FILE);
+    return removeFile(bucket, key.live, key.path, Successor.NO_FILE, user, wallMillis);
   }
 
   /** Apart from a suspended bucket's null versions, no version is lost in any other way. */
@@ -570,6 +564,6 @@ public final class BucketVersions {
   }
 
   private Inode promote(Trash.Entry old, long wallMillis) {
-    return moves.takeBack(old, lookup.slotFor(old.path(), false).existing(), wallMillis);
+    return moves.takeBack(old, lookup.slotFor(old.path()).existing(), wallMillis);
   }
 }

@@ -83,7 +83,7 @@ public final class Evictions {
     List<Long> chosen = new ArrayList<>();
     long last = after;
     Inode.Directory root = lookup.root();
-    Charge start = new Charge(root, root, Kind.EXPENDABLE, after + 1, true, 0);
+    Charge start = new Charge(root, root, Kind.EXPENDABLE, after + 1, /* shortLived= */ true, 0);
     for (Charge charge : Iterables.limit(retained.evictable().tailSet(start), limit)) {
       Trash.Entry entry = Objects.requireNonNull(trash.withOrdinal(charge.ordinal()));
       if (!charge.shortLived() || wallMillis - entry.deletedMillis() < Trash.SHORT_LIFE_MILLIS) {

@@ -66,7 +66,7 @@ public final class Removals {
       long wallMillis) {
     FilePath path = lookup.entryPath(requested);
     Inode inode = requireRemovable(path, recursive);
-    remove(inode, path, removal, false, user, ordinal, wallMillis);
+    remove(inode, path, removal, Successor.NO_FILE, user, ordinal, wallMillis);
     return inode;
   }
 
@@ -76,13 +76,13 @@ public final class Removals {
    */
   public Inode unlink(FilePath requested, String user, long ordinal, long wallMillis) {
     FilePath path = lookup.entryPath(requested);
-    Inode inode = requireRemovable(path, false);
-    if (versions.remove(inode, path, false, user, wallMillis)) {
+    Inode inode = requireRemovable(path, /* recursive= */ false);
+    if (versions.remove(inode, path, Successor.NO_FILE, user, wallMillis)) {
       return inode;
     }
     moves.checkRetention(inode, IfExists.DELETE);
     if (level.has(RuleChange.UNDOABLE_REMOVAL) && inode.isListed()) {
-      moves.moveToTrash(inode, new Trash.Entry(ordinal, inode.id, path, wallMillis, user, true));
+      moves.moveToTrash(inode, Trash.Entry.ofExpendable(ordinal, inode.id, path, wallMillis, user));
       // It may be evicted at once, before another mount that has it open can hold it.
       deleted.recent.add(inode);
     } else {
@@ -115,7 +115,14 @@ public final class Removals {
     if (lookup.findOrNull(path) != null) {
       Names.checkNotReserved(path.name());
       writers.checkReplaceWithToken(path, lookup.requireFile(path).id, 0);
-      remove(lookup.requireEntry(path), path, IfExists.DELETE, true, user, ordinal, wallMillis);
+      remove(
+          lookup.requireEntry(path),
+          path,
+          IfExists.DELETE,
+          Successor.REGULAR_FILE,
+          user,
+          ordinal,
+          wallMillis);
     }
   }
 
@@ -125,7 +132,7 @@ public final class Removals {
     if (entry == null) {
       throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
     }
-    return putBack(entry, lookup.slotFor(path, false).existing(), wallMillis);
+    return putBack(entry, lookup.slotFor(path).existing(), wallMillis);
   }
 
   /** Moves an entry out of the trash. In a versioned bucket, it becomes its key's live version. */
@@ -164,18 +171,16 @@ public final class Removals {
 
   /**
    * Takes an entry out of the tree. A versioned bucket keeps its files, whatever the caller asks.
-   *
-   * @param replaced whether a regular file takes its place
    */
   public void remove(
       Inode existing,
       FilePath path,
       IfExists ifExists,
-      boolean replaced,
+      Successor successor,
       String user,
       long ordinal,
       long wallMillis) {
-    if (versions.remove(existing, path, replaced, user, wallMillis)) {
+    if (versions.remove(existing, path, successor, user, wallMillis)) {
       return;
     }
     moves.checkRetention(existing, ifExists);

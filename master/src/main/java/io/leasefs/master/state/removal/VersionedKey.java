@@ -89,7 +89,7 @@ public final class VersionedKey {
 
   public @Nullable Version latest() {
     if (live != null) {
-      return new Version(live, null, live.named().versionId(), true);
+      return new Version(live, null, live.named().versionId(), /* latest= */ true);
     }
     Trash.Entry newest = newestBelow(Long.MAX_VALUE);
     if (newest == null) {
@@ -98,7 +98,11 @@ public final class VersionedKey {
     Inode entry = lookup.known(newest.inode());
     return newest.isMarker()
         ? of(newest)
-        : new Version(entry, newest, VersionId.impliedAbove(new FileId(entry.named().id)), true);
+        : new Version(
+            entry,
+            newest,
+            VersionId.impliedAbove(new FileId(entry.named().id)),
+            /* latest= */ true);
   }
 
   public Version of(Trash.Entry old) {

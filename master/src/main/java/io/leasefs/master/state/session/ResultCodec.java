@@ -112,7 +112,7 @@ final class ResultCodec {
   }
 
   static OperationResult read(StateSource source) {
-    return read(source, false);
+    return read(source, /* inBatch= */ false);
   }
 
   private static OperationResult read(StateSource source, boolean inBatch) {
@@ -145,7 +145,7 @@ final class ResultCodec {
               new FilesWritten(
                   new SessionId(source.number()),
                   source.number(),
-                  ChunkEntryCodec.readList(source, from -> read(from, true))));
+                  ChunkEntryCodec.readList(source, from -> read(from, /* inBatch= */ true))));
       default -> throw new IllegalStateException("unknown kind of result " + kind);
     };
   }

@@ -21,6 +21,7 @@ import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.removal.Successor;
 import io.leasefs.master.state.snapshot.table.ScheduleTable;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import io.leasefs.master.state.upgrade.RuleChange;
@@ -161,7 +162,7 @@ final class CopyRules {
           ErrorCode.ALREADY_EXISTS,
           "is an ordinary entry; rename it before taking a snapshot");
     }
-    var _ = namespace.lookup.slotFor(target, true);
+    var _ = namespace.lookup.slotFor(target, /* parents= */ true);
     if (limited) {
       checkRoomForSnapshot(directory, holder);
     }
@@ -249,7 +250,7 @@ final class CopyRules {
             : null;
     Inode.Directory parent =
         existing == null
-            ? namespace.lookup.slotFor(target, false).existing()
+            ? namespace.lookup.slotFor(target).existing()
             : namespace.lookup.requireEntry(target).parent;
     if (parent == null) {
       throw deleted(target);
@@ -263,7 +264,7 @@ final class CopyRules {
       namespace.writers().checkReplaceWithToken(target, existing.id, 0);
       namespace
           .versions()
-          .checkReplace(namespace.lookup.requireEntry(target), source.isRegularFile());
+          .checkReplace(namespace.lookup.requireEntry(target), Successor.of(source));
       namespace.quotas().checkRetain(namespace.lookup.requireEntry(target));
     }
     if (limited) {

@@ -112,7 +112,7 @@ sealed class DirectoryDiff permits PathDiff {
             new Side(status(entry), common, Optional.of(status(other)), sameChunks(entry, other)));
       }
     }
-    return Optional.of(new Side(status(entry), origin, Optional.empty(), false));
+    return Optional.of(new Side(status(entry), origin, Optional.empty(), /* sameChunks= */ false));
   }
 
   final boolean sameChunks(Inode entry, Inode other) {

@@ -27,6 +27,7 @@ import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.removal.BucketVersions;
 import io.leasefs.master.state.removal.IfExists;
+import io.leasefs.master.state.removal.Successor;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import io.leasefs.master.state.snapshot.table.TreeCopy;
 import io.leasefs.master.state.trash.Trash;
@@ -143,7 +144,7 @@ public final class SnapshotApplier {
     Inode.Directory snapshot = CopyRules.requireSnapshot(namespace, access, operation.snapshot());
     FilePath target =
         SnapshotApi.path(namespace.lookup.pathOf(snapshot).parent().parent(), operation.name());
-    Inode.Directory holder = namespace.lookup.slotFor(target, false).existing();
+    Inode.Directory holder = namespace.lookup.slotFor(target).existing();
     if (!InodeTree.pathsFit(snapshot, Names.bytes(target.text()).length)) {
       throw InodeTree.tooLong(target);
     }
@@ -184,7 +185,7 @@ public final class SnapshotApplier {
     CopyRules rules = new CopyRules(namespace, chunks, mirrors, access, operation);
     Inode source = settledSource(operation, rules, begun);
     rules.checkSharedEntries((Inode.Directory) source);
-    return new Slice(source, begun == null ? List.of(source) : List.of(), true);
+    return new Slice(source, begun == null ? List.of(source) : List.of(), /* last= */ true);
   }
 
   private Inode settledSource(CopyTree operation, CopyRules rules, @Nullable TreeCopy begun) {
@@ -351,7 +352,7 @@ public final class SnapshotApplier {
                   path,
                   operation.wallMillis(),
                   operation.call().user(),
-                  false));
+                  /* expendable= */ false));
     }
     namespace.deleted.charge(former, directory);
     return directory;
@@ -368,7 +369,7 @@ public final class SnapshotApplier {
               existing,
               path,
               IfExists.TRASH,
-              root.isRegularFile(),
+              Successor.of(root),
               operation.call().user(),
               ordinal,
               operation.wallMillis());
@@ -381,7 +382,7 @@ public final class SnapshotApplier {
   private Inode.Directory cloneParent(CopyTree operation) {
     Inode existing = namespace.lookup.entryOrNull(operation.target());
     return existing == null
-        ? namespace.lookup.slotFor(operation.target(), false).existing()
+        ? namespace.lookup.slotFor(operation.target()).existing()
         : Objects.requireNonNull(existing.parent);
   }
 

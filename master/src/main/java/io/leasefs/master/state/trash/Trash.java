@@ -44,8 +44,23 @@ public final class Trash {
       this(ordinal, inode, path, deletedMillis, user, expendable, null);
     }
 
+    public static Entry ofExpendable(
+        long ordinal, long inode, FilePath path, long deletedMillis, String user) {
+      return new Entry(ordinal, inode, path, deletedMillis, user, /* expendable= */ true);
+    }
+
+    public static Entry ofKept(
+        long ordinal, long inode, FilePath path, long deletedMillis, String user, Kept kept) {
+      return new Entry(ordinal, inode, path, deletedMillis, user, /* expendable= */ false, kept);
+    }
+
+    /** A key for the index by user. */
+    private static Entry ofUser(String user, long ordinal) {
+      return new Entry(ordinal, 0, FilePath.ROOT, 0, user, /* expendable= */ false);
+    }
+
     private Entry(long ordinal, long inode, FilePath path, long deletedMillis) {
-      this(ordinal, inode, path, deletedMillis, "", false);
+      this(ordinal, inode, path, deletedMillis, "", /* expendable= */ false);
     }
 
     public boolean isKept() {
@@ -61,8 +76,8 @@ public final class Trash {
     }
 
     public Entry asNamed() {
-      Kept named = new Kept(isMarker(), true, requireKept().directory);
-      return new Entry(ordinal, inode, path, deletedMillis, user, false, named);
+      Kept named = new Kept(isMarker(), /* named= */ true, requireKept().directory);
+      return ofKept(ordinal, inode, path, deletedMillis, user, named);
     }
   }
 
@@ -72,7 +87,15 @@ public final class Trash {
    * @param named false for its key's null version
    * @param directory the attributes of its directory at the removal
    */
-  public record Kept(boolean marker, boolean named, InodeAttributes directory) {}
+  public record Kept(boolean marker, boolean named, InodeAttributes directory) {
+    public static Kept ofFile(boolean named, InodeAttributes directory) {
+      return new Kept(/* marker= */ false, named, directory);
+    }
+
+    public static Kept ofMarker(boolean named, InodeAttributes directory) {
+      return new Kept(/* marker= */ true, named, directory);
+    }
+  }
 
   /** The chunks or charges that one step of a deletion handles. Logged entries depend on it. */
   public static final int STEP = 1_000;
@@ -204,8 +227,8 @@ public final class Trash {
   /** A view of the entries below this ordinal, newest first. */
   public NavigableSet<Entry> before(long ordinal, Optional<String> user) {
     if (user.isPresent()) {
-      Entry first = new Entry(Long.MIN_VALUE, 0, FilePath.ROOT, 0, user.get(), false);
-      Entry end = new Entry(ordinal, 0, FilePath.ROOT, 0, user.get(), false);
+      Entry first = Entry.ofUser(user.get(), Long.MIN_VALUE);
+      Entry end = Entry.ofUser(user.get(), ordinal);
       return byUser.subSet(first, true, end, false).descendingSet();
     }
     return byOrdinal.headSet(new Entry(ordinal, 0, FilePath.ROOT, 0), false).descendingSet();
@@ -242,13 +265,12 @@ public final class Trash {
   public void readKept(StateSource source, InodeTable inodes) {
     for (long left = source.number(); left > 0; left--) {
       add(
-          new Entry(
+          Entry.ofKept(
               source.number(),
               source.number(),
               new FilePath(source.text()),
               source.number(),
               source.text().intern(),
-              false,
               new Kept(
                   source.flag(), source.flag(), FormerAncestors.readDirectory(source, inodes))));
     }

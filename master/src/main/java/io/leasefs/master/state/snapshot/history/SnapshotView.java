@@ -143,7 +143,8 @@ public final class SnapshotView {
     @Override
     public List<Inode> above(byte[] after, int limit) {
       List<Inode> found = new ArrayList<>();
-      for (Iterator<Inode> rest = walk(after, false); found.size() < limit && rest.hasNext(); ) {
+      for (Iterator<Inode> rest = walk(after, /* inclusive= */ false);
+          found.size() < limit && rest.hasNext(); ) {
         found.add(rest.next());
       }
       return found;
@@ -156,7 +157,7 @@ public final class SnapshotView {
 
     @Override
     public Iterator<Inode> from(byte[] name) {
-      return walk(name, true);
+      return walk(name, /* inclusive= */ true);
     }
 
     private Iterator<Inode> walk(byte[] start, boolean inclusive) {
