@@ -35,7 +35,7 @@ final class CacheSessionApplier {
   }
 
   Value open(Operation.OpenCacheSession operation, long ordinal, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     CacheSessionEntry entry =
         new CacheSessionEntry(
             new SessionId(ordinal),

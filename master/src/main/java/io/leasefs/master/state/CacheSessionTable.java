@@ -51,7 +51,7 @@ final class CacheSessionTable {
   /** Rejects a change from an earlier term: it was not checked against the current leases. */
   void checkTerm(Operation operation, long entryTerm) {
     if (!sessions.isEmpty() && operation instanceof Operation.NamespaceOperation change) {
-      SessionApplier.checkTerm(change.call().term(), entryTerm);
+      Terms.checkSame(change.call().term(), entryTerm);
     }
   }
 

@@ -90,7 +90,7 @@ final class ChangeApplier {
     List<Touch> touches = ChangeRules.touches(write);
     guard.checkNotFrozen(touches);
     mirrors.checkDrained(touches, write.call());
-    SessionApplier.checkTerm(write.term(), term);
+    Terms.checkSame(write.term(), term);
     var in =
         new ChangeContext(
             write.call(), session, ordinal, term, write.wallMillis(), newOrdinal, write.noSpace());

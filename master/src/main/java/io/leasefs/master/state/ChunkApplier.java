@@ -527,7 +527,7 @@ final class ChunkApplier {
   }
 
   Value end(EndLeases operation, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     for (LeaseId lease : operation.leases()) {
       ChunkEntry chunk = findChunkOrSpare(lease.chunk());
       if (chunk != null && hasLease(chunk, lease)) {
@@ -538,7 +538,7 @@ final class ChunkApplier {
   }
 
   Value expire(ExpireRevocation operation, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     ChunkEntry chunk = requireChunkOrSpare(operation.lease().chunk());
     if (!hasLease(chunk, operation.lease()) || !chunk.lease().get().revoked()) {
       throw stale(chunk, "no such revocation: " + operation.lease());
@@ -572,7 +572,7 @@ final class ChunkApplier {
   // ---------------------------------------------------------------- replicas
 
   Value order(OrderReplica operation, long ordinal, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     ChunkEntry chunk = require(operation.chunk());
     checkPlacement(operation.place());
     ServerId server = operation.place().server();
@@ -581,7 +581,7 @@ final class ChunkApplier {
         || chunk.learnerAt(server).isPresent()) {
       throw stale(chunk, server + " has a replica already");
     }
-    if (StripeReads.excludedServers(chunks, chunk).contains(server)) {
+    if (StripePlacement.excludedServers(chunks, chunk).contains(server)) {
       throw stale(chunk, server + " has another member of its stripe");
     }
     if (member.isPresent()
@@ -632,7 +632,7 @@ final class ChunkApplier {
   }
 
   Value readmit(Operation.ReadmitReplica operation, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     ChunkEntry chunk = require(operation.chunk());
     Member returned = operation.replica().member();
     checkIncarnation(chunk, operation.replica());
@@ -646,7 +646,8 @@ final class ChunkApplier {
             && (displaced.isSameReplica(returned)
                 || !namespace.has(RuleChange.READMISSION_ANYWHERE)))
         || chunk.learnerAt(returned.server()).isPresent()
-        || !StripeReads.mayReadmit(chunks, namespace.featureLevel(), chunk, returned.server())) {
+        || !StripePlacement.mayReadmit(
+            chunks, namespace.featureLevel(), chunk, returned.server())) {
       throw stale(chunk, returned.server() + " has a replica of it or of its stripe already");
     }
     List<Member> members = new ArrayList<>(chunk.active().members());
@@ -657,7 +658,7 @@ final class ChunkApplier {
   }
 
   Value remove(RemoveReplica operation, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     ChunkEntry chunk = require(operation.chunk());
     Optional<Learner> learner = chunk.learner(operation.server(), operation.replica());
     if (learner.isPresent()) {

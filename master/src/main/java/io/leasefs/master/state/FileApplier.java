@@ -106,7 +106,7 @@ final class FileApplier {
   // ---------------------------------------------------------------- writing
 
   Value create(CreateFile operation, ChangeContext in) {
-    SessionApplier.checkTerm(operation.term(), in.term());
+    Terms.checkSame(operation.term(), in.term());
     Inode.File file = create(operation.change(), operation.firstChunk(), MAX_REPLICATION, in);
     Optional<ChunkHandle> chunk = lastChunk(file);
     return new Opened(

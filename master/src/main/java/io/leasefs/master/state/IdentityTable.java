@@ -11,8 +11,8 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.session.RequestHistory;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -180,13 +180,9 @@ public final class IdentityTable {
     }
   }
 
-  void invariant(StateView view) {
-    Set<SessionId> live = new HashSet<>();
-    view.sessions().forEach(entry -> live.add(entry.session()));
-    view.cacheSessions().forEach(entry -> live.add(entry.session()));
-    view.locks().sessions().forEach(entry -> live.add(entry.id()));
+  void invariant(Set<SessionId> live, RequestHistory history) {
     if (!live.containsAll(sessions.keySet())
-        || clients.keySet().stream().anyMatch(client -> view.client(client).isEmpty())) {
+        || clients.keySet().stream().anyMatch(client -> history.client(client) == null)) {
       throw new IllegalStateException("an ended session or a forgotten client still has an owner");
     }
   }

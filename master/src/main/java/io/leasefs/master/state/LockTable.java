@@ -175,7 +175,7 @@ public final class LockTable {
   }
 
   OperationResult.Value apply(Operation.UpdateLocks operation, long ordinal, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     List<String> changed = new ArrayList<>();
     for (LockUpdate update : operation.updates()) {
       switch (update) {

@@ -27,7 +27,7 @@ final class LostLockFence {
   }
 
   void before(Operation.UpdateLocks operation, long ordinal, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     for (LockUpdate update : operation.updates()) {
       if (update instanceof LockUpdate.EndSession(SessionId lost)) {
         Set<FileId> locked =

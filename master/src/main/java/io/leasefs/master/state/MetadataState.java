@@ -61,6 +61,7 @@ import io.leasefs.master.state.snapshot.SnapshotGuard;
 import io.leasefs.master.state.snapshot.SnapshotLockApplier;
 import io.leasefs.master.state.upgrade.RuleChange;
 import io.leasefs.master.state.upgrade.migration.Migrations;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -348,7 +349,7 @@ public final class MetadataState extends StateView {
               term,
               _ -> fileApplier.touched(scheduleApplier.acknowledge(o, access(o.call().caller()))));
       case Operation.AdvanceLockClock o -> {
-        SessionApplier.checkTerm(o.term(), term);
+        Terms.checkSame(o.term(), term);
         yield applied(lockApplier.advance(o));
       }
       case ReserveCopy o -> applied(copyOnWrite.reserve(o, at));
@@ -362,7 +363,7 @@ public final class MetadataState extends StateView {
       case Operation.ChangeMirror o ->
           once(o.call(), at, term, _ -> mirrorApplier.change(o, access(o.call().caller()), at));
       case Operation.ExpireSiteLease o -> {
-        SessionApplier.checkTerm(o.term(), term);
+        Terms.checkSame(o.term(), term);
         yield applied(mirrorApplier.expire(o, at));
       }
       case Operation.DrainMirror o -> applied(mirrorApplier.drain(o));
@@ -375,7 +376,7 @@ public final class MetadataState extends StateView {
       var _ = raise(RuleChange.REVISED_RULES.level());
     }
     if (call.onlyInTerm()) {
-      SessionApplier.checkTerm(call.term(), entryTerm);
+      Terms.checkSame(call.term(), entryTerm);
     }
     if (mirrors().isPromoting(call)) {
       namespace.quotas().waiveForEntry();
@@ -417,7 +418,7 @@ public final class MetadataState extends StateView {
 
   private Value recordRebalance(Operation.RecordRebalance operation, long entryTerm) {
     namespace.level.require(RuleChange.LOGGED_REBALANCE);
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     rebalance = operation.running();
     return Done.DONE;
   }
@@ -457,7 +458,7 @@ public final class MetadataState extends StateView {
   }
 
   private Value forget(ForgetClients operation, long entryTerm) {
-    SessionApplier.checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     forgotten = Math.max(forgotten, operation.endedThrough());
     history.forget(forgotten);
     identities.removeClients(client -> history.client(client) == null);
@@ -561,7 +562,7 @@ public final class MetadataState extends StateView {
     history.invariant(sessions);
     chunks.invariant();
     locks.invariant();
-    identities.invariant(this);
+    identities.invariant(liveSessions(), history);
     mirrors().invariant();
     long[] held = new long[1];
     namespace.invariant(file -> {
@@ -619,6 +620,14 @@ public final class MetadataState extends StateView {
           "a server's session has files open",
           session);
     }
+  }
+
+  private Set<SessionId> liveSessions() {
+    Set<SessionId> live = new HashSet<>();
+    sessions().forEach(entry -> live.add(entry.session()));
+    cacheSessions().forEach(entry -> live.add(entry.session()));
+    locks.sessions().forEach(entry -> live.add(entry.id()));
+    return live;
   }
 
   private static void check(boolean holds, String what, Object value) {

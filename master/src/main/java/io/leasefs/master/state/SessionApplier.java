@@ -70,20 +70,6 @@ final class SessionApplier {
     return identities.owner(session);
   }
 
-  /**
-   * Rejects an entry from another term. A decision based on what only the leader knows, such as its
-   * clock or the health of servers, is valid only in the term in which it was made.
-   *
-   * @param decidedIn 0 in entries of older releases, which did not record it
-   */
-  static void checkTerm(long decidedIn, long entryTerm) {
-    if (decidedIn != 0 && decidedIn != entryTerm) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_LEADER,
-          "it was decided in term " + decidedIn + ", but logged in term " + entryTerm);
-    }
-  }
-
   // ---------------------------------------------------------------- servers
 
   Value register(RegisterServer operation, long ordinal) {
@@ -255,7 +241,7 @@ final class SessionApplier {
   // ---------------------------------------------------------------- ending sessions
 
   Value end(EndSessions operation, long ordinal, long entryTerm) {
-    checkTerm(operation.term(), entryTerm);
+    Terms.checkSame(operation.term(), entryTerm);
     for (SessionId session : operation.sessions()) {
       end(session, ordinal, operation.wallMillis());
     }

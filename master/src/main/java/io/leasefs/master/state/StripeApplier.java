@@ -55,7 +55,7 @@ final class StripeApplier {
   }
 
   private void add(AddStripe operation, long term) {
-    SessionApplier.checkTerm(operation.term(), term);
+    Terms.checkSame(operation.term(), term);
     ErasureScheme scheme = operation.scheme();
     List<AddStripe.Replica> replicas = operation.replicas();
     List<ChunkHandle> handles = replicas.stream().map(AddStripe.Replica::chunk).distinct().toList();

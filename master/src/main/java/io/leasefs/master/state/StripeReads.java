@@ -5,18 +5,13 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
-import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -89,39 +84,12 @@ public final class StripeReads {
 
   /** The servers that must not get a replica of the chunk, because they have another member. */
   public Set<ServerId> excludedServers(ChunkEntry chunk) {
-    return excludedServers(view.chunks, chunk);
+    return StripePlacement.excludedServers(view.chunks, chunk);
   }
 
   /** Whether the chunk's stripe, if it has one, lets this server's former replica be a member. */
   public boolean mayReadmit(ChunkEntry chunk, ServerId server) {
-    return mayReadmit(view.chunks, view.featureLevel(), chunk, server);
-  }
-
-  /**
-   * The data of a dissolving stripe is copied to any server, also to one with the last replica of a
-   * parity chunk. That replica may be needed to compute a data chunk that is lost.
-   */
-  static boolean mayReadmit(
-      ChunkTable chunks, FeatureLevel level, ChunkEntry chunk, ServerId server) {
-    return !excludedServers(chunks, chunk).contains(server)
-        || (RuleChange.READMISSION_ANYWHERE.appliesAt(level)
-            && chunks.stripes().of(chunk.handle()).filter(Stripe::dissolving).isPresent());
-  }
-
-  static Set<ServerId> excludedServers(ChunkTable chunks, ChunkEntry chunk) {
-    Stripe stripe = chunks.stripes().of(chunk.handle()).orElse(null);
-    if (stripe == null || (stripe.dissolving() && chunk.hasOwner())) {
-      return Set.of();
-    }
-    Set<ServerId> servers = new HashSet<>();
-    for (ChunkHandle handle : stripe.members()) {
-      if (!handle.equals(chunk.handle())) {
-        ChunkEntry other = chunks.get(handle);
-        other.active().members().forEach(member -> servers.add(member.server()));
-        other.learners().forEach(learner -> servers.add(learner.member().server()));
-      }
-    }
-    return Collections.unmodifiableSet(servers);
+    return StripePlacement.mayReadmit(view.chunks, view.featureLevel(), chunk, server);
   }
 
   /** Empty unless the chunk is coded and enough other members are on reachable servers. */
