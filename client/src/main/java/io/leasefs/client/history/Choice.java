@@ -34,6 +34,11 @@ final class Choice {
     return choice;
   }
 
+  /** A directory of which only entries are known. */
+  static Choice ofLostDirectory() {
+    return new Choice(null);
+  }
+
   Choice doubting(String reason) {
     doubts.add(reason);
     return this;

@@ -1,34 +1,26 @@
 package io.leasefs.client.history;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.leasefs.client.history.Step.Kind;
+import io.leasefs.client.history.StepPlanner.Existing;
+import io.leasefs.client.history.StepPlanner.TrashEntries;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Versions.Listing;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.Xattrs;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
-/** Plans the restore of one path to a target, which may be that path. It changes nothing. */
+/**
+ * Plans the restore of one path to a target, which may be that path. It changes nothing.
+ *
+ * <p>Each public method first chooses what the target is to hold, as a {@link Choice}. A {@link
+ * StepPlanner} then lists the changes that lead there.
+ */
 public final class HistoryPlanner {
-  /**
-   * Marks a directory whose removal is not completely undone yet, so that the restore can be
-   * repeated. It holds the first and the last ordinal of that removal.
-   */
-  static final String UNFINISHED = "system.leasefs.restoring";
-
-  private static final Pattern ORDINALS = Pattern.compile("([0-9a-f]{1,16}) ([0-9a-f]{1,16})");
-
   private final VersionSource source;
   private final FilePath path;
   private final FilePath target;
@@ -43,98 +35,18 @@ public final class HistoryPlanner {
     this.target = target;
   }
 
-  /** Undoes the last removal. It replaces nothing. */
+  /** Undoes the last removal, or finishes an interrupted attempt at that. It replaces nothing. */
   public Plan lastRemoval() {
     Optional<Version> existing = source.current(target);
-    Optional<Matcher> unfinished =
-        existing
-            .flatMap(version -> version.status().details().xattrs().get(UNFINISHED))
-            .map(value -> ORDINALS.matcher(new String(value, UTF_8)))
-            .filter(Matcher::matches);
-    if (unfinished.isPresent() && existing.get().isDirectory()) {
-      long first = Long.parseUnsignedLong(unfinished.get().group(1), 16);
-      if (hasOwnerOfRemoved(existing.get(), first)) {
-        return resume(existing.get(), first, Long.parseUnsignedLong(unfinished.get().group(2), 16));
-      }
+    Optional<RestoreMark> mark = existing.filter(Version::isDirectory).flatMap(RestoreMark::of);
+    if (mark.isPresent() && hasOwnerOfRemoved(existing.get(), mark.get())) {
+      return resume(existing.get(), mark.get());
     }
-    Optional<Version> own = newest(source.versions(Listing.TRASH, path).stream());
-    Optional<Version> below = lastOfLostDirectory(own);
-    Version last = below.or(() -> own).orElseThrow(this::notInTrash);
+    LastRemoval removal = new LastRemoval(source, path);
     if (existing.isPresent()) {
       throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
-    List<Version> series =
-        below.isPresent()
-            ? RemovalPolicy.endingWith(source, path, last)
-            : RemovalPolicy.removedWith(source, last);
-    Choice choice =
-        below.isPresent()
-            ? RemovalPolicy.with(new Choice(null), path, series)
-            : removal(last, series);
-    StepPlanner planner = planner(true, last.untilMillis());
-    int first = planner.steps.size();
-    // Below recreated ancestors, a move would take the entry out of their own removal.
-    boolean move = inPlace() && first == 0;
-    planner.plan(target, choice, null, move);
-    if (planner.steps.size() > first + 1) {
-      long oldest = series.isEmpty() ? last.entry() : series.get(series.size() - 1).entry();
-      byte[] range = "%x %x".formatted(oldest, last.entry()).getBytes(UTF_8);
-      PathChange mark = new PathChange.SetXattr(Xattrs.NONE.with(UNFINISHED, range), true, true);
-      planner.steps.add(first + 1, new Step(Kind.OPTIONAL, target, mark));
-      planner.steps.add(unmark());
-    }
-    long left =
-        below.isPresent() || RemovalPolicy.endsSeries(source, last)
-            ? RemovalPolicy.countOthers(source, path, series)
-            : 0;
-    return new Plan(target, planner.steps, planner.doubts, left);
-  }
-
-  /**
-   * The last old version below the path, if the path was last a directory that has left no trash
-   * entry. Old versions outlive that entry, and a gateway removes emptied directories without one.
-   */
-  private Optional<Version> lastOfLostDirectory(Optional<Version> own) {
-    if (!own.map(Version::isDirectory).orElse(true)
-        || !source.isVersioned(path)
-        || source.current(path).isPresent()) {
-      return Optional.empty();
-    }
-    long after = own.map(Version::entry).orElse(0L);
-    return newest(
-        source.versions(Listing.TRASH_BELOW, path).stream()
-            .filter(entry -> entry.store().kept() && entry.entry() > after));
-  }
-
-  private static Optional<Version> newest(Stream<Version> entries) {
-    return entries.max(Comparator.comparingLong(Version::entry));
-  }
-
-  /**
-   * Any user can mark a directory. A restore that continued in it would give that user the entries
-   * of another user's directory, which may have been private.
-   */
-  private boolean hasOwnerOfRemoved(Version marked, long first) {
-    return source.versions(Listing.TRASH, path).stream()
-        .filter(removed -> removed.isDirectory() && removed.entry() >= first)
-        .allMatch(removed -> removed.status().owner().equals(marked.status().owner()));
-  }
-
-  private Plan resume(Version existing, long first, long last) {
-    Optional<Version> copied =
-        source.versions(Listing.TRASH, path).stream()
-            .filter(version -> version.entry() == last && version.isDirectory())
-            .findFirst();
-    Choice choice = copied.map(Choice::withEntries).orElseGet(() -> new Choice(null));
-    RemovalPolicy.with(choice, path, RemovalPolicy.between(source, path, first, last));
-    // The entries that are back already no longer tell when the removal began.
-    if (copied.orElse(existing).lacksEvictedSince(0)) {
-      choice.doubting(Choice.EVICTED);
-    }
-    StepPlanner planner = newPlanner(true);
-    planner.plan(target, choice, existing, inPlace() && copied.isEmpty());
-    planner.steps.add(unmark());
-    return new Plan(target, planner.steps, planner.doubts, 0);
+    return undo(removal);
   }
 
   /** Makes the target equal to one version of the path. */
@@ -142,12 +54,8 @@ public final class HistoryPlanner {
     if (top.store().isLive() && !inPlace() && target.isWithin(path)) {
       throw LeaseFsException.invalid(target + ": cannot copy " + path + " into itself");
     }
-    return replacing(removal(top, RemovalPolicy.removedWith(source, top)), top.untilMillis());
-  }
-
-  private Choice removal(Version top, List<Version> series) {
-    Choice choice = RemovalPolicy.with(Choice.withEntries(top), path, series);
-    return RemovalPolicy.lacksEvicted(top, series) ? choice.doubting(Choice.EVICTED) : choice;
+    Choice choice = RemovalPolicy.choice(top, path, RemovalPolicy.removedWith(source, top));
+    return replaceWith(choice, top.untilMillis());
   }
 
   /** Makes the target equal to the path as it was at a time. */
@@ -165,80 +73,103 @@ public final class HistoryPlanner {
         source.all(path).stream()
             .anyMatch(
                 one -> one.createdMillis() <= wallMillis && one.lacksEvictedSince(wallMillis));
-    return replacing(evicted ? choice.doubting(Choice.EVICTED) : choice, wallMillis);
+    return replaceWith(evicted ? choice.doubting(Choice.EVICTED) : choice, wallMillis);
   }
 
-  private Plan replacing(Choice choice, long wallMillis) {
+  private Plan undo(LastRemoval removal) {
+    List<Version> series = removal.series();
+    Choice choice = removal.choice(series);
+    List<Step> ancestors = recreateAncestors(removal.wallMillis());
+    // Below recreated ancestors, a move would take the entry out of their own removal.
+    TrashEntries entries = inPlace() && ancestors.isEmpty() ? TrashEntries.MOVE : TrashEntries.COPY;
+    StepPlanner planner = stepPlanner(Existing.KEEP);
+    List<Step> steps = planner.plan(target, choice, /* existing= */ null, entries);
+    if (steps.size() > 1) {
+      // The first step creates the directory, which stays marked until all others have run.
+      steps.add(1, removal.mark(series).setOn(target));
+      steps.add(RestoreMark.removeFrom(target));
+    }
+    steps.addAll(0, ancestors);
+    return new Plan(target, steps, planner.doubts, removal.countOthers(series));
+  }
+
+  /**
+   * Any user can mark a directory. A restore that continued in it would give that user the entries
+   * of another user's directory, which may have been private.
+   */
+  private boolean hasOwnerOfRemoved(Version marked, RestoreMark mark) {
+    return source.versions(Listing.TRASH, path).stream()
+        .filter(removed -> removed.isDirectory() && removed.entry() >= mark.first())
+        .allMatch(removed -> removed.status().owner().equals(marked.status().owner()));
+  }
+
+  /** Adds what an interrupted restore has not brought back yet. */
+  private Plan resume(Version marked, RestoreMark mark) {
+    // The directory's own entry is still in the trash if that restore copied it.
+    Optional<Version> copied =
+        source.versions(Listing.TRASH, path).stream()
+            .filter(version -> version.entry() == mark.last() && version.isDirectory())
+            .findFirst();
+    Choice choice = copied.map(Choice::withEntries).orElseGet(Choice::ofLostDirectory);
+    RemovalPolicy.with(
+        choice, path, RemovalPolicy.between(source, path, mark.first(), mark.last()));
+    // The entries that are back already no longer tell when the removal began.
+    if (copied.orElse(marked).lacksEvictedSince(0)) {
+      choice.doubting(Choice.EVICTED);
+    }
+    TrashEntries entries = inPlace() && copied.isEmpty() ? TrashEntries.MOVE : TrashEntries.COPY;
+    StepPlanner planner = stepPlanner(Existing.KEEP);
+    List<Step> steps = planner.plan(target, choice, marked, entries);
+    steps.add(RestoreMark.removeFrom(target));
+    return new Plan(target, steps, planner.doubts, /* leftInTrash= */ 0);
+  }
+
+  private Plan replaceWith(Choice choice, long wallMillis) {
     Version existing = source.current(target).orElse(null);
     Version top = choice.version;
-    if (!inPlace()
-        && existing != null
-        && existing.isDirectory()
-        && top != null
-        && !top.isDirectory()) {
+    boolean restoresFile = top != null && !top.isDirectory();
+    if (restoresFile && !inPlace() && existing != null && existing.isDirectory()) {
       throw LeaseFsException.at(target.text(), ErrorCode.IS_A_DIRECTORY, "is a directory")
           .hinting("give the path of the new file");
     }
-    StepPlanner planner =
-        existing != null
-            ? newPlanner(false)
-            : planner(false, top == null ? wallMillis : top.untilMillis());
-    planner.plan(target, choice, existing, false);
-    return new Plan(target, planner.steps, planner.doubts, 0);
-  }
-
-  /** Returns a planner whose first steps recreate the missing ancestors, as they were then. */
-  private StepPlanner planner(boolean onlyAdds, long wallMillis) {
-    List<Step> ancestors = new ArrayList<>();
-    for (FilePath at = target.parent();
-        !at.isRoot() && source.current(at).isEmpty();
-        at = at.parent()) {
-      ancestors.add(0, recreate(at, wallMillis));
+    List<Step> steps = new ArrayList<>();
+    if (existing == null) {
+      steps.addAll(recreateAncestors(top == null ? wallMillis : top.untilMillis()));
     }
-    StepPlanner planner = newPlanner(onlyAdds);
-    planner.steps.addAll(ancestors);
-    return planner;
+    StepPlanner planner = stepPlanner(Existing.REPLACE);
+    steps.addAll(planner.plan(target, choice, existing, TrashEntries.COPY));
+    return new Plan(target, steps, planner.doubts, /* leftInTrash= */ 0);
   }
 
-  private StepPlanner newPlanner(boolean onlyAdds) {
-    return new StepPlanner(source, onlyAdds, inPlace(), source.isVersioned(path));
+  /** The steps that recreate the target's missing ancestors as they were then, top down. */
+  private List<Step> recreateAncestors(long wallMillis) {
+    List<Step> steps = new ArrayList<>();
+    FilePath ancestor = target.parent();
+    while (!ancestor.isRoot() && source.current(ancestor).isEmpty()) {
+      steps.add(0, recreate(ancestor, wallMillis));
+      ancestor = ancestor.parent();
+    }
+    return steps;
   }
 
   private Step recreate(FilePath ancestor, long wallMillis) {
+    if (!inPlace()) {
+      throw ErrorReason.NO_PARENT.at(target.text());
+    }
     Optional<Version> former =
-        (inPlace() ? source.all(ancestor) : List.<Version>of())
-            .stream()
-                .filter(one -> one.isDirectory() && one.untilMillis() >= wallMillis)
-                .min(Version.OLDEST_FIRST);
-    if (former.isEmpty() && inPlace() && source.isVersioned(ancestor)) {
-      return StepPlanner.mkdir(ancestor);
+        source.all(ancestor).stream()
+            .filter(one -> one.isDirectory() && one.untilMillis() >= wallMillis)
+            .min(Version.OLDEST_FIRST);
+    if (former.isEmpty() && source.isVersioned(ancestor)) {
+      return StepPlanner.mkdir(ancestor); // A versioned bucket keeps only files.
     }
     Version directory = former.orElseThrow(() -> ErrorReason.NO_PARENT.at(target.text()));
-    PathChange copy = new PathChange.CopyVersion(directory.entry(), directory.path(), false, false);
+    PathChange copy = PathChange.CopyVersion.toNewPath(directory.entry(), directory.path());
     return new Step(Kind.CREATE, ancestor, copy).of(directory);
   }
 
-  private Step unmark() {
-    return new Step(Kind.OPTIONAL, target, new PathChange.RemoveXattr(UNFINISHED));
-  }
-
-  private LeaseFsException notInTrash() {
-    String reason = "not in the trash" + (source.isVersioned(path) ? ", nor an old version" : "");
-    LeaseFsException failure = LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, reason);
-    Optional<Version> inSnapshot =
-        source.versions(Listing.SNAPSHOTS, path).stream().max(Version.OLDEST_FIRST);
-    // The trash comes first, because it may have files that are newer than the snapshot.
-    List<String> hints = new ArrayList<>();
-    if (!source.versions(Listing.TRASH_BELOW, path).isEmpty()) {
-      String kept = source.isVersioned(path) ? "there are old versions" : "the trash has entries";
-      hints.add(kept + " below it: restore them with --at TIME");
-    }
-    inSnapshot.ifPresent(version ->
-        hints.add(
-            "the snapshot "
-                + version.store().root()
-                + " has it: restore it with --id and that path"));
-    return hints.isEmpty() ? failure : failure.hinting(String.join("; ", hints));
+  private StepPlanner stepPlanner(Existing existing) {
+    return new StepPlanner(source, existing, inPlace(), source.isVersioned(path));
   }
 
   private boolean inPlace() {

@@ -107,6 +107,12 @@ final class RemovalPolicy {
     return others;
   }
 
+  /** What a path held before this version and its series were removed. */
+  static Choice choice(Version top, FilePath path, List<Version> series) {
+    Choice choice = with(Choice.withEntries(top), path, series);
+    return lacksEvicted(top, series) ? choice.doubting(Choice.EVICTED) : choice;
+  }
+
   /** Adds entries that were removed below {@code top} to its choice. */
   static Choice with(Choice choice, FilePath top, List<Version> entries) {
     int depth = top.names().size();
@@ -114,7 +120,7 @@ final class RemovalPolicy {
       List<String> names = entry.path().names();
       Choice at = choice;
       for (String name : names.subList(depth, names.size())) {
-        at = at.children.computeIfAbsent(name, absent -> new Choice(null));
+        at = at.children.computeIfAbsent(name, absent -> Choice.ofLostDirectory());
       }
       if (entry.isDirectory() || at.children.isEmpty()) {
         at.version = entry;

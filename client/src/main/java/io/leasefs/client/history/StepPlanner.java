@@ -24,7 +24,20 @@ final class StepPlanner {
   private static final int OWNER_CHANGES = 0300;
   static final int GROUP_AND_OTHERS = 077;
   private static final int NEW_DIRECTORY_MODE = 0755;
-  private static final PathChange TO_TRASH = new PathChange.Delete(true, false, false);
+  private static final PathChange TO_TRASH =
+      new PathChange.Delete(/* recursive= */ true, /* skipTrash= */ false, /* expendable= */ false);
+
+  /** What happens to the files and directories that are at the target already. */
+  enum Existing {
+    KEEP,
+    REPLACE
+  }
+
+  /** How whole trash entries come back. */
+  enum TrashEntries {
+    MOVE,
+    COPY
+  }
 
   /**
    * How one directory receives its entries.
@@ -38,7 +51,7 @@ final class StepPlanner {
   /** A name of a file with hard links. Without a copy, the right file is there already. */
   private record Name(FilePath path, @Nullable Step copy) {}
 
-  final List<Step> steps = new ArrayList<>();
+  private final List<Step> steps = new ArrayList<>();
   final List<Doubt> doubts = new ArrayList<>();
   private final List<Step> links = new ArrayList<>();
   private final List<Step> lastSteps = new ArrayList<>();
@@ -50,21 +63,28 @@ final class StepPlanner {
   private long linkedNames;
 
   /**
-   * With {@code onlyAdds}, whatever exists stays as it is. If the versions are from a {@code
-   * versioned} bucket, which keeps only files, a directory without a version is no problem.
+   * If the versions are from a {@code versioned} bucket, which keeps only files, a directory
+   * without a version is no problem.
    */
-  StepPlanner(VersionSource source, boolean onlyAdds, boolean inPlace, boolean versioned) {
+  StepPlanner(VersionSource source, Existing existing, boolean inPlace, boolean versioned) {
     this.versioned = versioned;
     this.source = source;
-    this.onlyAdds = onlyAdds;
+    this.onlyAdds = existing == Existing.KEEP;
     this.inPlace = inPlace;
   }
 
-  void plan(FilePath target, Choice choice, @Nullable Version existing, boolean move) {
-    visit(target, choice, existing, new Way(move, true, false));
+  /** Returns the steps in a list that the caller may change. Call it once. */
+  List<Step> plan(
+      FilePath target, Choice choice, @Nullable Version existing, TrashEntries entries) {
+    visit(
+        target,
+        choice,
+        existing,
+        new Way(entries == TrashEntries.MOVE, /* link= */ true, /* keepTime= */ false));
     linked.values().forEach(this::link);
     steps.addAll(links);
     steps.addAll(lastSteps);
+    return steps;
   }
 
   private void visit(FilePath path, Choice choice, @Nullable Version existing, Way way) {
@@ -130,11 +150,15 @@ final class StepPlanner {
         doubts.add(new Doubt(path, "its owner and mode were not kept"));
       }
       steps.add(mkdir(path));
-      choice.children.forEach(
-          (name, child) -> visit(path.child(name), child, null, new Way(false, false, false)));
+      choice.children.forEach((name, child) ->
+          visit(
+              path.child(name),
+              child,
+              null,
+              new Way(/* move= */ false, /* link= */ false, /* keepTime= */ false)));
       return;
     }
-    Step made = bring(path, wanted, false, way);
+    Step made = bring(path, wanted, /* replace= */ false, way);
     steps.add(made);
     boolean moved = moves(wanted, way);
     if (!moved && inPlace && wanted.node().hasSettings()) {
@@ -149,7 +173,7 @@ final class StepPlanner {
       steps.add(unlock);
     }
     long linksBefore = linkedNames;
-    Way below = new Way(moved, way.link, true);
+    Way below = new Way(moved, way.link, /* keepTime= */ true);
     children.forEach((name, child) -> visit(path.child(name), child, null, below));
     if (linkedNames > linksBefore) {
       lastSteps.add(new Step(Kind.SUPPORT, path, timeOf(wanted)));
@@ -242,7 +266,7 @@ final class StepPlanner {
       for (String name : then.names()) {
         Xattrs one = then.filter(name::equals);
         if (!one.equals(now.filter(name::equals))) {
-          steps.add(new Step(Kind.ADJUST, path, new PathChange.SetXattr(one, true, true)));
+          steps.add(new Step(Kind.ADJUST, path, PathChange.SetXattr.createOrReplace(one)));
         }
       }
     }
@@ -286,7 +310,8 @@ final class StepPlanner {
   }
 
   static Step mkdir(FilePath path) {
-    return new Step(Kind.CREATE, path, new PathChange.Mkdir(false, NEW_DIRECTORY_MODE));
+    return new Step(
+        Kind.CREATE, path, new PathChange.Mkdir(/* parents= */ false, NEW_DIRECTORY_MODE));
   }
 
   private static Step bring(FilePath path, Version wanted, boolean replace, Way way) {

@@ -144,6 +144,11 @@ public sealed interface PathChange {
   @Internal
   record CopyVersion(long entry, FilePath source, boolean replace, boolean keepParentTime)
       implements PathChange {
+    /** A copy that fails if the path exists. */
+    public static CopyVersion toNewPath(long entry, FilePath source) {
+      return new CopyVersion(entry, source, /* replace= */ false, /* keepParentTime= */ false);
+    }
+
     @Override
     public int pathChars() {
       return source.text().length();
@@ -225,6 +230,12 @@ public sealed interface PathChange {
       if (xattr.names().size() != 1) {
         throw new IllegalArgumentException("not one attribute: " + xattr);
       }
+    }
+
+    /** Sets the attribute, whether or not it exists. */
+    @Internal
+    public static SetXattr createOrReplace(Xattrs xattr) {
+      return new SetXattr(xattr, /* mayCreate= */ true, /* mayReplace= */ true);
     }
 
     @Override
