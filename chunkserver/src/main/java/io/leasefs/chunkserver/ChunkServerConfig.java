@@ -43,7 +43,14 @@ public record ChunkServerConfig(
   public static ChunkServerConfig of(
       ServerId name, String rack, String bootId, List<ServerAddress> masters) {
     return new ChunkServerConfig(
-        name, rack, bootId, masters, DiskSettings.DEFAULT, FORGET_NANOS, false, MAX_FLIGHT_BYTES);
+        name,
+        rack,
+        bootId,
+        masters,
+        DiskSettings.DEFAULT,
+        FORGET_NANOS,
+        /* acceptsOldImage= */ false,
+        MAX_FLIGHT_BYTES);
   }
 
   /** Returns a copy with different scrubber settings. */

@@ -967,7 +967,7 @@ public final class ChunkServerMain {
     facts.put("leases", standing.leases());
     facts.put(UsedChunkServers.JOINED, storage.record().term() > 0);
     if (!standing.stopping() && storage.volumes().working().isEmpty()) {
-      return new Health(false, "diskless", facts);
+      return new Health(/* serving= */ false, "diskless", facts);
     }
     String state =
         standing.stopping() ? "stopping" : standing.registered() ? "serving" : "unregistered";

@@ -293,7 +293,7 @@ final class CopyReceiver implements CopyTarget.Factory {
       // Reported on the chunk's executor, so that the report cannot overtake a later change.
       return old == null
           ? volume
-              .storeWhole(List.of(whole), true)
+              .storeWhole(List.of(whole), /* force= */ true)
               .thenRunAsync(this::reportUnlessDeleted, executor)
           : volume
               .stageWhole(whole)

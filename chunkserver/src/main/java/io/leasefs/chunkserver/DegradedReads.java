@@ -268,7 +268,7 @@ final class DegradedReads {
       long length = decoder.seal().lengthBytes();
       long end = request.offset() + Math.min(request.lengthBytes(), length - request.offset());
       if (offset >= end || request.findsData()) {
-        result.complete(new ReadEnd(length, request.version(), true));
+        result.complete(new ReadEnd(length, request.version(), /* sealed= */ true));
       } else if (!parts.isOpen()) {
         result.completeExceptionally(
             new LeaseFsException(ErrorCode.UNREACHABLE, "the reader has gone"));

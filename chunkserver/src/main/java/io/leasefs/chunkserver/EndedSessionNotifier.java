@@ -27,8 +27,10 @@ final class EndedSessionNotifier {
   private final long forgetNanos;
   private final BiConsumer<ChunkHandle, ReplicaEvent> deliver;
   private final Map<ChunkHandle, Long> leasedVersions = new TreeMap<>();
-  private ReplicaEvent.SessionsDead newest = new ReplicaEvent.SessionsDead(0, List.of(), false);
-  private ReplicaEvent.SessionsDead forgettable = new ReplicaEvent.SessionsDead(0, List.of(), true);
+  private ReplicaEvent.SessionsDead newest =
+      new ReplicaEvent.SessionsDead(0, List.of(), /* forget= */ false);
+  private ReplicaEvent.SessionsDead forgettable =
+      new ReplicaEvent.SessionsDead(0, List.of(), /* forget= */ true);
   private boolean forgetScheduled;
 
   /** The results of an ended session's requests are kept for at least {@code forgetNanos}. */
@@ -54,7 +56,7 @@ final class EndedSessionNotifier {
   }
 
   synchronized void sessionsEnded(long watermark, List<SessionId> live) {
-    newest = new ReplicaEvent.SessionsDead(watermark, live, false);
+    newest = new ReplicaEvent.SessionsDead(watermark, live, /* forget= */ false);
     notifyPrimaries(newest);
     if (!forgetScheduled) {
       scheduleForget(newest);
@@ -71,9 +73,11 @@ final class EndedSessionNotifier {
     List<SessionId> live = ended.living();
     forgettable =
         live.size() <= MAX_EXCEPTIONS
-            ? new ReplicaEvent.SessionsDead(ended.watermark(), live, true)
+            ? new ReplicaEvent.SessionsDead(ended.watermark(), live, /* forget= */ true)
             : new ReplicaEvent.SessionsDead(
-                live.get(MAX_EXCEPTIONS).value(), live.subList(0, MAX_EXCEPTIONS), true);
+                live.get(MAX_EXCEPTIONS).value(),
+                live.subList(0, MAX_EXCEPTIONS),
+                /* forget= */ true);
     notifyPrimaries(forgettable);
     if (!newest.equals(ended)) {
       scheduleForget(newest);

@@ -104,17 +104,17 @@ final class PeerService implements PeerInbox {
           streams.send(
               from,
               new PeerMessage.ReconcileRefused(
-                  reconcile.chunk(), self, reconcile.version(), 0, true));
+                  reconcile.chunk(), self, reconcile.version(), 0, /* damaged= */ true));
       case PeerMessage.CommittedQuery query ->
           streams.send(
               from,
               new PeerMessage.CommittedAnswer(
-                  query.chunk(), query.version(), query.queryNumber(), false, 0, 0));
+                  query.chunk(), query.version(), query.queryNumber(), /* valid= */ false, 0, 0));
       case PeerMessage.PromiseQuery query ->
           streams.send(
               from,
               new PeerMessage.PromiseAnswer(
-                  query.chunk(), query.version(), query.queryNumber(), false));
+                  query.chunk(), query.version(), query.queryNumber(), /* standing= */ false));
       case PeerMessage.Recovery recovery -> {}
       case PeerMessage.Committed committed -> {}
       case PeerMessage.ChainProgress progress -> {}

@@ -98,7 +98,7 @@ final class ReadService {
           volumes.get(report.disk()),
           volumes.get(report.disk()).follow(sealed),
           request,
-          new ReadEnd(report.lengthBytes(), report.accepted(), true),
+          new ReadEnd(report.lengthBytes(), report.accepted(), /* sealed= */ true),
           parts,
           future);
     } else {

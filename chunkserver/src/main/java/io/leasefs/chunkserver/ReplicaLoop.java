@@ -240,7 +240,7 @@ final class ReplicaLoop {
         report.spec(),
         core.self(),
         report.promised(),
-        false,
+        /* learner= */ false,
         core.certainty(),
         core.snapshot(),
         report.committedSerial(),

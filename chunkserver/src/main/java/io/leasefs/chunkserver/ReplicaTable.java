@@ -235,10 +235,10 @@ final class ReplicaTable {
           .unreadable()
           .forEach(lost -> merged.put(lost.handle(), unreadableReport(lost.handle(), volume)));
     }
-    loops.tailMap(after, false).values().stream()
+    loops.tailMap(after, /* inclusive= */ false).values().stream()
         .limit(limit)
         .forEach(loop -> merged.put(loop.handle(), loop.report()));
-    return merged.tailMap(after, false).values().stream().limit(limit).toList();
+    return merged.tailMap(after, /* inclusive= */ false).values().stream().limit(limit).toList();
   }
 
   static ReplicaReport unreadableReport(ChunkHandle chunk, ChunkStore volume) {
@@ -253,8 +253,8 @@ final class ReplicaTable {
         0,
         0,
         Optional.empty(),
-        false,
-        true);
+        /* mendable= */ false,
+        /* condemned= */ true);
   }
 
   /**
@@ -384,7 +384,7 @@ final class ReplicaTable {
     ReplicaLoop loop = new ReplicaLoop(context, core, volume, content, stripe(content.handle()));
     put(loop);
     if (volume.health().isNearlyFull()) {
-      loop.step(new ReplicaEvent.SpaceChanged(true));
+      loop.step(new ReplicaEvent.SpaceChanged(/* nearlyFull= */ true));
     }
     // A copy may end after the other replicas of its disk were told of the failure.
     volume.health().failure().ifPresent(reason -> loop.step(new ReplicaEvent.DiskFailed(reason)));

@@ -26,7 +26,12 @@ final class VolumeMonitors implements DiskAdministration.Listener {
   private record Unopened(DiskId disk, String path, RetrySchedule retries) {
     DiskReport report() {
       return new DiskReport(
-          disk, 0, 0, true, false, DiskDetails.unopened(path, "missing or broken at start"));
+          disk,
+          0,
+          0,
+          /* full= */ true,
+          /* stalled= */ false,
+          DiskDetails.unopened(path, "missing or broken at start"));
     }
   }
 

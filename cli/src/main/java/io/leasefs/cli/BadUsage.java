@@ -28,6 +28,14 @@ import picocli.CommandLine.UnmatchedArgumentException;
 record BadUsage(String message, String hint, boolean similar) {
   private static final Pattern VALUE = Pattern.compile("'([^']*)' is not a|but was '([^']*)'");
 
+  private static BadUsage withHint(String message, String hint) {
+    return new BadUsage(message, hint, /* similar= */ false);
+  }
+
+  private static BadUsage withSuggestion(String message, String spelling) {
+    return new BadUsage(message, spelling, /* similar= */ true);
+  }
+
   /** Converts a parser error. {@code commands} names all commands, whether loaded or not. */
   static BadUsage of(ParameterException error, Collection<String> commands) {
     CommandLine at = error.getCommandLine();
@@ -38,20 +46,20 @@ record BadUsage(String message, String hint, boolean similar) {
       return unmatched(unmatched, spec, commands);
     }
     if (error instanceof OverwrittenOptionException twice) {
-      return new BadUsage(name(twice.getOverwritten()) + ": is given twice", help, false);
+      return withHint(name(twice.getOverwritten()) + ": is given twice", help);
     }
     if (error instanceof MutuallyExclusiveArgsException) {
       String names = firstLine(error).replaceFirst("^Error: ", "").replaceFirst(" are mut.*", "");
-      return new BadUsage(names + ": only one of these can be given", help, false);
+      return withHint(names + ": only one of these can be given", help);
     }
     if (error instanceof MissingParameterException missing) {
-      return new BadUsage(missing(missing), help, false);
+      return withHint(missing(missing), help);
     }
     ArgSpec argument = error.getArgSpec();
     if (argument != null) {
-      return new BadUsage(name(argument) + ": " + wrongValue(argument, error), help, false);
+      return withHint(name(argument) + ": " + wrongValue(argument, error), help);
     }
-    return new BadUsage(firstLine(error), help, false);
+    return withHint(firstLine(error), help);
   }
 
   private static BadUsage unmatched(
@@ -65,31 +73,28 @@ record BadUsage(String message, String hint, boolean similar) {
       spec.options().forEach(each -> known.addAll(List.of(each.names())));
       message = "unknown option: " + word;
       if (isAfterCommandToRun(spec)) {
-        return new BadUsage(message, "put '--' before the command to pass options to it", false);
+        return withHint(message, "put '--' before the command to pass options to it");
       }
     } else if (spec.subcommands().isEmpty()) {
-      return new BadUsage(
-          "'" + word + "' is an unexpected argument", "see '" + command + " --help'", false);
+      return withHint("'" + word + "' is an unexpected argument", "see '" + command + " --help'");
     } else if (word.equals("help") && spec.parent() != null) {
-      return new BadUsage("unknown command: help", command + " --help", true);
+      return withSuggestion("unknown command: help", command + " --help");
     } else {
       known.addAll(spec.parent() == null ? commands : spec.subcommands().keySet());
       message = "unknown command: " + word;
       Optional<String> equivalent = Equivalents.of(command + " " + word);
       if (equivalent.isPresent()) {
-        return new BadUsage(message, equivalent.get(), false);
+        return withHint(message, equivalent.get());
       }
     }
     List<String> meant = similar(word.equals("list") && known.contains("ls") ? "ls" : word, known);
     return meant.isEmpty()
-        ? new BadUsage(
+        ? withHint(
             message,
-            "see '" + (spec.parent() == null ? "leasefs help --all" : command + " --help") + "'",
-            false)
-        : new BadUsage(
+            "see '" + (spec.parent() == null ? "leasefs help --all" : command + " --help") + "'")
+        : withSuggestion(
             message,
-            meant.stream().map(each -> command + " " + each).collect(Collectors.joining(" or ")),
-            true);
+            meant.stream().map(each -> command + " " + each).collect(Collectors.joining(" or ")));
   }
 
   /** Whether the parser has passed the name of the command that {@code lock run} is to run. */

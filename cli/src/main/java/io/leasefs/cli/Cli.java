@@ -85,8 +85,8 @@ public final class Cli {
   }
 
   private CommandLine configure(CommandLine commandLine) {
-    PrintWriter err = new PrintWriter(streams.err(), true, StandardCharsets.UTF_8);
-    PrintWriter out = new PrintWriter(streams.out(), true, StandardCharsets.UTF_8);
+    PrintWriter err = new PrintWriter(streams.err(), /* autoFlush= */ true, StandardCharsets.UTF_8);
+    PrintWriter out = new PrintWriter(streams.out(), /* autoFlush= */ true, StandardCharsets.UTF_8);
     return commandLine
         .setOut(out)
         .setErr(err)
@@ -126,7 +126,8 @@ public final class Cli {
     String command = where.replaceFirst("^leasefs ?", "");
     if (wantsJson(arguments)) {
       String hint = usage.similar() ? "did you mean: " + usage.hint() : usage.hint();
-      new ErrorReport(invalid(usage.message(), hint), command).print(streams.err(), true);
+      new ErrorReport(invalid(usage.message(), hint), command)
+          .print(streams.err(), /* json= */ true);
       return ExitCode.USAGE;
     }
     streams

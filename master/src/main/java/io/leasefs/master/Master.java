@@ -103,13 +103,14 @@ public final class Master {
    * @param side selects which of a server's two addresses its clients receive
    */
   public MasterApi clients(Function<Endpoints, ServerAddress> side) {
-    return new ClientService(loop, settings, state, clock::wallMillis, side, false, signer);
+    return new ClientService(
+        loop, settings, state, clock::wallMillis, side, /* staleOk= */ false, signer);
   }
 
   /** Like {@link #clients}, but lookups use the local state whether or not this master leads. */
   public MasterApi staleReaders(Function<Endpoints, ServerAddress> side) {
     return new ClientService(
-        loop, settings, state, clock::wallMillis, side, true, Optional.empty());
+        loop, settings, state, clock::wallMillis, side, /* staleOk= */ true, Optional.empty());
   }
 
   /** The admin API of one listener. */

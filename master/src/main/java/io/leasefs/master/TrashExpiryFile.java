@@ -48,7 +48,7 @@ final class TrashExpiryFile {
       return Optional.empty();
     }
     ByteBuffer bytes = ByteBuffer.allocate(MAX_BYTES);
-    try (DiskFile file = data.open(NAME, false)) {
+    try (DiskFile file = data.open(NAME, /* create= */ false)) {
       while (bytes.hasRemaining() && file.read(bytes, bytes.position()) > 0) {}
     }
     Matcher numbers = FORM.matcher(ISO_8859_1.decode(bytes.flip()));
@@ -67,7 +67,7 @@ final class TrashExpiryFile {
     String line = expiry.millis() + " " + expiry.formerMillis() + " " + expiry.untilMillis() + "\n";
     try {
       data.delete(INCOMPLETE);
-      try (DiskFile file = data.open(INCOMPLETE, true)) {
+      try (DiskFile file = data.open(INCOMPLETE, /* create= */ true)) {
         file.write(ISO_8859_1.encode(line), 0);
         file.force();
       }

@@ -273,7 +273,7 @@ public final class BlockRepairer {
     private void giveUp(String reason) {
       logger.warn(
           "block repair failed chunk={} blocks={} reason=\"{}\"", command.chunk(), bad, reason);
-      finished(this, false);
+      finished(this, /* done= */ false);
     }
   }
 

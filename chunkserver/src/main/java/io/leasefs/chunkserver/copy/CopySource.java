@@ -160,7 +160,8 @@ public final class CopySource {
       if (image.hasRemaining()) {
         int length = Math.min(image.remaining(), partBytes);
         ByteBuffer part = image.slice(image.position(), length);
-        sink.accept(new CopyPart(true, imageSent, Checksums.of(part, Frame.PIECE), part));
+        sink.accept(
+            new CopyPart(/* image= */ true, imageSent, Checksums.of(part, Frame.PIECE), part));
         image.position(image.position() + length);
         imageSent += length;
       } else if (offset < end) {
@@ -190,7 +191,7 @@ public final class CopySource {
             request.omitsZeros() && length % Frame.PIECE == 0 && Zeros.areAll(part.payload());
         sink.accept(
             new CopyPart(
-                false,
+                /* image= */ false,
                 offset,
                 part.checksums(),
                 omitted ? ByteBuffer.allocate(0) : part.payload()));
@@ -202,7 +203,8 @@ public final class CopySource {
         onCorruption.accept(DiskErrors.detail(e));
         int[] checksum = {stored.blocks().crc((int) (offset / Frame.PIECE))};
         sink.accept(
-            new CopyPart(false, offset, Checksums.owning(checksum), ByteBuffer.allocate(0)));
+            new CopyPart(
+                /* image= */ false, offset, Checksums.owning(checksum), ByteBuffer.allocate(0)));
         offset += Frame.PIECE;
       } finally {
         buffers.give(buffer);

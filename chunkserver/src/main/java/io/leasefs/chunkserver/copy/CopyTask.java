@@ -169,7 +169,7 @@ final class CopyTask {
             command.version(),
             command.learner().replica(),
             serial,
-            true,
+            /* omitsZeros= */ true,
             rangeBytes == 0 ? 0 : target.length(),
             command.partial() ? Math.ceilDiv(rangeBytes, Frame.PIECE) * Frame.PIECE : rangeBytes,
             command.partial());

@@ -32,13 +32,17 @@ public final class FaultyDisk implements Disk {
     }
   }
 
-  private void beforeChange(boolean needsRoom) throws IOException {
+  private void beforeChange() throws IOException {
     waitWhileHanging();
     long delay = faults.diskDelayNanos();
     if (delay > 0) {
       pause.accept(delay);
     }
-    if (needsRoom && faults.diskFull()) {
+  }
+
+  private void beforeGrowth() throws IOException {
+    beforeChange();
+    if (faults.diskFull()) {
       throw new DiskFullException("disk full (injected fault)");
     }
   }
@@ -69,7 +73,7 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public boolean reflink(String from, String to) throws IOException {
-    beforeChange(true);
+    beforeGrowth();
     return inner.reflink(from, to);
   }
 
@@ -96,7 +100,7 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public void forceAll() throws IOException {
-    beforeChange(false);
+    beforeChange();
     inner.forceAll();
   }
 
@@ -154,27 +158,27 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-      beforeChange(true);
+      beforeGrowth();
       faults.badSectors().overwritten(name, position, source.remaining());
       file.write(source, position);
     }
 
     @Override
     public void write(ByteBuffer[] sources, long position) throws IOException {
-      beforeChange(true);
+      beforeGrowth();
       file.write(sources, position);
     }
 
     @Override
     public void writeZeros(long position, long count) throws IOException {
-      beforeChange(true);
+      beforeGrowth();
       faults.badSectors().overwritten(name, position, count);
       file.writeZeros(position, count);
     }
 
     @Override
     public void writeUncached(ByteBuffer[] sources, long position) throws IOException {
-      beforeChange(true);
+      beforeGrowth();
       file.writeUncached(sources, position);
     }
 
@@ -192,13 +196,13 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public void truncate(long length) throws IOException {
-      beforeChange(false);
+      beforeChange();
       file.truncate(length);
     }
 
     @Override
     public void force() throws IOException {
-      beforeChange(false);
+      beforeChange();
       file.force();
     }
 

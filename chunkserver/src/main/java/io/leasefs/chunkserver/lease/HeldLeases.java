@@ -93,7 +93,16 @@ public final class HeldLeases {
    */
   public record Outcome(
       boolean accepted, boolean sessionLost, List<Granted> granted, List<LeaseName> over) {
-    private static final Outcome DROPPED = new Outcome(false, false, List.of(), List.of());
+    private static final Outcome DROPPED =
+        new Outcome(/* accepted= */ false, /* sessionLost= */ false, List.of(), List.of());
+
+    private static Outcome renewed(List<Granted> granted, List<LeaseName> over) {
+      return new Outcome(/* accepted= */ true, /* sessionLost= */ false, granted, over);
+    }
+
+    private static Outcome lost(List<LeaseName> over) {
+      return new Outcome(/* accepted= */ true, /* sessionLost= */ true, List.of(), over);
+    }
   }
 
   /** An accepted lease. */
@@ -198,7 +207,7 @@ public final class HeldLeases {
         response.permitNanos().map(nanos -> terms.holderEnd(sent, nanos)).orElse(Long.MAX_VALUE);
     List<Granted> granted = new ArrayList<>();
     response.grants().forEach(grant -> grant(grant, granted, over));
-    return new Outcome(true, false, List.copyOf(granted), List.copyOf(over));
+    return Outcome.renewed(List.copyOf(granted), List.copyOf(over));
   }
 
   /** Removes the releases or acknowledgements that the answered heartbeat carried. */
@@ -252,7 +261,7 @@ public final class HeldLeases {
     end = Long.MIN_VALUE;
     released.clear();
     revoked.clear();
-    return new Outcome(true, true, List.of(), over);
+    return Outcome.lost(over);
   }
 
   private void drop(Holding holding) {

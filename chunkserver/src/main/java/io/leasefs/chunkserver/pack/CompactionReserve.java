@@ -40,7 +40,7 @@ final class CompactionReserve {
   }
 
   private void fill() throws IOException {
-    try (DiskFile file = disk.open(NAME, true)) {
+    try (DiskFile file = disk.open(NAME, /* create= */ true)) {
       long size = file.size();
       if (BYTES - size > disk.freeBytes()) {
         return;

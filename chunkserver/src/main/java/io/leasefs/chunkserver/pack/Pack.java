@@ -65,8 +65,8 @@ final class Pack {
   Pack(Disk disk, Function<String, DiskFile> files, int number) throws IOException {
     this.disk = disk;
     this.number = number;
-    disk.open(name(number, INDEX), true).close();
-    disk.open(name(number, DATA), true).close();
+    disk.open(name(number, INDEX), /* create= */ true).close();
+    disk.open(name(number, DATA), /* create= */ true).close();
     this.data = files.apply(name(number, DATA));
     this.index = files.apply(name(number, INDEX));
   }
@@ -99,7 +99,8 @@ final class Pack {
   /** Loads the pack at startup and returns its live records. */
   List<PackEntry> load() throws IOException {
     size = data.size();
-    List<PackEntry> entries = scan(entry -> additions.put(entry.slot(), new Slot(entry, false)));
+    List<PackEntry> entries =
+        scan(entry -> additions.put(entry.slot(), new Slot(entry, /* deleted= */ false)));
     for (PackEntry entry : entries) {
       liveBytes += entry.recordBytes();
     }
@@ -204,7 +205,7 @@ final class Pack {
               slots++,
               Math.toIntExact(size + buffer.position()),
               record.state.remaining());
-      Slot slot = new Slot(entry, false);
+      Slot slot = new Slot(entry, /* deleted= */ false);
       buffer
           .put(PackCodec.encode(slot))
           .put(record.state.duplicate())
@@ -222,7 +223,7 @@ final class Pack {
     }
     size += bytes;
     liveBytes += bytes;
-    entries.forEach(entry -> additions.put(entry.slot(), new Slot(entry, false)));
+    entries.forEach(entry -> additions.put(entry.slot(), new Slot(entry, /* deleted= */ false)));
     return entries;
   }
 
@@ -238,7 +239,7 @@ final class Pack {
   void delete(PackEntry entry) {
     liveBytes -= entry.recordBytes();
     additions.remove(entry.slot());
-    deletions.put(entry.slot(), new Slot(entry, true));
+    deletions.put(entry.slot(), new Slot(entry, /* deleted= */ true));
   }
 
   void writeDeletions() throws IOException {

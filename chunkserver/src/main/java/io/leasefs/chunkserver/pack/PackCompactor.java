@@ -151,7 +151,7 @@ final class PackCompactor {
     if (records.isEmpty()) {
       return;
     }
-    List<PackEntry> moved = packs.append(records, true);
+    List<PackEntry> moved = packs.append(records, /* force= */ true);
     List<PackEntry> obsolete = new ArrayList<>();
     for (int i = 0; i < moved.size(); i++) {
       // A replica that was deleted or reopened meanwhile must not be revived.

@@ -48,7 +48,7 @@ public record SealedSummary(
         seal.lengthBytes(),
         Optional.of(seal),
         corrupt,
-        false);
+        /* condemned= */ false);
   }
 
   int packedBytes() {

@@ -123,11 +123,11 @@ public final class Peers {
 
   /** Records server addresses received from the master. */
   public void learn(Map<ServerId, ServerAddress> listening) {
-    learn(listening, true);
+    learn(listening, /* fromMaster= */ true);
   }
 
   private synchronized void introduced(ServerId peer, Map<ServerId, ServerAddress> listening) {
-    learn(listening, false);
+    learn(listening, /* fromMaster= */ false);
     unreachableUntil.remove(peer);
   }
 
@@ -140,7 +140,7 @@ public final class Peers {
       directory.put(each.getKey(), new KnownAddress(each.getValue(), fromMaster));
       if (fromMaster
           && !each.getKey().equals(self)
-          && !new KnownAddress(each.getValue(), true).equals(before)) {
+          && !new KnownAddress(each.getValue(), /* fromMaster= */ true).equals(before)) {
         executor.execute(() ->
             detector.greet(each.getValue(), connector.connect(each.getKey(), each.getValue())));
       }
@@ -288,7 +288,7 @@ public final class Peers {
       long pause = Math.max(retryNanos, again ? RetryPace.pauseNanos(inbox.replicas()) : 0);
       unreachableUntil.put(stream.to, new Retry(now + retryNanos, now + pause));
       directory.computeIfPresent(
-          stream.to, (server, found) -> new KnownAddress(found.address, false));
+          stream.to, (server, found) -> new KnownAddress(found.address, /* fromMaster= */ false));
     }
     // A dead peer is retried several times a second, so log at INFO only once per outage.
     logger

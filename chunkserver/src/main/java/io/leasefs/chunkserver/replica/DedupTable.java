@@ -114,7 +114,7 @@ final class DedupTable {
   /** Adds a pending mutation that has been assigned its serial. */
   void append(Mutation mutation) {
     switch (mutation.kind()) {
-      case WRITE, APPEND, TRUNCATE, SEAL -> appendOfClient(mutation, true);
+      case WRITE, APPEND, TRUNCATE, SEAL -> appendOfClient(mutation, /* applied= */ true);
       case ABORT -> appendAbort(mutation);
       case DEAD -> dead.putIfAbsent(mutation.detail(), mutation.serial());
       case FORGET, VERSION_START -> {}
@@ -129,15 +129,15 @@ final class DedupTable {
         new Result(
             target,
             MutationKind.ABORT,
-            false,
+            /* applied= */ false,
             0,
             mutation.version(),
             mutation.serial(),
-            false,
+            /* seals= */ false,
             0,
             0));
     if (target != mutation.sequence()) {
-      appendOfClient(mutation, true);
+      appendOfClient(mutation, /* applied= */ true);
     }
   }
 

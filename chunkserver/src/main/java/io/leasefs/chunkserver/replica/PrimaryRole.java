@@ -362,7 +362,10 @@ final class PrimaryRole {
     checkState(!ended, "a serial is assigned after the lease: %s", replica);
     lastOrderedAt = replica.now();
     replica.append(
-        forcesSeal && mutation.seals() ? mutation.asForced() : mutation, false, link != null, null);
+        forcesSeal && mutation.seals() ? mutation.asForced() : mutation,
+        /* force= */ false,
+        link != null,
+        null);
     if (link != null) {
       link.forwardNewest();
     }

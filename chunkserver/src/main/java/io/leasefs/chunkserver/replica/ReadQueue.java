@@ -195,9 +195,9 @@ final class ReadQueue {
   void promiseQuery(ServerId from, PeerMessage.PromiseQuery query) {
     int position = positionIn(query);
     if (position < 0 || !replica.actsIn(query.version())) {
-      answerPromise(from, query.version(), query.queryNumber(), false);
+      answerPromise(from, query.version(), query.queryNumber(), /* standing= */ false);
     } else if (position == query.chain().size() - 1) {
-      answerPromise(from, query.version(), query.queryNumber(), true);
+      answerPromise(from, query.version(), query.queryNumber(), /* standing= */ true);
     } else {
       relay = new Relay(from, query.version(), query.queryNumber());
       replica.send(query.chain().get(position + 1).server(), query);

@@ -179,7 +179,7 @@ final class Replica {
     if (healthy() && (certainty != Certainty.CERTAIN || learner)) {
       certainty = Certainty.CERTAIN;
       learner = false;
-      disk.standing(certainty, false);
+      disk.standing(certainty, /* learner= */ false);
     }
   }
 

@@ -597,7 +597,7 @@ public final class ReplicaCore {
       replica.send(
           query.from(),
           new PeerMessage.CommittedAnswer(
-              query.chunk(), query.version(), query.queryNumber(), false, 0, 0));
+              query.chunk(), query.version(), query.queryNumber(), /* valid= */ false, 0, 0));
     }
   }
 
@@ -652,7 +652,7 @@ public final class ReplicaCore {
               replica.self.server(),
               recovery.version(),
               replica.promised(),
-              true));
+              /* damaged= */ true));
     }
   }
 

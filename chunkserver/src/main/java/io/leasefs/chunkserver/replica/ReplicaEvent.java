@@ -82,7 +82,7 @@ public sealed interface ReplicaEvent {
    */
   record DiskFailed(String why, boolean full) implements ReplicaEvent {
     public DiskFailed(String why) {
-      this(why, false);
+      this(why, /* full= */ false);
     }
   }
 

@@ -149,7 +149,8 @@ public record ReplicaImage(
 
   /** The state of a newly created replica: empty and at version 1. */
   public static ReplicaImage initial(ChunkSpec spec, Member self, Certainty certainty) {
-    return new ReplicaImage(spec, self, 1, false, certainty, emptySnapshot(), 0, List.of());
+    return new ReplicaImage(
+        spec, self, 1, /* learner= */ false, certainty, emptySnapshot(), 0, List.of());
   }
 
   /** The snapshot of a newly created chunk. */

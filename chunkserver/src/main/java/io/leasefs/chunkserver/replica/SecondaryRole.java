@@ -105,7 +105,7 @@ final class SecondaryRole {
     if (PeerRate.isMeasured(mutation)) {
       measuredSerial = mutation.serial();
     }
-    replica.append(mutation, false, link != null, null);
+    replica.append(mutation, /* force= */ false, link != null, null);
     if (link != null) {
       link.forwardNewest();
     }

@@ -72,7 +72,8 @@ final class SeedRole {
     ChunkLog log = replica.log;
     if (log.version() < command.version()) {
       replica.join(command.version());
-      replica.append(versionStart(replica, command), true, false, whenStarted);
+      replica.append(
+          versionStart(replica, command), /* force= */ true, /* keepPayload= */ false, whenStarted);
     } else {
       replica.join(command.version());
     }

@@ -60,7 +60,11 @@ final class TargetRole {
       replica.send(
           seed,
           new PeerMessage.ReconcileRefused(
-              replica.handle(), replica.self.server(), version, replica.promised(), true));
+              replica.handle(),
+              replica.self.server(),
+              version,
+              replica.promised(),
+              /* damaged= */ true));
       return;
     }
     ready = false;
@@ -91,13 +95,13 @@ final class TargetRole {
     boolean start = mutation.kind() == MutationKind.VERSION_START && mutation.version() == version;
     if (start) {
       replica.join(version);
-      replica.append(mutation, true, false, null);
+      replica.append(mutation, /* force= */ true, /* keepPayload= */ false, null);
       replica.becomeCertain();
       replica.disk.afterOutstanding(whenStarted);
     } else {
       // After a power cut, a replica that ends with a seal is assumed to have lost nothing. A
       // record that follows the seal must therefore be fsynced.
-      replica.append(mutation, log.seal() != null, false, null);
+      replica.append(mutation, log.seal() != null, /* keepPayload= */ false, null);
     }
   }
 

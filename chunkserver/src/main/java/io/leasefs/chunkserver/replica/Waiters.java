@@ -115,7 +115,7 @@ final class Waiters {
 
   /** Refuses the frames that wait for a serial above this one, such as after a truncation. */
   void refuseAbove(long serial, ErrorCode code, String message) {
-    Map<Long, List<Waiter>> gone = bySerial.tailMap(serial, false);
+    Map<Long, List<Waiter>> gone = bySerial.tailMap(serial, /* inclusive= */ false);
     gone.values().forEach(list -> list.forEach(w -> refuse(w, code, message)));
     gone.clear();
   }

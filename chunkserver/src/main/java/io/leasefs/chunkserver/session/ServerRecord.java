@@ -125,7 +125,7 @@ public final class ServerRecord {
    */
   private String read(Disk disk) throws IOException {
     String text;
-    try (DiskFile file = disk.open(NAME, false)) {
+    try (DiskFile file = disk.open(NAME, /* create= */ false)) {
       ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), 4096));
       while (bytes.hasRemaining() && file.read(bytes, bytes.position()) > 0) {}
       text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);

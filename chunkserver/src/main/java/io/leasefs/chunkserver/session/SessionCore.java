@@ -296,7 +296,7 @@ public final class SessionCore {
   private void giveUp(ErrorCode code, String why, String hint) {
     phase = Phase.STOPPED;
     actions.add(new SessionAction.GiveUp(code, why, hint));
-    actions.add(new SessionAction.Stopped(false));
+    actions.add(new SessionAction.Stopped(/* givenBack= */ false));
   }
 
   private void follow(Optional<ServerAddress> leader, long now) {

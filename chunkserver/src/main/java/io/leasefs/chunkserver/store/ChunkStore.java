@@ -180,7 +180,7 @@ public final class ChunkStore {
     store.quarantinedFiles = scan.orphans.get();
     store.chunks.putAll(scan.recovered);
     store.unreadable.putAll(scan.unreadable);
-    store.record.write(false);
+    store.record.write(/* clean= */ false);
     store.corrupt.load();
     LOG.info(
         "disk opened disk={} chunks={} journals={} unreadable={} withoutRoom={} powerCut={}",
@@ -260,7 +260,7 @@ public final class ChunkStore {
 
   /** Durably stores the incarnation. */
   public void storeIncarnation(Incarnation incarnation) throws IOException {
-    record.write(incarnation, false);
+    record.write(incarnation, /* clean= */ false);
   }
 
   /**
@@ -283,7 +283,7 @@ public final class ChunkStore {
             record.distrust(
                 lost.handle())); // Unreadable replicas are marked too, because a later start
     // might be able to read them.
-    record.write(false);
+    record.write(/* clean= */ false);
   }
 
   /** Flushes, compacts idle journals and reclaims space. To be called about every second. */
@@ -322,7 +322,7 @@ public final class ChunkStore {
         chunk.file().close();
       }
     }
-    record.write(true);
+    record.write(/* clean= */ true);
   }
 
   /** Checks the disk, and reports it as stalled if it has been for longer than given. */
@@ -342,7 +342,7 @@ public final class ChunkStore {
    */
   public void requireWorking() throws IOException {
     health.requireReadable();
-    record.write(false);
+    record.write(/* clean= */ false);
   }
 
   /** For how long the disk has had work outstanding and has completed none. Never blocks. */
@@ -407,7 +407,7 @@ public final class ChunkStore {
 
   /** Opens a separate descriptor, so that a transfer blocked on a client does not delay others. */
   DiskFile openData(ChunkHandle handle) throws IOException {
-    return with.disk().open(new ChunkNames(handle).data(), false);
+    return with.disk().open(new ChunkNames(handle).data(), /* create= */ false);
   }
 
   /** Starts loading a range of a replica's data file into the page cache. May block. */
@@ -506,7 +506,7 @@ public final class ChunkStore {
   }
 
   CompletableFuture<PackEntry> appendDurably(PackRecord replica) {
-    return packs.append(List.of(replica), true).thenApply(List::getFirst);
+    return packs.append(List.of(replica), /* force= */ true).thenApply(List::getFirst);
   }
 
   SealedReplica viewOf(PackEntry entry) {
@@ -590,7 +590,7 @@ public final class ChunkStore {
 
   void dropInstall(ChunkHandle handle) throws IOException {
     try {
-      deleteFiles(handle, true);
+      deleteFiles(handle, /* withData= */ true);
       files.endCopy(handle);
     } finally {
       release(List.of(handle));
@@ -643,7 +643,9 @@ public final class ChunkStore {
    */
   public CompletableFuture<PackEntry> pack(StoredChunk chunk, ReplicaImage image)
       throws IOException {
-    return packs.append(List.of(chunk.toRecord(image)), true).thenApply(List::getFirst);
+    return packs
+        .append(List.of(chunk.toRecord(image)), /* force= */ true)
+        .thenApply(List::getFirst);
   }
 
   /**
@@ -701,7 +703,7 @@ public final class ChunkStore {
       chunk.close();
     }
     if (hasFiles) {
-      deleteFiles(handle, true);
+      deleteFiles(handle, /* withData= */ true);
       record.dropMarks(handle::equals);
       record.settled(handle);
     }

@@ -24,7 +24,7 @@ final class CorruptRecord {
   static List<ChunkHandle> read(Disk disk) throws IOException {
     List<ChunkHandle> chunks = new ArrayList<>();
     if (disk.exists(NAME)) {
-      try (DiskFile file = disk.open(NAME, false)) {
+      try (DiskFile file = disk.open(NAME, /* create= */ false)) {
         int count = (int) Math.min(MAX_CHUNKS, file.size() / ENTRY_BYTES);
         ByteBuffer bytes = Journal.read(file, 0, count * ENTRY_BYTES);
         for (int at = 0; at < count * ENTRY_BYTES; at += ENTRY_BYTES) {

@@ -63,7 +63,7 @@ final class ReplicaFiles {
     try {
       ChunkFile file = file(image, data, firstJournal(names, image), new BlockTable());
       file.markDirectoryUnsynced();
-      return stored(image, file, false);
+      return stored(image, file, /* damaged= */ false);
     } catch (IOException e) {
       DescriptorCache.closeQuietly(data);
       throw e;
@@ -108,7 +108,7 @@ final class ReplicaFiles {
   }
 
   void markCopying(ChunkHandle handle) throws IOException {
-    disk.open(new ChunkNames(handle).copying(), true).close();
+    disk.open(new ChunkNames(handle).copying(), /* create= */ true).close();
   }
 
   /** Makes the deletion of the chunk's earlier files durable. */
@@ -150,7 +150,8 @@ final class ReplicaFiles {
       disk.rename(names.journal() + ChunkNames.NEW, names.journal());
       disk.forceFolder(names.folder());
       openFiles.renamed(file);
-      return stored(image, file(image, openFiles.lazy(names.data()), journal, table), false);
+      return stored(
+          image, file(image, openFiles.lazy(names.data()), journal, table), /* damaged= */ false);
     }
   }
 
@@ -255,7 +256,7 @@ final class ReplicaFiles {
     ChunkNames names = new ChunkNames(image.spec().handle());
     String incomplete = names.stagedJournal() + ChunkNames.NEW;
     disk.delete(incomplete);
-    try (DiskFile file = disk.open(incomplete, true)) {
+    try (DiskFile file = disk.open(incomplete, /* create= */ true)) {
       var _ = writeJournal(file, image, table);
     }
     disk.forceFolder(names.folder());
@@ -267,7 +268,7 @@ final class ReplicaFiles {
   void commitStaged(ChunkHandle handle) throws IOException {
     ChunkNames names = new ChunkNames(handle);
     if (disk.exists(staged(handle))) {
-      delete(handle, true);
+      delete(handle, /* withData= */ true);
       renameStaged(handle);
     }
     disk.rename(names.stagedJournal(), names.journal());
@@ -303,7 +304,7 @@ final class ReplicaFiles {
 
   void markPartial(ChunkHandle handle) throws IOException {
     ChunkNames names = new ChunkNames(handle);
-    disk.open(names.partial(), true).close();
+    disk.open(names.partial(), /* create= */ true).close();
     disk.forceFolder(names.folder());
   }
 
@@ -316,7 +317,7 @@ final class ReplicaFiles {
 
   private DiskFile openNewJournal(ChunkNames names) throws IOException {
     disk.delete(names.journal() + ChunkNames.NEW);
-    return openFiles.open(names.journal() + ChunkNames.NEW, names.journal(), true);
+    return openFiles.open(names.journal() + ChunkNames.NEW, names.journal(), /* create= */ true);
   }
 
   private ChunkFile file(ReplicaImage image, DiskFile data, Journal journal, BlockTable table) {

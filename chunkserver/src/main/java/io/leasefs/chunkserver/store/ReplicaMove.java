@@ -71,7 +71,7 @@ public final class ReplicaMove {
         data.close();
         if (!published) {
           targetFiles.deleteStaged(chunk);
-          targetFiles.delete(chunk, true);
+          targetFiles.delete(chunk, /* withData= */ true);
         }
         targetFiles.endCopy(chunk);
       }

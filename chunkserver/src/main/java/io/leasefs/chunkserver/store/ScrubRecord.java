@@ -38,7 +38,7 @@ final class ScrubRecord {
   ChunkHandle load() {
     try {
       if (disk.exists(NAME)) {
-        try (DiskFile file = disk.open(NAME, false)) {
+        try (DiskFile file = disk.open(NAME, /* create= */ false)) {
           ByteBuffer bytes = Journal.read(file, 0, BODY_BYTES + Integer.BYTES);
           if (Crc32c.of(bytes.slice(0, BODY_BYTES)) == bytes.getInt(BODY_BYTES)) {
             completed = bytes.get() != 0;
@@ -69,7 +69,7 @@ final class ScrubRecord {
     ByteBuffer bytes = ByteBuffer.allocate(BODY_BYTES + Integer.BYTES);
     bytes.put((byte) (completed ? 1 : 0)).putLong(sinceMillis).putLong(verified.value());
     bytes.putInt(Crc32c.of(bytes.slice(0, BODY_BYTES)));
-    try (DiskFile file = disk.open(NAME, true)) {
+    try (DiskFile file = disk.open(NAME, /* create= */ true)) {
       file.write(bytes.flip(), 0);
     } catch (IOException e) {
       LOG.debug("scrub position is not saved error={}", e.getMessage());

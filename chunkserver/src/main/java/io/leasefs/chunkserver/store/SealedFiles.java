@@ -32,7 +32,8 @@ public final class SealedFiles {
   private record Key(ChunkHandle chunk, ChunkSeal seal) {}
 
   /** Least recently used first; guarded by itself. */
-  private final LinkedHashMap<Key, int[]> tables = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<Key, int[]> tables =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   /**
    * Sends a range of a replica. The caller has checked that the replica has the seal that the

@@ -181,7 +181,7 @@ final class StartupScan {
   }
 
   private long size(String name) throws IOException {
-    try (DiskFile file = disk.open(name, false)) {
+    try (DiskFile file = disk.open(name, /* create= */ false)) {
       return file.size();
     }
   }
@@ -328,7 +328,7 @@ final class StartupScan {
         return false;
       }
       LOG.warn("incompletely created replica is removed chunk={}", handle);
-      files.delete(handle, true);
+      files.delete(handle, /* withData= */ true);
       return true;
     } catch (IOException e) {
       LOG.warn("replica cannot be examined or removed chunk={} error={}", handle, e.getMessage());

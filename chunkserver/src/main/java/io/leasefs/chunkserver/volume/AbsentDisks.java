@@ -60,7 +60,7 @@ record AbsentDisks(long incarnation, long revision, ImmutableMap<DiskId, Long> l
       return NONE;
     }
     String text;
-    try (DiskFile file = disk.open(FILE, false)) {
+    try (DiskFile file = disk.open(FILE, /* create= */ false)) {
       text = UTF_8.decode(Journal.read(file, 0, (int) Math.min(file.size(), MAX_BYTES))).toString();
     }
     Matcher header = HEADER.matcher(text);

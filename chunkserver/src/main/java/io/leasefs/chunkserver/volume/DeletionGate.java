@@ -47,7 +47,7 @@ public final class DeletionGate {
     if (proven) {
       events.removed(reason.label());
     } else {
-      events.refusedRemoval(reason.label(), Optional.empty(), chunk, true);
+      events.refusedRemoval(reason.label(), Optional.empty(), chunk, /* withEvent= */ true);
     }
     return proven;
   }

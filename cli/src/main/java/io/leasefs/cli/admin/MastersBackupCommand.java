@@ -90,7 +90,7 @@ final class MastersBackupCommand extends BaseCommand {
           from == null ? download(client().admin().masters(), partial) : replay(from, partial);
       Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
       try (FileChannel names = FileChannel.open(directory)) {
-        names.force(true);
+        names.force(/* metaData= */ true);
       }
       long bytes = Files.size(target);
       out()
@@ -137,7 +137,7 @@ final class MastersBackupCommand extends BaseCommand {
           offset += out.write(page);
         }
       }
-      out.force(true);
+      out.force(/* metaData= */ true);
     }
     if (offset != backup.length() || (int) crc.getValue() != backup.crc32c()) {
       throw new LeaseFsException(

@@ -190,7 +190,7 @@ final class NodeCommand extends CommandGroup {
         warn(Printable.of(awaited.get()));
         confirm(giveUpWrites(name));
       }
-      await(client().admin().drain(new ServerId(name), false));
+      await(client().admin().drain(new ServerId(name), /* undo= */ false));
       remaining.warning().ifPresent(this::warn);
       if (wait) {
         Waiting waiting = waiting("node " + name + " to be drained");
@@ -270,7 +270,7 @@ final class NodeCommand extends CommandGroup {
     @Override
     protected int run() {
       find(this, name);
-      await(client().admin().drain(new ServerId(name), true));
+      await(client().admin().drain(new ServerId(name), /* undo= */ true));
       out().answer(json(find(this, name)), name + " is back in service");
       return ExitCode.DONE;
     }
@@ -329,7 +329,7 @@ final class NodeCommand extends CommandGroup {
       }
       confirm("remove node " + name + loss);
       if (awaited.isPresent()) {
-        await(client().admin().drain(node.server(), false));
+        await(client().admin().drain(node.server(), /* undo= */ false));
         waiting("node " + name + " to be drained")
             .until(
                 () -> find(this, name).state() == NodeState.DRAINED,

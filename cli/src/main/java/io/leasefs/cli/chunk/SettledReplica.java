@@ -26,7 +26,10 @@ final class SettledReplica {
             .within(() -> {
               found[0] =
                   command.await(
-                      command.client().chunkServer(location.address()).inspect(handle, true));
+                      command
+                          .client()
+                          .chunkServer(location.address())
+                          .inspect(handle, /* verify= */ true));
               return found[0].report().lengthBytes() >= wanted
                   && found[0].report().committedSerial()
                       >= chunk.seal().map(ChunkSeal::serial).orElse(0L);

@@ -104,7 +104,8 @@ final class ContextCommand extends CommandGroup {
 
     private ContextFile added(ContextFile file, ContextFile.Context context) {
       checkFree(file);
-      return file.with(name, context, false).using(use ? name : file.inUse().orElse(name));
+      return file.with(name, context, /* use= */ false)
+          .using(use ? name : file.inUse().orElse(name));
     }
 
     private void checkFree(ContextFile file) {

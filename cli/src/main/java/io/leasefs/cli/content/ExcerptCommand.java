@@ -24,7 +24,15 @@ import picocli.CommandLine.Parameters;
 /** What head and tail share: their arguments, and the headers between several files. */
 abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
   /** A number of lines or bytes, with the sign that was typed before it. */
-  record Count(String sign, long value, boolean bytes) {}
+  record Count(String sign, long value, boolean bytes) {
+    static Count ofBytes(String sign, long value) {
+      return new Count(sign, value, /* bytes= */ true);
+    }
+
+    static Count ofLines(String sign, long value) {
+      return new Count(sign, value, /* bytes= */ false);
+    }
+  }
 
   @Option(
       names = {"-n", "--lines"},
@@ -89,7 +97,7 @@ abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
     String sign = typed.startsWith("+") || typed.startsWith("-") ? typed.substring(0, 1) : "";
     String number = typed.substring(sign.length());
     if (bytes != null) {
-      return new Count(sign, Quantities.parseSize(number), true);
+      return Count.ofBytes(sign, Quantities.parseSize(number));
     }
     if (!number.matches("\\d{1,18}")) {
       throw usageError(
@@ -97,7 +105,7 @@ abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
               + typed
               + (number.matches("\\d+") ? "' is too large a number" : "' is not a whole number"));
     }
-    return new Count(sign, Long.parseLong(number), false);
+    return Count.ofLines(sign, Long.parseLong(number));
   }
 
   /** Reads a first argument such as {@code -5} as {@code -n 5}. */

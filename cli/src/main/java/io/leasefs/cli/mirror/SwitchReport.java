@@ -34,12 +34,12 @@ final class SwitchReport {
 
   /** Adds something that would be different after the switch. */
   void differs(Kind kind, String subject, String message) {
-    add(differences, new Finding(kind, subject, message, false));
+    add(differences, new Finding(kind, subject, message, /* refuses= */ false));
   }
 
   /** Adds a reason for which the switch would fail. */
   void refuses(Kind kind, String subject, String message) {
-    add(refusals, new Finding(kind, subject, message, true));
+    add(refusals, new Finding(kind, subject, message, /* refuses= */ true));
   }
 
   void notChecked(String what) {

@@ -43,7 +43,9 @@ final class ChmodCommand extends PermissionsCommand {
 
   @Override
   int walk() throws Exception {
-    int _ = ModeText.apply(mode, 0, false); // Rejects an invalid mode once, not for each path.
+    int _ =
+        ModeText.apply(
+            mode, 0, /* directory= */ false); // Rejects an invalid mode once, not for each path.
     return changeAll(paths);
   }
 

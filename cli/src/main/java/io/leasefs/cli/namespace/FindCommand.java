@@ -123,14 +123,14 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
               undecided = file.path();
               warnOfIncompleteLength(file.path());
             });
-    Predicate<FileStatus> print = action(entry -> print(listing, entry, false));
+    Predicate<FileStatus> print = action(entry -> print(listing, entry, /* endWithNul= */ false));
     Predicate<FileStatus> whole =
         FindExpression.parse(
             terms,
             term ->
                 switch (term.name()) {
                   case "-print" -> print;
-                  case "-print0" -> action(entry -> print(listing, entry, true));
+                  case "-print0" -> action(entry -> print(listing, entry, /* endWithNul= */ true));
                   case "-prune" -> action(entry -> pruned = entry.path().text());
                   case "-delete" -> action(entry -> client().delete(entry.path().text()));
                   default -> conditions.of(term);

@@ -39,8 +39,8 @@ final class FindConditions {
   Predicate<FileStatus> of(Term term) {
     String value = term.value();
     return switch (term.name()) {
-      case "-name" -> named(value, false);
-      case "-iname" -> named(value, true);
+      case "-name" -> named(value, /* anyCase= */ false);
+      case "-iname" -> named(value, /* anyCase= */ true);
       case "-path" -> atPath(value);
       case "-type" -> ofType(value);
       case "-size" -> sized(sizes(value));

@@ -42,7 +42,7 @@ final class LnCommand extends BaseCommand {
 
     boolean directory = client().find(path).filter(FileStatus::folder).isPresent();
     String name = target.replaceFirst("/+$", "").replaceFirst("(?s).*/", "");
-    String link = new Destination(path, directory, 1).of(name, false);
+    String link = new Destination(path, directory, 1).of(name, /* sourceIsDirectory= */ false);
     FileStatus created =
         symbolic ? client().createSymlink(link, target) : client().createLink(link, target);
     out().changed(created);

@@ -46,7 +46,8 @@ final class MkdirCommand extends BaseCommand {
 
   @Override
   protected int run() throws Exception {
-    int bits = mode == null ? Umask.newDirectory() : ModeText.apply(mode, 0755, true);
+    int bits =
+        mode == null ? Umask.newDirectory() : ModeText.apply(mode, 0755, /* directory= */ true);
     List<PathChange> settings =
         owner == null ? List.of() : List.of(OwnerText.parse(owner).change());
     return each(

@@ -176,7 +176,7 @@ final class QuotaCommand extends CommandGroup {
       if (evicted > mostEvicted(before, before.quota())) {
         confirm(
             "lower the quota of %s, which permanently deletes up to %s of its old versions in the trash"
-                .formatted(path, Quantities.size(evicted, true)));
+                .formatted(path, Quantities.size(evicted, /* human= */ true)));
       }
       client().setQuota(path.text(), quota);
       out()
@@ -272,8 +272,8 @@ final class QuotaCommand extends CommandGroup {
         json(path, usage),
         cell(usage.usedBytes(), human),
         cell(usage.quota().maxBytes(), human),
-        cell(usage.usedFiles(), false),
-        cell(usage.quota().maxFiles(), false),
+        cell(usage.usedFiles(), /* withUnit= */ false),
+        cell(usage.quota().maxFiles(), /* withUnit= */ false),
         usage.retained().map(retained -> cell(retained.totalBytes(), human)).orElse("-"),
         cell(usage.quota().maxRetainedBytes(), human),
         path.text());

@@ -32,7 +32,7 @@ final class RmdirCommand extends BaseCommand {
                 path + ": not a directory",
                 "remove a file with 'leasefs rm " + path + "'");
           }
-          client().delete(path.text(), false, true);
+          client().delete(path.text(), /* recursive= */ false, /* skipTrash= */ true);
           out().jsonAnswer("removed", path.text());
         });
   }

@@ -92,7 +92,10 @@ final class SetfaclCommand extends PermissionsCommand {
         && Stream.of(added, removed, replacing).allMatch(List::isEmpty)) {
       throw usageError("give one of -m, -x, --set, -b and -k");
     }
-    Edits _ = edits(true, true); // Rejects invalid entries once, not for each path.
+    Edits _ =
+        edits(
+            /* executable= */ true,
+            /* withDefaults= */ true); // Rejects invalid entries once, not for each path.
     return changeAll(paths);
   }
 

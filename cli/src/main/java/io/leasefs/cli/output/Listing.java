@@ -65,8 +65,8 @@ public final class Listing {
   private void printBlock() {
     switch (output.format()) {
       case JSON -> printObjects();
-      case TABLE -> printTable(false);
-      case WIDE -> printTable(true);
+      case TABLE -> printTable(/* wide= */ false);
+      case WIDE -> printTable(/* wide= */ true);
       case JSONL, NAME -> {}
     }
     rows.clear();

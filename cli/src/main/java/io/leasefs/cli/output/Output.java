@@ -3,6 +3,7 @@ package io.leasefs.cli.output;
 import io.leasefs.common.json.JsonText;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -22,6 +23,11 @@ public final class Output {
     this.format = format;
 
     this.terminal = terminal;
+  }
+
+  /** An output that collects text, and so is no terminal. */
+  public static Output toBuffer(ByteArrayOutputStream buffer, OutputFormat format) {
+    return new Output(buffer, format, /* terminal= */ false);
   }
 
   public OutputFormat format() {

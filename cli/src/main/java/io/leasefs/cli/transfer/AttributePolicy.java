@@ -171,12 +171,11 @@ record AttributePolicy<S, T>(FileTree<S> from, FileTree<T> to, Kept kept, Omissi
       mode &= wanted.user().equals(owner.user()) ? ~0 : ~FileMode.SETUID;
       mode &= wanted.group().equals(owner.group()) ? ~0 : ~FileMode.SETGID;
     }
-    return new EntryAttributes(
+    return EntryAttributes.exactly(
         mode,
         knowsAll ? source.acl() : Acl.NONE,
         to.caller().privileged() || !owner.equals(otherwise) ? owner : null,
-        source.isLink() ? null : xattrs(source),
-        false);
+        source.isLink() ? null : xattrs(source));
   }
 
   private Xattrs xattrs(TreeEntry<S> source) {

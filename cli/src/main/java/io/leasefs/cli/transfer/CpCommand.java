@@ -175,7 +175,7 @@ final class CpCommand extends TransferCommand {
 
   @Override
   TreeCopy.Rules rules() {
-    return keepExisting ? new TreeCopy.Rules(TreeCopy.Skip.ALL, false, false) : super.rules();
+    return keepExisting ? TreeCopy.Rules.skipping(TreeCopy.Skip.ALL) : super.rules();
   }
 
   @Override

@@ -18,10 +18,16 @@ record EntryAttributes(
   static final int GROUP_AND_OTHERS = 0077;
   static final int PERMISSIONS = 0777;
   static final int SET_ID = FileMode.SETUID | FileMode.SETGID;
-  static final EntryAttributes NONE = new EntryAttributes(0, Acl.NONE, null, null, false);
+  static final EntryAttributes NONE = exactly(0, Acl.NONE, null, null);
 
   /** An empty name stands for the cluster's administrators. */
   record Owner(String user, String group) {}
+
+  /** Attributes that no umask and no default ACL limits. */
+  static EntryAttributes exactly(
+      int mode, Acl acl, @Nullable Owner owner, @Nullable Xattrs xattrs) {
+    return new EntryAttributes(mode, acl, owner, xattrs, /* inherits= */ false);
+  }
 
   /** The other names belong to a file system, and a machine assigns SELinux labels by itself. */
   static boolean isCopied(String xattr) {
@@ -40,7 +46,7 @@ record EntryAttributes(
 
   /** A copy with exactly these permissions. */
   EntryAttributes withPermissions(int otherMode, Acl otherAcl) {
-    return new EntryAttributes(otherMode, otherAcl, owner, xattrs, false);
+    return exactly(otherMode, otherAcl, owner, xattrs);
   }
 
   EntryAttributes withOwner(@Nullable Owner other) {
@@ -53,11 +59,10 @@ record EntryAttributes(
     int bits = inherits ? mode & (present.mode | ~GROUP_AND_OTHERS) : mode;
     // A directory that keeps its group also keeps the bit that passes the group on.
     bits |= entry.isDirectory() && owner == null ? present.mode & FileMode.SETGID : 0;
-    return new EntryAttributes(
+    return exactly(
         bits,
         inherits ? present.acl.withMode(bits) : acl,
         owner == null ? present.owner : owner,
-        xattrs == null ? present.xattrs : xattrs,
-        false);
+        xattrs == null ? present.xattrs : xattrs);
   }
 }

@@ -142,7 +142,9 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
     }
     LocalTree local =
         localTree(
-            LinkPolicy.of(links, false), force, verify ? this::verify : LocalTree.Verifier.NONE);
+            LinkPolicy.of(links, /* followLinks= */ false),
+            force,
+            verify ? this::verify : LocalTree.Verifier.NONE);
     if (source.isLink() && !recursive && !archive) {
       throw isLink(source);
     }

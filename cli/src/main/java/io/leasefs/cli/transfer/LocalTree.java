@@ -239,7 +239,7 @@ final class LocalTree implements FileTree<Path> {
     Map<String, byte[]> copied = Maps.filterKeys(all, EntryAttributes::isCopied);
     try {
       Xattrs xattrs = Xattrs.copyOf(copied).approving(_ -> true);
-      return new EntryAttributes(mode, LocalAcls.of(all), owner, xattrs, false);
+      return EntryAttributes.exactly(mode, LocalAcls.of(all), owner, xattrs);
     } catch (LeaseFsException tooLarge) {
       if (archives) {
         throw tooLarge.saying(path + ": " + tooLarge.getMessage());
@@ -248,7 +248,7 @@ final class LocalTree implements FileTree<Path> {
           copied.isEmpty()
               ? Xattrs.NONE
               : Xattrs.NONE.with(copied.keySet().iterator().next(), new byte[0]);
-      return new EntryAttributes(mode, LocalAcls.summaryOf(all), owner, some, false);
+      return EntryAttributes.exactly(mode, LocalAcls.summaryOf(all), owner, some);
     }
   }
 

@@ -112,7 +112,8 @@ final class PutCommand extends TransferCommand {
     if (direct && archive) {
       throw invalid("--direct cannot be combined with --archive", "omit --direct");
     }
-    LocalTree local = localTree(LinkPolicy.of(links, followLinks), false, LocalTree.Verifier.NONE);
+    LocalTree local =
+        localTree(LinkPolicy.of(links, followLinks), /* replace= */ false, LocalTree.Verifier.NONE);
     ClusterTree cluster =
         new ClusterTree(
             client(),
@@ -156,7 +157,7 @@ final class PutCommand extends TransferCommand {
   private void put(LocalTree local, String source, ClusterTree cluster, Destination destination)
       throws IOException, InterruptedException {
     if (source.equals("-")) {
-      String target = destination.of("", false);
+      String target = destination.of("", /* sourceIsDirectory= */ false);
       if (target.endsWith("/")) {
         throw new LeaseFsException(
             ErrorCode.IS_A_DIRECTORY,
@@ -178,7 +179,7 @@ final class PutCommand extends TransferCommand {
           printResult(
               target,
               copyFile(
-                  localTree(LinkPolicy.FOLLOW, false, LocalTree.Verifier.NONE),
+                  localTree(LinkPolicy.FOLLOW, /* replace= */ false, LocalTree.Verifier.NONE),
                   entry,
                   cluster,
                   target));

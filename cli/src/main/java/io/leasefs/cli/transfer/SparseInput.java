@@ -72,9 +72,9 @@ final class SparseInput extends FilterInputStream {
         throw new InterruptedIOException();
       }
       for (int at = 0; at < length; ) {
-        int start = runEnd(piece, at, length, true);
+        int start = holeEnd(piece, at, length);
         zeros += start - at;
-        at = runEnd(piece, start, length, false);
+        at = dataEnd(piece, start, length);
         if (start < at) {
           writeHole(holeWriter, zeros);
           zeros = 0;
@@ -95,6 +95,14 @@ final class SparseInput extends FilterInputStream {
     if (bytes > 0) {
       writer.writeHole(bytes);
     }
+  }
+
+  private int holeEnd(byte[] piece, int from, int length) throws IOException {
+    return runEnd(piece, from, length, /* hole= */ true);
+  }
+
+  private int dataEnd(byte[] piece, int from, int length) throws IOException {
+    return runEnd(piece, from, length, /* hole= */ false);
   }
 
   private int runEnd(byte[] piece, int from, int length, boolean hole) throws IOException {

@@ -107,7 +107,8 @@ final class SyncCommand extends TransferCommand {
     if (remote && (download || links || followLinks)) {
       throw invalid("--remote: cannot be used with --get, --links or --follow-links");
     }
-    LocalTree local = localTree(LinkPolicy.of(links, followLinks), true, LocalTree.Verifier.NONE);
+    LocalTree local =
+        localTree(LinkPolicy.of(links, followLinks), /* replace= */ true, LocalTree.Verifier.NONE);
     CopyReport report;
     if (remote) {
       ClusterTree copies = clusterTree(target);
@@ -152,7 +153,7 @@ final class SyncCommand extends TransferCommand {
         new ClusterTree(
             client(),
             ClusterTree.WriteMode.REPLACE,
-            storage.settings(true),
+            storage.settings(/* parents= */ true),
             Optional::of,
             this::attributesNotSet);
     tree.findLossesIn(FilePath.parse(top));

@@ -40,7 +40,7 @@ final class TargetDirectories {
                       !found.acl().defaults().isEmpty(), found.fileDefaults(), found.group()))
               .orElseGet(() ->
                   directory.isRoot()
-                      ? new Inheritance(false, FileDefaults.NONE, "")
+                      ? new Inheritance(/* hasDefaultAcl= */ false, FileDefaults.NONE, "")
                       : of(directory.parent()));
       known.put(directory, inheritance);
     }

@@ -39,7 +39,11 @@ final class TreeCopy<S, T> {
    * @param dryRun report the changes without making them
    */
   record Rules(Skip skip, boolean delete, boolean dryRun) {
-    static final Rules COPY_ALL = new Rules(Skip.NONE, false, false);
+    static final Rules COPY_ALL = skipping(Skip.NONE);
+
+    static Rules skipping(Skip skip) {
+      return new Rules(skip, /* delete= */ false, /* dryRun= */ false);
+    }
   }
 
   private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
@@ -318,7 +322,7 @@ final class TreeCopy<S, T> {
       return;
     }
     parent.unfinished++;
-    submit(parent, source, target, replaced, false);
+    submit(parent, source, target, replaced, /* alone= */ false);
   }
 
   private void submit(
@@ -343,7 +347,7 @@ final class TreeCopy<S, T> {
             },
             failure -> {
               if (!alone && to.mayWriteAlone(failure)) {
-                Runnable retry = () -> submit(parent, source, target, replaced, true);
+                Runnable retry = () -> submit(parent, source, target, replaced, /* alone= */ true);
                 if (first == null && source.fileKey() != null) {
                   retries.addFirst(retry); // Its other names need it.
                 } else {

@@ -94,7 +94,11 @@ record TreeEntry<P>(
     return status == null
         ? CreateOptions.DEFAULT
         : new CreateOptions(
-            false, status.replication(), status.chunkBytes(), status.durability(), status.mode());
+            /* parents= */ false,
+            status.replication(),
+            status.chunkBytes(),
+            status.durability(),
+            status.mode());
   }
 
   /** The settings of a file, or the file defaults of a directory. */

@@ -157,7 +157,7 @@ final class RetentionCommand extends CommandGroup {
   static final class Hold extends OnVersion {
     @Override
     FileStatus apply(String path, Optional<VersionId> version) {
-      return client().versions().setLegalHold(path, version, true);
+      return client().versions().setLegalHold(path, version, /* on= */ true);
     }
   }
 
@@ -176,7 +176,7 @@ final class RetentionCommand extends CommandGroup {
   static final class Release extends OnVersion {
     @Override
     FileStatus apply(String path, Optional<VersionId> version) {
-      return client().versions().setLegalHold(path, version, false);
+      return client().versions().setLegalHold(path, version, /* on= */ false);
     }
   }
 }

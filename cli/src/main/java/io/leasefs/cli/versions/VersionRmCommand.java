@@ -129,17 +129,17 @@ final class VersionRmCommand extends BaseCommand {
     }
     // The oldest go first. The master keeps a marker above a version that stays, so that no deleted
     // file comes back. If that version has been reported, its marker is no further failure.
-    delete(older, true, this::addFailure);
+    delete(older, /* onlyIfOld= */ true, this::addFailure);
     boolean someStay = locked + failed > 0;
     delete(
         latestMarkers,
-        true,
+        /* onlyIfOld= */ true,
         failure -> {
           if (!someStay || failure.reason() != ErrorReason.CONDITION_FAILED) {
             addFailure(failure);
           }
         });
-    delete(current, false, this::addFailure);
+    delete(current, /* onlyIfOld= */ false, this::addFailure);
   }
 
   private void requireFile(FilePath path) {

@@ -201,7 +201,7 @@ final class VersionWalk {
   }
 
   private static ObjectVersion current(FileStatus file) {
-    return new ObjectVersion(file, file.versionId(), false, true, 0);
+    return new ObjectVersion(file, file.versionId(), /* marker= */ false, /* latest= */ true, 0);
   }
 
   private boolean isDirectory(FilePath path) {

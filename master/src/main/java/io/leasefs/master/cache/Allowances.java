@@ -101,7 +101,7 @@ public final class Allowances {
     for (OperationResult part : parts) {
       if (part instanceof OperationResult.Rejected rejected
           && rejected.reason() == ErrorReason.WAITING_FOR_DELEGATION) {
-        quotas.add(new Scope(new FilePath(rejected.path()), true));
+        quotas.add(Scope.ofSubtree(new FilePath(rejected.path())));
       }
     }
     if (quotas.isEmpty()) {

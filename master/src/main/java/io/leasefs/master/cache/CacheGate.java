@@ -213,7 +213,7 @@ public final class CacheGate implements ProposalGate {
                     clock.nanos()),
         () -> {
           if (reply.isDone()) {
-            ended.cancel(false);
+            ended.cancel(/* mayInterruptIfRunning= */ false);
           } else {
             request.accept(ended);
           }

@@ -175,7 +175,7 @@ public final class CacheLeases {
         table
             .delegations()
             .recall(
-                List.of(new Scope(tree, true)),
+                List.of(Scope.ofSubtree(tree)),
                 _ -> false,
                 _ -> Delegating.Demand.RETURN,
                 () -> true,
@@ -244,13 +244,20 @@ public final class CacheLeases {
       CompletableFuture<Delegating.Session> reply) {
     long ttl = Math.min(MAX_DELEGATION_TTL_NANOS, settings.terms().ttlNanos());
     open(
-        new Operation.OpenCacheSession(term.number(), client, name, ttl, caller, true),
+        new Operation.OpenCacheSession(
+            term.number(), client, name, ttl, caller, /* delegates= */ true),
         Delegating.MAX_HELD,
         reply,
         entry ->
             reply.complete(
                 new Delegating.Session(
-                    new Caching.Session(entry.session(), client, ttl, 0, true, true),
+                    new Caching.Session(
+                        entry.session(),
+                        client,
+                        ttl,
+                        0,
+                        /* cooperative= */ true,
+                        /* knowsAcls= */ true),
                     entry.firstId().orElseThrow())));
   }
 
@@ -371,7 +378,7 @@ public final class CacheLeases {
     CacheHolder holder = find(session);
     if (holder != null && !holder.isEnding()) {
       cacheEvents.closed(holder);
-      end(holder, false);
+      end(holder, /* expired= */ false);
       afterEnding(List.of(holder));
     }
   }
@@ -389,7 +396,7 @@ public final class CacheLeases {
       Caching.Session session, StateView view, FilePath path, Optional<FileLayout> found) {
     CacheHolder holder = findActive(session);
     if (holder == null) {
-      return new Caching.Lookup(found, false, 0);
+      return new Caching.Lookup(found, /* leased= */ false, 0);
     }
     if (holder.session().delegates()) {
       FilePath canonical = PendingWrites.leadsTo(view, path);
@@ -514,7 +521,7 @@ public final class CacheLeases {
           "cache session expired client={} waitingChanges={}",
           holder.session().client(),
           waiters.countFor(holder));
-      end(holder, true);
+      end(holder, /* expired= */ true);
       expired.add(holder);
     }
     if (!expired.isEmpty()) {

@@ -79,8 +79,8 @@ public final class DelegationGrants {
     tasks.background(caches::publish); // outside the state's lock
     FileStatus status = view.access(caller).withXattrs(view.stat(path.get()));
     return new Caching.Lookup(
-        Optional.of(new FileLayout(status.id(), status, List.of(), true)),
-        true,
+        Optional.of(new FileLayout(status.id(), status, List.of(), /* complete= */ true)),
+        /* leased= */ true,
         holder.revocations(),
         view.conditions(path.get()));
   }
@@ -111,7 +111,7 @@ public final class DelegationGrants {
   private static Caching.Lookup refusal(boolean temporary) {
     return new Caching.Lookup(
         Optional.empty(),
-        false,
+        /* leased= */ false,
         0,
         temporary ? List.of(Delegating.Condition.REQUEST_PENDING) : List.of());
   }

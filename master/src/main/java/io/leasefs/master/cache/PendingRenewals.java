@@ -91,7 +91,8 @@ final class PendingRenewals {
       List<FilePath> revoked = holder.send(poll.acknowledged(), clock.nanos());
       poll.reply()
           .complete(
-              new Caching.Renewal(false, poll.renewed(), revoked, holder.demands(revoked.size())));
+              new Caching.Renewal(
+                  /* ended= */ false, poll.renewed(), revoked, holder.demands(revoked.size())));
     }
   }
 

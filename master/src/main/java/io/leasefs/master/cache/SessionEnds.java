@@ -43,8 +43,8 @@ final class SessionEnds {
   }
 
   void propose() {
-    proposeFrom(withOpenings, true);
-    proposeFrom(others, false);
+    proposeFrom(withOpenings, /* expiresOpenings= */ true);
+    proposeFrom(others, /* expiresOpenings= */ false);
   }
 
   private void proposeFrom(Queue<CacheHolder> queue, boolean expiresOpenings) {

@@ -48,7 +48,7 @@ final class WriteSet {
   static WriteSet revoking(FilePath tree) {
     WriteSet set = new WriteSet();
     set.paths.add(tree);
-    set.scopes.add(new Scope(tree, true));
+    set.scopes.add(Scope.ofSubtree(tree));
     return set;
   }
 
@@ -62,8 +62,8 @@ final class WriteSet {
   /** The switch has no default, so that every new operation must be classified. */
   WriteSet(Operation operation, StateView view) {
     switch (operation) {
-      case Operation.RecoverLease o -> reaches(view, o.path(), false);
-      case Operation.SetErasurePolicy o -> reaches(view, o.directory(), false);
+      case Operation.RecoverLease o -> reachesPath(view, o.path());
+      case Operation.SetErasurePolicy o -> reachesPath(view, o.directory());
       case Operation.FileOperation o ->
           ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
       case Operation.WriteFiles o -> {
@@ -73,10 +73,10 @@ final class WriteSet {
               && (kind instanceof PathChange.Require
                   || kind instanceof PathChange.RequireUnused
                   || kind instanceof PathChange.RequirePermissions)) {
-            reaches(view, path, false);
+            reachesPath(view, path);
           } else if (change instanceof PathChange.At(_, PathChange.CopyVersion copy)
               && copy.entry() == 0) {
-            reaches(view, copy.source(), false);
+            reachesPath(view, copy.source());
           }
         }
       }
@@ -84,14 +84,14 @@ final class WriteSet {
       case Operation.CopyTree o -> replaces(view, o.target());
       case Operation.DeleteSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.ExpireSnapshot o -> replaces(view, o.snapshot().parent());
-      case Operation.SetSnapshotSchedule o -> reaches(view, o.directory(), false);
-      case Operation.LockSchedule o -> reaches(view, o.directory(), false);
-      case Operation.ChangeSchedule o -> reaches(view, o.directory(), false);
-      case Operation.AcknowledgeScheduleMove o -> reaches(view, o.directory(), false);
-      case Operation.LockSnapshot o -> reaches(view, o.snapshot(), false);
+      case Operation.SetSnapshotSchedule o -> reachesPath(view, o.directory());
+      case Operation.LockSchedule o -> reachesPath(view, o.directory());
+      case Operation.ChangeSchedule o -> reachesPath(view, o.directory());
+      case Operation.AcknowledgeScheduleMove o -> reachesPath(view, o.directory());
+      case Operation.LockSnapshot o -> reachesPath(view, o.snapshot());
       case Operation.RenameSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.ChangeMirror o when endsDelegations(o.transition().step()) ->
-          reaches(view, o.transition().directory(), true);
+          reachesSubtree(view, o.transition().directory());
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
       case Operation.AdoptReplacement o -> modifies(view, o.file());
       case Operation.DisownReplicas o -> mayReopen(view, o.chunk());
@@ -99,7 +99,7 @@ final class WriteSet {
       case Operation.RecoverReconfiguration o -> continuesChange(view, o.chunk());
       case Operation.Activate o -> continuesChange(view, o.chunk());
       case Operation.SealChunk o -> continuesChange(view, o.chunk());
-      case Operation.EmptyTrash o when o.call().isPresent() -> reaches(view, FilePath.ROOT, true);
+      case Operation.EmptyTrash o when o.call().isPresent() -> reachesSubtree(view, FilePath.ROOT);
       // These affect only files that are being written, which are never leased.
       case Operation.EndSessions _,
           Operation.EndExpiredOpenings _,
@@ -169,16 +169,20 @@ final class WriteSet {
       case Touch.Limits _, Touch.Extends _ -> {}
     }
     switch (touch) {
-      case Touch.ChangesAccess it -> reaches(view, it.path(), true);
-      case Touch.Limits it -> reaches(view, it.path(), true);
-      case Touch.OfPath it -> reaches(view, it.path(), false);
-      case Touch.Writes it -> view.path(it.file()).ifPresent(path -> reaches(view, path, false));
+      case Touch.ChangesAccess it -> reachesSubtree(view, it.path());
+      case Touch.Limits it -> reachesSubtree(view, it.path());
+      case Touch.OfPath it -> reachesPath(view, it.path());
+      case Touch.Writes it -> view.path(it.file()).ifPresent(path -> reachesPath(view, path));
       case Touch.Moves _, Touch.Extends _ -> {}
     }
   }
 
-  private void reaches(StateView view, FilePath named, boolean subtree) {
-    reach.add(new Scope(names(view, named), subtree));
+  private void reachesPath(StateView view, FilePath named) {
+    reach.add(Scope.ofPath(names(view, named)));
+  }
+
+  private void reachesSubtree(StateView view, FilePath named) {
+    reach.add(Scope.ofSubtree(names(view, named)));
   }
 
   /** Records a path that the operation names, and returns where it leads now. */
@@ -205,14 +209,14 @@ final class WriteSet {
     if (path.anchor().isPresent()) {
       return; // It is in no directory yet, or no longer.
     }
-    scopes.add(new Scope(path, true));
-    reach.add(new Scope(path, true));
+    scopes.add(Scope.ofSubtree(path));
+    reach.add(Scope.ofSubtree(path));
     FilePath ancestor = path.parent();
     while (!view.exists(ancestor)) {
-      scopes.add(new Scope(ancestor, false));
+      scopes.add(Scope.ofPath(ancestor));
       ancestor = ancestor.parent();
     }
-    scopes.add(new Scope(ancestor, false));
+    scopes.add(Scope.ofPath(ancestor));
   }
 
   private void moves(StateView view, FileId file) {
@@ -224,15 +228,15 @@ final class WriteSet {
   private void changesAccess(StateView view, Operation.ClientCall call, FilePath directory) {
     modifies(view, directory);
     if (call.caller().isPresent() && view.exists(directory) && view.stat(directory).folder()) {
-      scopes.add(new Scope(view.canonical(directory), true));
+      scopes.add(Scope.ofSubtree(view.canonical(directory)));
     }
   }
 
   private void modifies(StateView view, FilePath named) {
     FilePath path = names(view, named);
     if (view.exists(path) && view.stat(path).openWriters() == 0) {
-      scopes.add(new Scope(path, false));
-      reach.add(new Scope(path, false));
+      scopes.add(Scope.ofPath(path));
+      reach.add(Scope.ofPath(path));
     }
   }
 

@@ -43,7 +43,8 @@ public final class CopyPolicy {
       rate =
           known.overridden()
               ? known
-              : new Copies.Rate(configuredBytesPerSecond, false, known.term(), known.number());
+              : new Copies.Rate(
+                  configuredBytesPerSecond, /* overridden= */ false, known.term(), known.number());
     }
   }
 

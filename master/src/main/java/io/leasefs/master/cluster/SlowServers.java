@@ -125,8 +125,8 @@ public final class SlowServers {
       to.evidence.clear();
       from.evidence.removeIf(SlowTransfer::sent); // A server with a slow disk still sends fast.
     } else if (rate * SLOW_FACTOR < medianRate && transfer.busyPermille() >= MIN_BUSY_PERMILLE) {
-      from.blame(new SlowTransfer(transfer.peer(), true, to.latest));
-      to.blame(new SlowTransfer(sender, false, to.latest));
+      from.blame(new SlowTransfer(transfer.peer(), /* sent= */ true, to.latest));
+      to.blame(new SlowTransfer(sender, /* sent= */ false, to.latest));
     }
   }
 

@@ -277,7 +277,8 @@ final class StripeEncoder {
         servers.address(member.server()),
         Optional.of(seal),
         Optional.empty(),
-        Optional.of(new Erasure.Rebuild(from, true, 0, encoding.parity.firstKey().value())),
+        Optional.of(
+            new Erasure.Rebuild(from, /* encodes= */ true, 0, encoding.parity.firstKey().value())),
         Copies.Priority.NORMAL,
         /* partial= */ false);
   }

@@ -13,6 +13,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.placer.SpaceDemand;
 import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.ReconfigurationKind;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.StateView;
@@ -156,7 +157,8 @@ public final class TrashCollector {
       if (entry.pending().isPresent() && entry.seal().isPresent()) {
         reconfigurator.sync(chunk); // abandons the reopening
       } else if (entry.pending().isPresent()) {
-        requests.want(chunk, ReconfigurationReason.DELETE, true, true, Set.of());
+        requests.want(
+            chunk, ReconfigurationReason.DELETE, ReconfigurationKind.REVOKE_AND_SEAL, Set.of());
       } else {
         closer.sealUnused(entry, ReconfigurationReason.DELETE);
       }

@@ -18,6 +18,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.ReconfigurationKind;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.ClientReads;
@@ -267,7 +268,8 @@ public final class ClientEvictor {
       } else if (closer.hasNoWriter(chunk)) {
         closer.closeIfUnused(chunk.handle());
       } else if (!chunk.isSealed() && chunk.pending().isEmpty()) {
-        requests.want(chunk.handle(), ReconfigurationReason.FENCE, false, false, Set.of());
+        requests.want(
+            chunk.handle(), ReconfigurationReason.FENCE, ReconfigurationKind.KEEP_OPEN, Set.of());
       }
     }
     return progress.chunks.keySet().stream()

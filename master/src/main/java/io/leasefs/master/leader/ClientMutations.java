@@ -302,7 +302,7 @@ final class ClientMutations {
         settings.clientTtlNanos(),
         term.number(),
         attempt.caller,
-        true,
+        /* onlyInTerm= */ true,
         /* upgradesRules= */ false);
   }
 

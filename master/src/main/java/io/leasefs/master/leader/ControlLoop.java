@@ -327,7 +327,7 @@ public final class ControlLoop {
       assume(role);
       return;
     }
-    assume(new Role(role.term(), role.leading(), false, role.leader()));
+    assume(new Role(role.term(), role.leading(), /* ready= */ false, role.leader()));
     Runnable begin = () -> upgrade.run(() -> change == roleChanges, () -> assume(role));
     long wait = alone() ? 0 : LeaderLease.successorWaitNanos(environment.settings().terms());
     var _ = environment.scheduler().after(wait, () -> queue.urgent(begin));

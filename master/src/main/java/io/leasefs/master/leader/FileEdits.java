@@ -15,6 +15,7 @@ import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkWaiters;
 import io.leasefs.master.reconfig.FenceTable;
 import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.ReconfigurationKind;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.snapshot.CopyOnWrite;
@@ -159,7 +160,8 @@ public final class FileEdits {
     if (metadata.isDeleted(chunk) || !driver.canBeReopened(chunk)) {
       return false;
     }
-    requests.want(chunk.handle(), ReconfigurationReason.OVERWRITE, false, false, Set.of());
+    requests.want(
+        chunk.handle(), ReconfigurationReason.OVERWRITE, ReconfigurationKind.KEEP_OPEN, Set.of());
     return true;
   }
 

@@ -129,7 +129,12 @@ public final class Reconfiguration {
       return proposing(
           Map.of(),
           new BeginReconfiguration(
-              chunk.handle(), version, pending.reason(), false, pending.seal(), Optional.empty()));
+              chunk.handle(),
+              version,
+              pending.reason(),
+              /* revoke= */ false,
+              pending.seal(),
+              Optional.empty()));
     }
 
     Plan with(SeedSearch found) {
@@ -155,14 +160,25 @@ public final class Reconfiguration {
       List<ServerId> awaitedDead,
       boolean expectsPromises) {
     static final SeedSearch NOT_BEGUN =
-        new SeedSearch(Optional.empty(), false, false, List.of(), false);
+        new SeedSearch(
+            Optional.empty(),
+            /* lacksReplicas= */ false,
+            /* authoritative= */ false,
+            List.of(),
+            /* expectsPromises= */ false);
 
     static SeedSearch logged(Seed seed) {
-      return new SeedSearch(Optional.of(seed.server()), false, false, List.of(), false);
+      return new SeedSearch(
+          Optional.of(seed.server()),
+          /* lacksReplicas= */ false,
+          /* authoritative= */ false,
+          List.of(),
+          /* expectsPromises= */ false);
     }
 
     SeedSearch lackingReplicas(boolean isAuthoritative) {
-      return new SeedSearch(seed, true, isAuthoritative, awaitedDead, expectsPromises);
+      return new SeedSearch(
+          seed, /* lacksReplicas= */ true, isAuthoritative, awaitedDead, expectsPromises);
     }
 
     /** The seed, if it is authoritative and lacks replicas. It has promised the pending version. */

@@ -80,8 +80,8 @@ final class SealPhase {
     SeedSearch search =
         new SeedSearch(
             choice.seed().map(SeedChoice.Candidate::server),
-            false,
-            false,
+            /* lacksReplicas= */ false,
+            /* authoritative= */ false,
             choice.awaitedDead(),
             !awaitedMembers(chunk, servers).isEmpty());
     Map<ServerId, Command> commands = sealCommands(chunk, servers);
@@ -106,7 +106,8 @@ final class SealPhase {
           .with(search.lackingReplicas(authoritative));
     }
     Seed seed = new Seed(best.server(), servers.incarnation(best.server()).orElseThrow());
-    return awaitOthers(chunk, seed, eligible, true, servers, settings, now).with(search);
+    return awaitOthers(chunk, seed, eligible, /* enough= */ true, servers, settings, now)
+        .with(search);
   }
 
   /** Continues a reconfiguration whose Begin entry has named the seed. */

@@ -44,7 +44,7 @@ final class WaitingRequests<K, T> {
   void add(
       K key, long deadline, Supplier<T> result, Predicate<T> ready, CompletableFuture<T> reply) {
     Request<K, T> request = new Request<>(key, deadline, nextOrder++, result, ready, reply);
-    if (answer(request, false)) {
+    if (answer(request, /* timedOut= */ false)) {
       return;
     }
     if (byDeadline.size() >= MAX_REQUESTS) {
@@ -65,7 +65,7 @@ final class WaitingRequests<K, T> {
     for (int i = 0; i < MAX_EXPIRED_PER_TICK && nextDeadline() <= now; i++) {
       Request<K, T> request = byDeadline.first();
       remove(request);
-      answer(request, true);
+      answer(request, /* timedOut= */ true);
     }
   }
 
@@ -81,7 +81,7 @@ final class WaitingRequests<K, T> {
 
   private void recheck(Set<Request<K, T>> requests) {
     for (Request<K, T> request : List.copyOf(requests)) {
-      if (answer(request, false)) {
+      if (answer(request, /* timedOut= */ false)) {
         remove(request);
       }
     }

@@ -372,7 +372,7 @@ public sealed interface Operation {
       long wallMillis)
       implements FileOperation {
     public AttachSpare asUnusable() {
-      return new AttachSpare(call, file, spare, predecessorSeal, false, wallMillis);
+      return new AttachSpare(call, file, spare, predecessorSeal, /* usable= */ false, wallMillis);
     }
   }
 

@@ -40,7 +40,11 @@ public interface OperationLog extends AutoCloseable {
    * @param ready whether it has applied the first entry of its term, and so may serve
    * @param leader the leader, if known
    */
-  record Role(long term, boolean leading, boolean ready, Optional<ServerId> leader) {}
+  record Role(long term, boolean leading, boolean ready, Optional<ServerId> leader) {
+    /** The role before the first election. */
+    public static final Role INITIAL =
+        new Role(0, /* leading= */ false, /* ready= */ false, Optional.empty());
+  }
 
   /**
    * Adds a listener that is called for every role change, in order, on one of the log's threads. It

@@ -105,9 +105,10 @@ final class OperationTagCodec {
       case ADVANCE_LOCK_CLOCK -> SnapshotOperationCodec.toModel(from.getAdvanceLockClock());
       case RESERVE_COPY -> SnapshotOperationCodec.toModel(from.getReserveCopy());
       case ABANDON_COPY -> SnapshotOperationCodec.toModel(from.getAbandonCopy());
-      case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk(), false);
+      case REPLACE_CHUNK ->
+          SnapshotOperationCodec.toModel(from.getReplaceChunk(), /* anywhere= */ false);
       case REPLACE_CHUNK_ANYWHERE ->
-          SnapshotOperationCodec.toModel(from.getReplaceChunkAnywhere(), true);
+          SnapshotOperationCodec.toModel(from.getReplaceChunkAnywhere(), /* anywhere= */ true);
       case SET_ERASURE_POLICY -> StripeOperationCodec.toModel(from.getSetErasurePolicy());
       case ADD_STRIPE -> StripeOperationCodec.toModel(from.getAddStripe());
       case DISSOLVE_STRIPE ->
@@ -123,15 +124,19 @@ final class OperationTagCodec {
       case FORGET_CLIENTS -> ClusterOperationCodec.toModel(from.getForgetClients());
       case OPEN_CACHE_SESSION ->
           ClusterOperationCodec.toModel(
-              from.getOpenCacheSession(), IdentityCodec.toModel(from.getSessionCreator()), false);
+              from.getOpenCacheSession(),
+              IdentityCodec.toModel(from.getSessionCreator()),
+              /* delegates= */ false);
       case OPEN_DELEGATION_SESSION ->
           ClusterOperationCodec.toModel(
               from.getOpenDelegationSession(),
               IdentityCodec.toModel(from.getSessionCreator()),
-              true);
-      case END_CACHE_SESSIONS -> ClusterOperationCodec.toModel(from.getEndCacheSessions(), false);
+              /* delegates= */ true);
+      case END_CACHE_SESSIONS ->
+          ClusterOperationCodec.toModel(from.getEndCacheSessions(), /* expiresOpenings= */ false);
       case EXPIRE_DELEGATION_SESSIONS ->
-          ClusterOperationCodec.toModel(from.getExpireDelegationSessions(), true);
+          ClusterOperationCodec.toModel(
+              from.getExpireDelegationSessions(), /* expiresOpenings= */ true);
       case SET_ALLOWANCE -> ClusterOperationCodec.toModel(from.getSetAllowance());
       case END_EXPIRED_OPENINGS -> ClusterOperationCodec.toModel(from.getEndExpiredOpenings());
       case CREATE_FILE -> FileOperationCodec.toModel(from.getCreateFile());
@@ -147,11 +152,13 @@ final class OperationTagCodec {
       case TRUNCATE -> FileOperationCodec.toModel(from.getTruncate());
       case OPEN_EXCLUSIVE -> FileOperationCodec.toModel(from.getOpenExclusive());
       case RECOVER_LEASE -> FileOperationCodec.toModel(from.getRecoverLease());
-      case CONCAT -> FileOperationCodec.toModel(from.getConcat(), false);
-      case COUNTED_CONCAT -> FileOperationCodec.toModel(from.getCountedConcat(), true);
+      case CONCAT -> FileOperationCodec.toModel(from.getConcat(), /* countsMoves= */ false);
+      case COUNTED_CONCAT ->
+          FileOperationCodec.toModel(from.getCountedConcat(), /* countsMoves= */ true);
       case CHANGE_PATH -> FileOperationCodec.toModel(from.getChangePath());
       case DELETE_TRASH_ENTRIES ->
-          new Operation.EvictVersions(from.getDeleteTrashEntries().getDeletionsList(), true);
+          new Operation.EvictVersions(
+              from.getDeleteTrashEntries().getDeletionsList(), /* anyKind= */ true);
       case EVICT_VERSIONS ->
           new Operation.EvictVersions(
               from.getEvictVersions().getDeletionsList(), /* anyKind= */ false);

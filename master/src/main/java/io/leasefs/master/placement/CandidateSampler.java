@@ -63,7 +63,8 @@ public final class CandidateSampler {
   private static final int MAX_POOLS = 32;
 
   /** The least recently used comes first. */
-  private final LinkedHashMap<SpaceNeed, ServerPool> pools = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<SpaceNeed, ServerPool> pools =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   private final Servers servers;
   private long randomState;

@@ -99,12 +99,13 @@ public final class ChunkCloser {
       return;
     }
     if (entry.lease().isEmpty()) {
-      requests.want(entry.handle(), reason, false, true, Set.of());
+      requests.want(entry.handle(), reason, ReconfigurationKind.SEAL, Set.of());
       return;
     }
     ChunkEntry.Lease lease = entry.lease().get();
     if (!servers.status(lease.server()).isResponsive()) {
-      requests.want(entry.handle(), reason, true, true, Set.of(lease.server()));
+      requests.want(
+          entry.handle(), reason, ReconfigurationKind.REVOKE_AND_SEAL, Set.of(lease.server()));
     } else if (!lease.revoked()) {
       outbox.put(
           lease.server(),

@@ -149,7 +149,8 @@ public final class ChunkLeases {
           new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
           (_, _) -> {
             revoking.remove(chunk);
-            requests.want(chunk, ReconfigurationReason.CLOSE, true, true, Set.of());
+            requests.want(
+                chunk, ReconfigurationReason.CLOSE, ReconfigurationKind.REVOKE_AND_SEAL, Set.of());
           });
     }
   }
@@ -342,7 +343,8 @@ public final class ChunkLeases {
         && entry.lease().isEmpty()
         && entry.seal().isEmpty()
         && entry.pending().isEmpty()) {
-      requests.want(chunk, ReconfigurationReason.HAND_OVER, false, false, Set.of());
+      requests.want(
+          chunk, ReconfigurationReason.HAND_OVER, ReconfigurationKind.KEEP_OPEN, Set.of());
     }
   }
 
@@ -360,7 +362,11 @@ public final class ChunkLeases {
         && !spares.contains(chunk)
         && driver.moving(chunk).isEmpty()
         && !requests.isQueued(chunk)) {
-      requests.want(chunk, ReconfigurationReason.PRIMARY_LOST, true, false, Set.of(lease.server()));
+      requests.want(
+          chunk,
+          ReconfigurationReason.PRIMARY_LOST,
+          ReconfigurationKind.REVOKE,
+          Set.of(lease.server()));
     }
   }
 
@@ -399,6 +405,6 @@ public final class ChunkLeases {
 
   void forget(ChunkHandle chunk) {
     spares.remove(chunk);
-    dropLease(known.remove(chunk), chunk, true);
+    dropLease(known.remove(chunk), chunk, /* sealed= */ true);
   }
 }

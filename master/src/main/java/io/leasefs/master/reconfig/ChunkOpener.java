@@ -92,7 +92,7 @@ public final class ChunkOpener {
       then.accept(true);
       return;
     }
-    requests.want(chunk, ReconfigurationReason.REOPEN, false, false, Set.of());
+    requests.want(chunk, ReconfigurationReason.REOPEN, ReconfigurationKind.KEEP_OPEN, Set.of());
     waiters.await(
         chunk,
         now -> now.seal().isEmpty() || !mayReopen(now),

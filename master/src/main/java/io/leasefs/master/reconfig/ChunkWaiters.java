@@ -68,12 +68,12 @@ public final class ChunkWaiters {
   /** Releases the waiters whose deadline is not after {@code now}. */
   void expire(long now) {
     for (int i = 0; i < CHUNKS_PER_TICK && deadlines.hasDue(now); i++) {
-      release(deadlines.removeFirst(), waiter -> waiter.deadlineNanos <= now, false);
+      release(deadlines.removeFirst(), waiter -> waiter.deadlineNanos <= now, /* usable= */ false);
     }
   }
 
   void releaseAll() {
-    List.copyOf(waiters.keySet()).forEach(chunk -> release(chunk, _ -> true, false));
+    List.copyOf(waiters.keySet()).forEach(chunk -> release(chunk, _ -> true, /* usable= */ false));
   }
 
   private void release(ChunkHandle chunk, Predicate<Waiter> due, boolean usable) {

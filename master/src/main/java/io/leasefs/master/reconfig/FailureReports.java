@@ -93,7 +93,7 @@ public final class FailureReports {
             && !entry.lease().get().revoked();
     if (!byPrimary) {
       if (entry.lease().isPresent() && entry.lease().get().server().equals(failed.member())) {
-        noteSilence(entry, true);
+        noteSilence(entry, /* confirmed= */ true);
       }
       return;
     }
@@ -174,19 +174,25 @@ public final class FailureReports {
     int withLearners = healthy + settings.caughtUp().size();
     if (withLearners >= settings.minReplicas()) {
       requests.want(
-          entry.handle(), ReconfigurationReason.MEMBER_FAILED, false, false, Set.copyOf(failed));
+          entry.handle(),
+          ReconfigurationReason.MEMBER_FAILED,
+          ReconfigurationKind.KEEP_OPEN,
+          Set.copyOf(failed));
     } else if (reachableCount >= settings.minReplicas()) {
       // Enough members are alive; recovery will show which of them can reach each other.
       boolean blamesAll = healthy <= 1 && entry.active().members().size() > 2;
       requests.want(
           entry.handle(),
           blamesAll ? ReconfigurationReason.HAND_OVER : ReconfigurationReason.MEMBER_FAILED,
-          blamesAll,
-          false,
+          blamesAll ? ReconfigurationKind.REVOKE : ReconfigurationKind.KEEP_OPEN,
           Set.of());
     } else if (metadata.isDeleted(entry)) {
       // No new replica will come, and the seal that precedes a purge does not need one.
-      requests.want(entry.handle(), ReconfigurationReason.DELETE, true, true, Set.copyOf(failed));
+      requests.want(
+          entry.handle(),
+          ReconfigurationReason.DELETE,
+          ReconfigurationKind.REVOKE_AND_SEAL,
+          Set.copyOf(failed));
     }
   }
 
@@ -200,7 +206,11 @@ public final class FailureReports {
       ChunkEntry entry =
           report.state() == ReplicaState.OPEN ? metadata.chunk(report.spec().handle()) : null;
       if (entry != null && isIdlePair(entry)) {
-        requests.want(entry.handle(), ReconfigurationReason.MEMBER_FAILED, false, false, Set.of());
+        requests.want(
+            entry.handle(),
+            ReconfigurationReason.MEMBER_FAILED,
+            ReconfigurationKind.KEEP_OPEN,
+            Set.of());
       }
     }
   }
@@ -235,7 +245,11 @@ public final class FailureReports {
     }
     ServerId holder = entry.lease().get().server();
     if (confirmed || !servers.status(holder).isResponsive()) {
-      requests.want(entry.handle(), ReconfigurationReason.EARLY_SEAL, true, true, Set.of(holder));
+      requests.want(
+          entry.handle(),
+          ReconfigurationReason.EARLY_SEAL,
+          ReconfigurationKind.REVOKE_AND_SEAL,
+          Set.of(holder));
     }
   }
 
@@ -275,7 +289,7 @@ public final class FailureReports {
         || entry.lease().isEmpty()) {
       silentFor.remove(chunk);
     } else {
-      noteSilence(entry, false);
+      noteSilence(entry, /* confirmed= */ false);
     }
   }
 

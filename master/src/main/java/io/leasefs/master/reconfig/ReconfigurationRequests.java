@@ -27,12 +27,11 @@ public final class ReconfigurationRequests {
 
   private record Wanted(
       ReconfigurationReason reason,
-      boolean revoke,
-      boolean seal,
+      ReconfigurationKind kind,
       Set<ServerId> blamed,
       Set<ServerId> successors) {
-    Wanted(ReconfigurationReason reason, boolean revoke, boolean seal, Set<ServerId> blamed) {
-      this(reason, revoke, seal, blamed, Set.of());
+    Wanted(ReconfigurationReason reason, ReconfigurationKind kind, Set<ServerId> blamed) {
+      this(reason, kind, blamed, Set.of());
     }
   }
 
@@ -76,13 +75,12 @@ public final class ReconfigurationRequests {
   public void want(
       ChunkHandle chunk,
       ReconfigurationReason reason,
-      boolean revoke,
-      boolean seal,
+      ReconfigurationKind kind,
       Set<ServerId> blamed) {
-    if (wanted.containsKey(chunk) && !seal) {
+    if (wanted.containsKey(chunk) && !kind.seals()) {
       return;
     }
-    enqueue(chunk, new Wanted(reason, revoke, seal, blamed));
+    enqueue(chunk, new Wanted(reason, kind, blamed));
     beginQueued();
   }
 
@@ -95,7 +93,10 @@ public final class ReconfigurationRequests {
     if (entry.pending().isPresent() || isQueued(chunk) || proposals.isInFlight(chunk)) {
       return false;
     }
-    enqueue(chunk, new Wanted(ReconfigurationReason.HAND_OVER, true, false, Set.of(), successors));
+    enqueue(
+        chunk,
+        new Wanted(
+            ReconfigurationReason.HAND_OVER, ReconfigurationKind.REVOKE, Set.of(), successors));
     beginQueued();
     return true;
   }
@@ -107,7 +108,7 @@ public final class ReconfigurationRequests {
         && entry.seal().isEmpty()
         && entry.lease().isEmpty()
         && entry.pending().isEmpty()) {
-      want(chunk, ReconfigurationReason.NO_PRIMARY, false, false, Set.of());
+      want(chunk, ReconfigurationReason.NO_PRIMARY, ReconfigurationKind.KEEP_OPEN, Set.of());
     }
   }
 
@@ -126,7 +127,9 @@ public final class ReconfigurationRequests {
 
   void requestFence(ChunkEntry entry) {
     if (entry.pending().isEmpty() && fences.needsChange(entry) && !isQueued(entry.handle())) {
-      enqueue(entry.handle(), new Wanted(ReconfigurationReason.FENCE, false, false, Set.of()));
+      enqueue(
+          entry.handle(),
+          new Wanted(ReconfigurationReason.FENCE, ReconfigurationKind.KEEP_OPEN, Set.of()));
     }
   }
 
@@ -186,7 +189,7 @@ public final class ReconfigurationRequests {
     }
     boolean sealed = entry.seal().isPresent();
     boolean superseded =
-        entry.pending().isPresent() && (!asked.seal || entry.pending().get().seal());
+        entry.pending().isPresent() && (!asked.kind().seals() || entry.pending().get().seal());
     boolean reopens =
         asked.reason == ReconfigurationReason.REOPEN
             || asked.reason == ReconfigurationReason.OVERWRITE;
@@ -215,9 +218,10 @@ public final class ReconfigurationRequests {
     }
     ChunkHandle chunk = entry.handle();
     boolean sealed = entry.seal().isPresent();
-    boolean revoke = asked.revoke && entry.lease().isPresent() && !entry.lease().get().revoked();
+    boolean revoke =
+        asked.kind().revokes() && entry.lease().isPresent() && !entry.lease().get().revoked();
     // After a restore, only a seal establishes the length of an open chunk.
-    boolean seal = asked.seal || (!sealed && restored.isRestored(entry));
+    boolean seal = asked.kind().seals() || (!sealed && restored.isRestored(entry));
     long fence = driver.settings(entry).fenceFloor();
     proposals.propose(
         chunk,

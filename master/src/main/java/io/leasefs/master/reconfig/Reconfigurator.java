@@ -145,10 +145,12 @@ public final class Reconfigurator {
   }
 
   private void adopt(ChunkHandle chunk) {
-    metadata.read(view -> view.spare(chunk)).ifPresent(spare -> leases.syncSpare(spare, true));
+    metadata
+        .read(view -> view.spare(chunk))
+        .ifPresent(spare -> leases.syncSpare(spare, /* byPredecessor= */ true));
     ChunkEntry entry = metadata.chunk(chunk);
     if (entry != null) {
-      leases.syncLease(entry, true);
+      leases.syncLease(entry, /* byPredecessor= */ true);
       driver.syncMoving(entry);
     }
   }
@@ -181,7 +183,7 @@ public final class Reconfigurator {
     // Read first, because a spare may become a chunk at any moment.
     Optional<Spare> spare = metadata.read(view -> view.spare(chunk));
     if (spare.isPresent()) {
-      leases.syncSpare(spare.get(), false);
+      leases.syncSpare(spare.get(), /* byPredecessor= */ false);
       return;
     }
     ChunkEntry entry = metadata.chunk(chunk);
@@ -191,7 +193,7 @@ public final class Reconfigurator {
       fences.forget(chunk);
       outbox.dropGone(chunk);
     } else {
-      leases.syncLease(entry, false);
+      leases.syncLease(entry, /* byPredecessor= */ false);
       driver.syncMoving(entry);
       driver.step(entry);
       seals.adoptReportedSeal(entry);
@@ -230,7 +232,8 @@ public final class Reconfigurator {
         && entry.pending().isEmpty()
         && entry.lease().isEmpty()) {
       Set<ServerId> blamed = servers.status(server).isResponsive() ? Set.of() : Set.of(server);
-      requests.want(chunk, ReconfigurationReason.PRIMARY_LOST, false, false, blamed);
+      requests.want(
+          chunk, ReconfigurationReason.PRIMARY_LOST, ReconfigurationKind.KEEP_OPEN, blamed);
     }
   }
 

@@ -12,6 +12,7 @@ import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.reconfig.FailureReports;
 import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.ReconfigurationKind;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
@@ -133,7 +134,10 @@ public final class BlockedWrites {
   void reconfigureWithout(ChunkEntry entry, Member bad, long now) {
     if (exclusions.tryAttempt(entry.handle(), now)) {
       requests.want(
-          entry.handle(), ReconfigurationReason.MEMBER_FAILED, false, false, Set.of(bad.server()));
+          entry.handle(),
+          ReconfigurationReason.MEMBER_FAILED,
+          ReconfigurationKind.KEEP_OPEN,
+          Set.of(bad.server()));
     }
   }
 

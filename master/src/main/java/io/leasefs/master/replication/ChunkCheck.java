@@ -259,7 +259,7 @@ public final class ChunkCheck {
   private void forget(ChunkHandle chunk) {
     counts.remove(chunk);
     counts.updateStripe(chunk, metadata.stripe(chunk));
-    counts.setMisplaced(chunk, metadata.stripe(chunk), false);
+    counts.setMisplaced(chunk, metadata.stripe(chunk), /* misplaced= */ false);
     suspectsInTrash.remove(chunk);
     repair.forget(chunk);
   }

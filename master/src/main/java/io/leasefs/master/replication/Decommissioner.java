@@ -7,6 +7,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
+import io.leasefs.master.reconfig.ReconfigurationKind;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
@@ -40,7 +41,8 @@ public final class Decommissioner {
       for (ChunkHandle chunk : metadata.read(view -> view.leasesOf(session))) {
         ChunkEntry entry = metadata.chunk(chunk);
         if (entry != null && entry.pending().isEmpty() && hasSuccessor(entry, server.id())) {
-          requests.want(chunk, ReconfigurationReason.HAND_OVER, true, false, Set.of());
+          requests.want(
+              chunk, ReconfigurationReason.HAND_OVER, ReconfigurationKind.REVOKE, Set.of());
         }
       }
     }

@@ -15,6 +15,7 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.reconfig.ReconfigurationDriver;
+import io.leasefs.master.reconfig.ReconfigurationKind;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -161,7 +162,8 @@ public final class LearnerTracker {
         && entry.pending().isEmpty()
         && driver.settings(entry).caughtUp().contains(learner.member().replica())
         && joins.tryAttempt(chunk, now)) {
-      requests.want(chunk, ReconfigurationReason.MEMBER_JOINS, false, false, Set.of());
+      requests.want(
+          chunk, ReconfigurationReason.MEMBER_JOINS, ReconfigurationKind.KEEP_OPEN, Set.of());
     }
     List<Member> damaged = health.partialSources(entry);
     if (!damaged.isEmpty()) {
@@ -213,7 +215,8 @@ public final class LearnerTracker {
     return servers
         .reconstruction(entry.handle())
         .map(from ->
-            new Erasure.Rebuild(from, false, entry.active().firstSerial(), stripe.id().value()))
+            new Erasure.Rebuild(
+                from, /* encodes= */ false, entry.active().firstSerial(), stripe.id().value()))
         .map(rebuild ->
             new CopyCommand(
                 origins.specOf(entry),

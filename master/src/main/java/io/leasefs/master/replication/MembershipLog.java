@@ -97,7 +97,7 @@ public final class MembershipLog {
     propose(
         chunk,
         new OrderReplica(term.number(), chunk, place, replaced, entry.isSealed()),
-        false,
+        /* thenPause= */ false,
         () -> {});
   }
 
@@ -113,7 +113,7 @@ public final class MembershipLog {
             learner.incarnation(),
             seal.lengthBytes(),
             seal.checksum()),
-        false,
+        /* thenPause= */ false,
         () ->
             events.record(
                 EventKind.REPLICA_ADDED,

@@ -56,7 +56,7 @@ public final class ReplicationPlanner {
   /** A replica, its condition, and whether its server is being drained. */
   public record Copy(Member member, Health health, boolean drained) {
     public Copy(Member member, Health health) {
-      this(member, health, false);
+      this(member, health, /* drained= */ false);
     }
   }
 

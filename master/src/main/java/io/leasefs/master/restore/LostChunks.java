@@ -114,7 +114,7 @@ final class LostChunks {
               lost.standInFor(handle),
               liveReports(handle),
               Set.of(),
-              true,
+              /* replaceable= */ true,
               facts.minReplicas(),
               facts.wallMillis());
       Optional<AdoptReplicas> found = RestorePlanner.newerContent(copy);

@@ -227,7 +227,8 @@ final class LostStripes {
             Optional.of(coded.seal()),
             Optional.empty(),
             Optional.of(
-                new Erasure.Rebuild(source.from(), false, coded.firstSerial(), firstSession)),
+                new Erasure.Rebuild(
+                    source.from(), /* encodes= */ false, coded.firstSerial(), firstSession)),
             Copies.Priority.NORMAL,
             /* partial= */ false)
         .withPriority(Copies.Priority.URGENT);

@@ -89,7 +89,7 @@ final class CacheLookups {
                                       find(view, path, 0, caller)
                                           .map(found -> named(view, caller, path, found))),
                               ErrorCode.values())
-                          .orElse(new Caching.Lookup(Optional.empty(), false, 0)))
+                          .orElse(new Caching.Lookup(Optional.empty(), /* leased= */ false, 0)))
                   .toList();
       // The gate has queued the task that lets these paths be leased again.
       leader.tasks.background(reply, () -> reply.complete(leader.metadata.read(reads)));
@@ -120,7 +120,7 @@ final class CacheLookups {
               .gate()
               .beforeLookup(
                   Optional.of(session),
-                  new Scope(path, false),
+                  Scope.ofPath(path),
                   reply,
                   () -> leader.leaderCheck.answer(reply, answer));
         });
@@ -129,7 +129,7 @@ final class CacheLookups {
   /** These lookups are part of the reply to another request, so no {@link NameFilter} has them. */
   private static FileLayout named(
       StateView view, Optional<Identity> caller, FilePath path, FileLayout found) {
-    KnownNames names = view.access(caller).knownNames(List.of(path), false);
+    KnownNames names = view.access(caller).knownNames(List.of(path), /* opened= */ false);
     return found.withPath(names.shown(found.status()).path());
   }
 
@@ -156,7 +156,7 @@ final class CacheLookups {
     }
     FileLayout layout =
         status.folder()
-            ? new FileLayout(status.id(), status, List.of(), true)
+            ? new FileLayout(status.id(), status, List.of(), /* complete= */ true)
             : Layouts.named(
                 view,
                 path,

@@ -48,7 +48,7 @@ final class CacheReleases {
     var _ =
         result.whenComplete((_, _) -> {
           if (result.isCancelled()) {
-            changed.cancel(false);
+            changed.cancel(/* mayInterruptIfRunning= */ false);
           }
         });
     return result;

@@ -45,7 +45,8 @@ final class ExclusiveWriterService {
     return loop.urgently((leader, reply) -> {
       // A late retry must not reopen a file that has been recovered.
       var _ = leader.metadata.read(view -> opening(view, opened.file(), opened.openNumber()));
-      leader.opener.prepareLast(opened.chunk(), false, 0, _ -> reply.complete(leader.metadata));
+      leader.opener.prepareLast(
+          opened.chunk(), /* created= */ false, 0, _ -> reply.complete(leader.metadata));
     });
   }
 

@@ -74,7 +74,7 @@ public final class IdentityService implements IdentityApi {
   public CompletableFuture<Void> setRevoked(String name, boolean revoked) {
     Identity.checkName(name);
     if (!revoked) {
-      return log(name, false);
+      return log(name, /* revoked= */ false);
     }
     if (Caller.current().filter(caller -> caller.name().equals(name)).isPresent()) {
       throw invalid(
@@ -90,7 +90,7 @@ public final class IdentityService implements IdentityApi {
                 name + " is one of the masters",
                 "remove it from the group first; see 'leasefs masters --help'");
           }
-          return log(name, true);
+          return log(name, /* revoked= */ true);
         });
   }
 

@@ -56,7 +56,7 @@ final class LayoutService {
     Optional<Identity> caller = Caller.current();
     return forReader(
         requests.lookUp(
-            new Scope(path, false),
+            Scope.ofPath(path),
             view -> {
               FileAccess access = view.access(caller);
               access.check(path, FileMode.READ);
@@ -97,7 +97,7 @@ final class LayoutService {
   CompletableFuture<ChunkLayout> chunkLayout(ChunkHandle chunk, long knownVersion, long waitNanos) {
     Optional<Identity> caller = Caller.current();
     if (waitNanos <= 0) {
-      return currentLayout(chunk, caller, false);
+      return currentLayout(chunk, caller, /* queued= */ false);
     }
     long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
     return loop.later((leader, answer) -> {

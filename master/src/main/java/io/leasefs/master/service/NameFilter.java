@@ -40,17 +40,18 @@ final class NameFilter {
 
   /** For a request that names these paths. */
   <T> CompletableFuture<T> of(CompletableFuture<T> reply, FilePath... requested) {
-    return filter(reply, access -> access.knownNames(List.of(requested), false));
+    return filter(reply, access -> access.knownNames(List.of(requested), /* opened= */ false));
   }
 
   /** For a request about a file that the caller has open. */
   <T> CompletableFuture<T> of(CompletableFuture<T> reply, FileId opened) {
-    return filter(reply, access -> access.knownNames(List.of(FilePath.ofId(opened)), true));
+    return filter(
+        reply, access -> access.knownNames(List.of(FilePath.ofId(opened)), /* opened= */ true));
   }
 
   /** For a request about a chunk of such a file. */
   <T> CompletableFuture<T> ofChunk(CompletableFuture<T> reply) {
-    return filter(reply, access -> access.knownNames(List.of(), true));
+    return filter(reply, access -> access.knownNames(List.of(), /* opened= */ true));
   }
 
   <T> CompletableFuture<T> of(CompletableFuture<T> reply, SmallFiles.Change change) {
@@ -96,7 +97,7 @@ final class NameFilter {
     var _ =
         shown.whenComplete((_, _) -> {
           if (shown.isCancelled()) {
-            reply.cancel(false);
+            reply.cancel(/* mayInterruptIfRunning= */ false);
           }
         });
     return shown;

@@ -57,7 +57,7 @@ final class Recalls {
             .afterRecall(
                 view ->
                     file.map(view::paths).orElse(List.of()).stream()
-                        .map(path -> new Scope(path, false))
+                        .map(path -> Scope.ofPath(path))
                         .toList(),
                 holder,
                 Delegating.Demand.YIELD,

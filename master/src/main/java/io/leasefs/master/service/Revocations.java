@@ -73,9 +73,9 @@ public final class Revocations {
     List<SetRevoked> missing =
         offered.values().stream()
             .filter(entry -> !view.identities().isRevoked(entry.name()))
-            .map(entry -> new SetRevoked(entry.name(), true, entry.revokedMillis()))
+            .map(entry -> new SetRevoked(entry.name(), /* revoked= */ true, entry.revokedMillis()))
             .toList();
-    return missing.isEmpty() ? List.of(new SetRevoked("", false, 0)) : missing;
+    return missing.isEmpty() ? List.of(new SetRevoked("", /* revoked= */ false, 0)) : missing;
   }
 
   private synchronized void update(StateView view) {

@@ -114,7 +114,7 @@ final class SnapshotService implements SnapshotApi {
       FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(
-        new Scope(directory, true),
+        Scope.ofSubtree(directory),
         view -> view.snapshots().diff(view.access(caller), directory, from, to, cursor));
   }
 
@@ -132,14 +132,14 @@ final class SnapshotService implements SnapshotApi {
   public CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(
-        new Scope(request.directory(), false),
+        Scope.ofPath(request.directory()),
         view -> view.snapshots().match(view.access(caller), request));
   }
 
   @Override
   public CompletableFuture<SharerPage> findSharers(SharerQuery request) {
     return requests.lookUp(
-        new Scope(request.directory(), false), view -> view.snapshots().sharers(request));
+        Scope.ofPath(request.directory()), view -> view.snapshots().sharers(request));
   }
 
   @Override
@@ -157,7 +157,7 @@ final class SnapshotService implements SnapshotApi {
   public CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(
-        new Scope(directory, true),
+        Scope.ofSubtree(directory),
         view -> view.snapshots().scheduleReads().list(view.access(caller), directory));
   }
 
@@ -250,7 +250,7 @@ final class SnapshotService implements SnapshotApi {
           .caches
           .gate()
           .afterRecall(
-              _ -> List.of(new Scope(request.source(), true), new Scope(request.target(), true)),
+              _ -> List.of(Scope.ofSubtree(request.source()), Scope.ofSubtree(request.target())),
               Optional.empty(),
               Delegating.Demand.RETURN,
               reply,

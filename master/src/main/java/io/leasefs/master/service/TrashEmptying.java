@@ -61,7 +61,7 @@ final class TrashEmptying {
       return;
     }
     leader.log.propose(
-        new Operation.EvictVersions(entries, true),
+        new Operation.EvictVersions(entries, /* anyKind= */ true),
         reply,
         (committed, failure) -> {
           if (committed == null) {

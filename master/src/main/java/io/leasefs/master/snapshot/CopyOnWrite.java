@@ -407,7 +407,7 @@ public final class CopyOnWrite {
         servers
             .reconstruction(source.handle())
             .filter(_ -> !placer.hasReportedSource(source, copy.sources))
-            .map(member -> new Erasure.Rebuild(member, false, 0, 0));
+            .map(member -> new Erasure.Rebuild(member, /* encodes= */ false, 0, 0));
     Member from =
         copy.sources.isEmpty() || rebuild.isPresent()
             ? learner

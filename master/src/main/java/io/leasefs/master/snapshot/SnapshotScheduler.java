@@ -261,7 +261,7 @@ public final class SnapshotScheduler {
   private CompletableFuture<OperationResult> take(FilePath directory, long wallMillis) {
     CompletableFuture<OperationResult> result = new CompletableFuture<>();
     gate.afterRecall(
-        _ -> List.of(new Scope(directory, true)),
+        _ -> List.of(Scope.ofSubtree(directory)),
         Optional.empty(),
         Delegating.Demand.RETURN,
         result,

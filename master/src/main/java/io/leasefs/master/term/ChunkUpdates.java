@@ -15,7 +15,7 @@ public final class ChunkUpdates {
 
   /** Announces that a chunk was created, updated or removed in the log, or can now proceed. */
   public void announce(ChunkHandle chunk) {
-    tell(chunk, true);
+    tell(chunk, /* urgent= */ true);
   }
 
   /**
@@ -23,7 +23,7 @@ public final class ChunkUpdates {
    * second.
    */
   public void announceRoutine(ChunkHandle chunk) {
-    tell(chunk, false);
+    tell(chunk, /* urgent= */ false);
   }
 
   private void tell(ChunkHandle chunk, boolean urgent) {

@@ -18,7 +18,7 @@ public final class Leadership {
   public final LogWitness witness = new LogWitness();
 
   private final OutageTimers outages;
-  private volatile Role role = new Role(0, false, false, Optional.empty());
+  private volatile Role role = Role.INITIAL;
   private volatile @Nullable LogRollback rollback;
 
   public Leadership(OutageTimers outages) {

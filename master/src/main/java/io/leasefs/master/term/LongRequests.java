@@ -54,7 +54,7 @@ public final class LongRequests {
     LongRequest<T> request = new LongRequest<>(clock, key.what());
     start.accept(request);
     if (!request.isDone() && running.size() >= MAX_RUNNING) {
-      request.cancel(false);
+      request.cancel(/* mayInterruptIfRunning= */ false);
       throw new LeaseFsException(
           ErrorCode.BUSY, "too many long requests are in progress", "try again");
     }

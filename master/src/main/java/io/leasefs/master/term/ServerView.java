@@ -210,7 +210,7 @@ public final class ServerView implements Reconfiguration.Servers {
   }
 
   private List<Server> findUnconnected() {
-    return where(status -> status.isReconnecting(true));
+    return where(status -> status.isReconnecting(/* masterResumed= */ true));
   }
 
   /** The servers that readers should try last. Any thread. */

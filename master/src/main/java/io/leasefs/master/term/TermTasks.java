@@ -33,7 +33,7 @@ public final class TermTasks {
     if (reply instanceof LongRequest<?> request) {
       request.advanced();
       if (request.isAbandoned()) {
-        request.cancel(false);
+        request.cancel(/* mayInterruptIfRunning= */ false);
       }
     }
     queue.background(() -> {

@@ -80,7 +80,7 @@ public final class WritePauses {
         tasks.after(turn, () -> writersFirst.remove(tree));
       }
     }
-    release(true);
+    release(/* resumed= */ true);
   }
 
   /** Whether the file's chunks should stay sealed. If so, its writer counts as delayed. */
@@ -107,7 +107,7 @@ public final class WritePauses {
 
   /** Releases all waiters at the end of the term. */
   public void close() {
-    release(false);
+    release(/* resumed= */ false);
   }
 
   private void release(boolean resumed) {

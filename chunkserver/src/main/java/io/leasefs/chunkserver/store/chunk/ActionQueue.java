@@ -195,7 +195,7 @@ public final class ActionQueue {
     mail(() -> {
       compactions.flushBegins();
       state.runOrFail(overwrites::flushBegins);
-      next.accept(watermarks.extent(true));
+      next.accept(watermarks.extent(/* withData= */ true));
     });
   }
 

@@ -105,22 +105,22 @@ final class BatchWriter {
           appender().add(append.mutation(), isSyncExpected(append.mutation()));
         }
         case StorePromise promise -> {
-          begin(promise.id(), true);
+          begin(promise.id(), /* force= */ true);
           overwrites.expectMore(false);
           watermarks.promise(promise.version());
           file.promise(promise.version(), appender());
         }
         case StoreStanding standing -> {
-          begin(standing.id(), true);
+          begin(standing.id(), /* force= */ true);
           file.stand(standing.certainty(), standing.learner(), appender());
         }
         case Commit commit -> {
-          begin(commit.id(), false);
+          begin(commit.id(), /* force= */ false);
           flush();
           var _ = file.commit(commit.serial(), scratch);
         }
         case Cut cut -> {
-          begin(cut.id(), false);
+          begin(cut.id(), /* force= */ false);
           flush();
           file.syncDirectory();
           file.cut(cut.serial(), cut.lengthBytes());
@@ -129,20 +129,20 @@ final class BatchWriter {
           fsyncs.explicit.dataChanged();
         }
         case ComputeChecksum compute -> {
-          begin(compute.id(), false);
+          begin(compute.id(), /* force= */ false);
           flush();
           int checksum = file.checksum(compute.serial(), scratch);
           group.events.add(new ReplicaEvent.Checksummed(compute.id(), checksum));
         }
         case ReadBack read -> {
-          begin(read.id(), false);
+          begin(read.id(), /* force= */ false);
           flush();
           group.events.add(
               new ReplicaEvent.RecordsRead(
                   read.id(), file.readBack(read.fromSerial(), read.maxBytes())));
         }
         case Compact compact -> {
-          begin(compact.id(), false);
+          begin(compact.id(), /* force= */ false);
           flush();
           compactions.compact(compact.snapshot(), scratch);
         }

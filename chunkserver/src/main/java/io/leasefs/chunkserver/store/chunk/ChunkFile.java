@@ -556,7 +556,7 @@ public final class ChunkFile {
 
   private Mutated readMutated(long position, int size, long serial) throws IOException {
     ByteBuffer bytes = Journal.read(journal.file(), position, size);
-    if (JournalCodec.read(bytes, true) instanceof Mutated entry
+    if (JournalCodec.read(bytes, /* payloadWanted= */ true) instanceof Mutated entry
         && entry.mutation().serial() == serial) {
       return entry;
     }
@@ -595,7 +595,7 @@ public final class ChunkFile {
     data.force();
     String fresh = names.journal() + ChunkNames.NEW;
     disk.delete(fresh);
-    DiskFile file = openFiles.open(fresh, names.journal(), true);
+    DiskFile file = openFiles.open(fresh, names.journal(), /* create= */ true);
     try (var _ = openFiles.closeUnlessRenamed(file)) {
       return compactInto(file, fresh, snapshot, scratch);
     }

@@ -32,12 +32,13 @@ public final class Readmission {
       Disk disk, DescriptorCache files, ChunkHandle handle, boolean includeOpen)
       throws IOException {
     ChunkNames names = new ChunkNames(handle);
-    if (!new Recovery(disk, files, handle, false, null).hasIntactJournal(!includeOpen)) {
+    if (!new Recovery(disk, files, handle, /* powerCut= */ false, null)
+        .hasIntactJournal(!includeOpen)) {
       return false;
     }
     rewrite(disk, names.data());
     rewrite(disk, names.journal());
-    if (!new Recovery(disk, files, handle, false, null).verifyMarked()) {
+    if (!new Recovery(disk, files, handle, /* powerCut= */ false, null).verifyMarked()) {
       return false;
     }
     disk.delete(names.failed());
@@ -46,7 +47,7 @@ public final class Readmission {
   }
 
   private static void rewrite(Disk disk, String name) throws IOException {
-    try (DiskFile file = disk.open(name, false)) {
+    try (DiskFile file = disk.open(name, /* create= */ false)) {
       ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
       for (long at = 0; file.read(buffer.clear(), at) > 0; at += buffer.limit()) {
         SparseWrites.write(file, buffer.flip(), at);

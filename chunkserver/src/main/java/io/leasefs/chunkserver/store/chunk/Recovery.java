@@ -95,7 +95,7 @@ public final class Recovery {
   private final List<Entry> tail = new ArrayList<>();
   private final List<Applied> applied = new ArrayList<>();
   private long promised = 1;
-  private Standing standing = new Standing(Certainty.CERTAIN, false);
+  private Standing standing = new Standing(Certainty.CERTAIN, /* learner= */ false);
   private long committed;
   private long end;
   private boolean brokenTail;
@@ -492,7 +492,7 @@ public final class Recovery {
     }
     // A process may also have been killed between renaming a synced journal and syncing its name.
     file.syncDirectory();
-    return new Recovered(file, image(newStanding), false);
+    return new Recovered(file, image(newStanding), /* damaged= */ false);
   }
 
   /**
@@ -650,6 +650,6 @@ public final class Recovery {
         new ChunkContent(
             data, new BlockTable(snapshot.lengthBytes(), blockCrcs), snapshot.serial());
     ChunkFile file = file(data, new Journal(journalFile, end, watermark), content, damaged);
-    return new Recovered(file, image(damaged), true);
+    return new Recovered(file, image(damaged), /* damaged= */ true);
   }
 }

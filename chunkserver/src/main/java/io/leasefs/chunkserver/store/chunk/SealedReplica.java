@@ -108,7 +108,7 @@ public final class SealedReplica implements ReplicaContent {
         summary.spec(),
         self,
         summary.promised(),
-        false,
+        /* learner= */ false,
         certainty,
         snapshot,
         snapshot.serial(),
@@ -190,7 +190,7 @@ public final class SealedReplica implements ReplicaContent {
                           + " in pack "
                           + entry.pack()
                           + " is corrupt"));
-      known = (Checkpoint) JournalCodec.read(state, false);
+      known = (Checkpoint) JournalCodec.read(state, /* payloadWanted= */ false);
       requireMatchesSeal(known.blockCrcs());
       checkpoint = known;
     }

@@ -50,7 +50,14 @@ public record WholeChunk(
     Checksums blocks = Checksums.of(content, BlockTable.BLOCK);
     return SealedReplica.toRecord(
         new ReplicaImage(
-            spec, self, promised, false, Certainty.CERTAIN, snapshot, snapshot.serial(), List.of()),
+            spec,
+            self,
+            promised,
+            /* learner= */ false,
+            Certainty.CERTAIN,
+            snapshot,
+            snapshot.serial(),
+            List.of()),
         Fragments.of(0, content, blocks),
         content);
   }

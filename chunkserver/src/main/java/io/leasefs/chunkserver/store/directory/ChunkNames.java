@@ -71,7 +71,7 @@ public record ChunkNames(ChunkHandle handle) {
 
   /** Durably creates the failure marker, so that the replica is not trusted after a restart. */
   public void markFailed(Disk disk) throws IOException {
-    disk.open(failed(), true).close();
+    disk.open(failed(), /* create= */ true).close();
     disk.forceFolder(folder());
   }
 

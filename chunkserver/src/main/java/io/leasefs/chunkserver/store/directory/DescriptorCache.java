@@ -33,7 +33,8 @@ public final class DescriptorCache {
   private final int limit;
 
   /** The files that have a descriptor, least recently used first; guarded by itself. */
-  private final Map<LazyFile, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<LazyFile, Boolean> open =
+      new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   /** Numbers the completed writes, so that a flush can record which ones it covers. */
   private final AtomicLong writes = new AtomicLong();
@@ -72,7 +73,7 @@ public final class DescriptorCache {
 
   /** Opens a file, creating it if it is missing. */
   public DiskFile create(String name) throws IOException {
-    DiskFile file = open(name, name, true);
+    DiskFile file = open(name, name, /* create= */ true);
     renamed(file);
     return file;
   }
@@ -211,7 +212,7 @@ public final class DescriptorCache {
         used = handle;
         if (used == null) {
           try {
-            used = disk.open(name, false);
+            used = disk.open(name, /* create= */ false);
           } catch (IOException | RuntimeException e) {
             users--;
             throw e;

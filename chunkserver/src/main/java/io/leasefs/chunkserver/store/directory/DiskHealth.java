@@ -158,7 +158,7 @@ public final class DiskHealth {
   public DiskReport lastReport(boolean stalled, DiskDetails details) {
     return failure == null
         ? new DiskReport(id, freeBytes, totalBytes, freeBytes < RESERVE_BYTES, stalled, details)
-        : new DiskReport(id, 0, 0, true, true, details);
+        : new DiskReport(id, 0, 0, /* full= */ true, /* stalled= */ true, details);
   }
 
   /**

@@ -58,7 +58,14 @@ public final class DiskRecord {
     this.bootId = bootId;
     this.state =
         found.orElseGet(() ->
-            new DiskState(randomId(random), 0, Lineage.UNKNOWN, bootId, true, List.of(), false));
+            new DiskState(
+                randomId(random),
+                0,
+                Lineage.UNKNOWN,
+                bootId,
+                /* clean= */ true,
+                List.of(),
+                /* legacyMarks= */ false));
     this.powerCut = !state.boot().equals(bootId) && !state.clean();
     unmarked.addAll(state.failed());
   }
@@ -119,7 +126,7 @@ public final class DiskRecord {
   public synchronized void writeIfOutdated() {
     try {
       if (outdated) {
-        write(false);
+        write(/* clean= */ false);
       }
     } catch (IOException e) {
       LOG.error(
@@ -172,7 +179,7 @@ public final class DiskRecord {
   public synchronized void endLegacyMarks() throws IOException {
     if (state.legacyMarks()) {
       legacyMarksLeft = false;
-      write(false);
+      write(/* clean= */ false);
     }
   }
 

@@ -73,7 +73,7 @@ public record DiskState(
     if (!disk.exists(NAME)) {
       return Optional.empty();
     }
-    try (DiskFile file = disk.open(NAME, false)) {
+    try (DiskFile file = disk.open(NAME, /* create= */ false)) {
       ByteBuffer bytes = Journal.read(file, 0, (int) file.size());
       return Optional.of(parse(StandardCharsets.UTF_8.decode(bytes).toString()));
     }
@@ -159,7 +159,7 @@ public record DiskState(
           new Lineage(
               Long.parseLong(values.getOrDefault("confirmed", incarnation)),
               Long.parseUnsignedLong(values.getOrDefault("mark", "0"), 16),
-              false),
+              /* restored= */ false),
           values.getOrDefault("boot", ""),
           values.getOrDefault("clean", "").equals("yes"),
           handles(values.getOrDefault("failed", "")),

@@ -19,12 +19,12 @@ public record Incarnation(long number, Lineage lineage) {
     return new Incarnation(
         number + by,
         lineage.confirmed() == number
-            ? new Lineage(number, random.nextLong() | 1, false)
+            ? new Lineage(number, random.nextLong() | 1, /* restored= */ false)
             : lineage);
   }
 
   /** The same incarnation after the master has registered it. */
   public Incarnation confirmed() {
-    return new Incarnation(number, new Lineage(number, lineage.mark(), false));
+    return new Incarnation(number, new Lineage(number, lineage.mark(), /* restored= */ false));
   }
 }

@@ -42,7 +42,7 @@ public final class WholeFile {
       throws IOException {
     String temporary = name + ChunkNames.NEW;
     disk.delete(temporary);
-    try (DiskFile file = disk.open(temporary, true)) {
+    try (DiskFile file = disk.open(temporary, /* create= */ true)) {
       file.write(content, 0);
       file.force();
     }
@@ -55,7 +55,7 @@ public final class WholeFile {
     if (disk.exists(SPARE) || disk.freeBytes() < DiskHealth.RESERVE_BYTES) {
       return;
     }
-    try (DiskFile file = disk.open(SPARE, true)) {
+    try (DiskFile file = disk.open(SPARE, /* create= */ true)) {
       file.write(ByteBuffer.allocate(SPARE_BYTES), 0);
       file.force();
     } catch (IOException e) {

@@ -174,7 +174,7 @@ public final class ChunkContent {
       epoch++;
       serial = pending.serial();
     }
-    touched.tailSet(BlockTable.blocks(newLength), true).clear();
+    touched.tailSet(BlockTable.blocks(newLength), /* inclusive= */ true).clear();
     for (int i = 0; i < blocks; i++) {
       touched.add(first + i);
     }

@@ -55,7 +55,7 @@ public final class JournalReader {
   public JournalRecord read(long position, int size) throws IOException {
     ByteBuffer bytes = bytes(position, size);
     try {
-      return JournalCodec.read(bytes, false);
+      return JournalCodec.read(bytes, /* payloadWanted= */ false);
     } catch (IOException e) {
       throw new CorruptBlockException(String.valueOf(e.getMessage()));
     }

@@ -38,14 +38,14 @@ public final class CacheHolders {
   }
 
   public CacheHolder open(CacheSessionEntry session, int maxLeases, long now) {
-    CacheHolder holder = new CacheHolder(session, maxLeases, false, now);
+    CacheHolder holder = new CacheHolder(session, maxLeases, /* inherited= */ false, now);
     add(holder);
     return holder;
   }
 
   /** Adds a session that an earlier leader may have renewed until now. */
   public void inherit(CacheSessionEntry session, long now) {
-    CacheHolder holder = new CacheHolder(session, 0, true, now);
+    CacheHolder holder = new CacheHolder(session, 0, /* inherited= */ true, now);
     add(holder);
     (session.delegates() ? inheritedDelegating : inheritedSharing).add(holder);
     inheritsDelegations = !inheritedDelegating.isEmpty();

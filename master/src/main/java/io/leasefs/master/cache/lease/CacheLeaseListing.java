@@ -38,7 +38,7 @@ public final class CacheLeaseListing {
     List<ClientLease> rows = new ArrayList<>();
     for (CacheHolder holder : after.isEmpty() ? holders.inherited() : List.<CacheHolder>of()) {
       if (holder.session().delegates()) {
-        rows.add(row(holder, Optional.empty(), 0, true, now));
+        rows.add(row(holder, Optional.empty(), 0, /* wanted= */ true, now));
       }
     }
     for (Delegation one : Iterables.limit(delegated.after(after), ClientLease.PAGE)) {

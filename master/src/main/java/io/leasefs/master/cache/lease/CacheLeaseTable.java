@@ -37,6 +37,14 @@ public final class CacheLeaseTable {
       this(path, subtree ? Depth.SUBTREE : Depth.PATH);
     }
 
+    public static Scope ofPath(FilePath path) {
+      return new Scope(path, Depth.PATH);
+    }
+
+    public static Scope ofSubtree(FilePath path) {
+      return new Scope(path, Depth.SUBTREE);
+    }
+
     boolean subtree() {
       return depth != Depth.PATH;
     }
@@ -84,7 +92,7 @@ public final class CacheLeaseTable {
 
   /** Grants a shared lease if there is room. Otherwise makes room for later. */
   public boolean grant(CacheHolder holder, FilePath path) {
-    return !delegations.mayBeDelegated(new Scope(path, false)) && shared.grant(holder, path);
+    return !delegations.mayBeDelegated(Scope.ofPath(path)) && shared.grant(holder, path);
   }
 
   /** Whether the holder has a shared lease on this path that is not revoked. */
@@ -168,7 +176,11 @@ public final class CacheLeaseTable {
   /** The entries below a directory in a map keyed by path text. */
   public static <V> NavigableMap<String, V> below(NavigableMap<String, V> map, FilePath directory) {
     String prefix = directory.isRoot() ? "" : directory.text();
-    return map.subMap(prefix + '/', false, prefix + (char) ('/' + 1), false);
+    return map.subMap(
+        prefix + '/',
+        /* fromInclusive= */ false,
+        prefix + (char) ('/' + 1),
+        /* toInclusive= */ false);
   }
 
   private void acknowledged(CacheRevocation revocation) {

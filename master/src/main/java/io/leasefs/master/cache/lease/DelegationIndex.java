@@ -51,7 +51,11 @@ final class DelegationIndex {
     String text = scope.path().text();
     return switch (scope.depth()) {
       case PATH -> List.of();
-      case ENTRIES -> byParent.subMap(text + '\0', false, text + '\1', false).sequencedValues();
+      case ENTRIES ->
+          byParent
+              .subMap(
+                  text + '\0', /* fromInclusive= */ false, text + '\1', /* toInclusive= */ false)
+              .sequencedValues();
       case SUBTREE -> CacheLeaseTable.below(byPath, scope.path()).sequencedValues();
     };
   }
@@ -63,7 +67,7 @@ final class DelegationIndex {
   }
 
   Collection<Delegation> after(String path) {
-    return byPath.tailMap(path, false).values();
+    return byPath.tailMap(path, /* inclusive= */ false).values();
   }
 
   private static String entryKey(FilePath directory) {

@@ -118,7 +118,7 @@ public final class DelegationTable {
    * Grants a delegation in place of the holder's own ones there, unless anything else is leased.
    */
   public boolean delegate(CacheHolder holder, FilePath directory, boolean flushable) {
-    Scope tree = new Scope(directory, true);
+    Scope tree = Scope.ofSubtree(directory);
     if (!isAvailable(holder, directory) || shared.hasAny(tree)) {
       return false;
     }
@@ -212,7 +212,7 @@ public final class DelegationTable {
   }
 
   Collection<Delegation> grantedAfter(long grant) {
-    return byGrant.tailMap(grant, false).values();
+    return byGrant.tailMap(grant, /* inclusive= */ false).values();
   }
 
   void acknowledged(CacheRevocation.Recall recall) {
@@ -229,7 +229,7 @@ public final class DelegationTable {
 
   /** Whether only shared leases can prevent a delegation. */
   private boolean isAvailable(CacheHolder holder, FilePath directory) {
-    for (Delegation one : all.reachedBy(new Scope(directory, true))) {
+    for (Delegation one : all.reachedBy(Scope.ofSubtree(directory))) {
       if (!one.holder.equals(holder) || one.recalled || !one.directory.isWithin(directory)) {
         return false;
       }

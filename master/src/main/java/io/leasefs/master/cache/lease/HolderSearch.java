@@ -54,7 +54,7 @@ public final class HolderSearch {
       CacheHolders holders, SharedLeases shared, DelegationIndex delegated, FilePath path) {
     this.path = path;
     this.byPath = shared.byPath();
-    this.delegations = delegated.reachedBy(new Scope(path, true)).iterator();
+    this.delegations = delegated.reachedBy(Scope.ofSubtree(path)).iterator();
     // The console asks for the root regularly, for which the holders' totals suffice.
     List<CacheHolder> whole = new ArrayList<>();
     (path.isRoot() ? holders.all() : holders.inherited()).forEach(whole::add);

@@ -134,7 +134,9 @@ final class SharedLeases {
   boolean hasMoreForeign(FilePath tree, ClientId client, int maxForeign) {
     int counted = 0;
     int foreign = 0;
-    Collection<LeasedPath> top = all.subMap(tree.text(), true, tree.text(), true).values();
+    Collection<LeasedPath> top =
+        all.subMap(tree.text(), /* fromInclusive= */ true, tree.text(), /* toInclusive= */ true)
+            .values();
     for (LeasedPath leased : Iterables.concat(top, below(all, tree).values())) {
       for (SharedLease lease = leased.first(); lease != null; lease = lease.next) {
         counted++;

@@ -66,7 +66,7 @@ final class BackupDirectory {
           page = master.readBackup(backup, out.position() - Backup.HEADER_BYTES).join();
         }
       }
-      out.force(true);
+      out.force(/* metaData= */ true);
       verify(temporary);
       Files.move(temporary, file(time), StandardCopyOption.ATOMIC_MOVE);
     } finally {

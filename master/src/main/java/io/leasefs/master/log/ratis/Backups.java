@@ -115,7 +115,7 @@ public final class Backups {
       out.write(
           new Backup(position.getTerm(), position.getIndex(), length, (int) crc.getValue())
               .header());
-      channel.force(true);
+      channel.force(/* metaData= */ true);
     }
   }
 

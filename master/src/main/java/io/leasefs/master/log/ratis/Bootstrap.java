@@ -47,7 +47,7 @@ record Bootstrap(
       if (!hasLog) {
         awaitNoObjection(founding);
       }
-      return new Bootstrap(settings.peers(), settings.peers(), false);
+      return new Bootstrap(settings.peers(), settings.peers(), /* rejoining= */ false);
     }
     AtomicBoolean lost = new AtomicBoolean(!hasLog && founding.expectedCluster().isPresent());
     PeerService service =
@@ -120,7 +120,7 @@ record Bootstrap(
         if (survey.allLackLogs(known)) {
           Optional<String> objection = objection(founding, lost.get(), known);
           if (objection.isEmpty()) {
-            return new Bootstrap(settings.peers(), settings.peers(), false);
+            return new Bootstrap(settings.peers(), settings.peers(), /* rejoining= */ false);
           }
           if (!objection.get().equals(reported) || survey.shouldWarn()) {
             reported = objection.get();

@@ -195,7 +195,7 @@ final class CheckpointStore implements StateMachineStorage {
 
   static void force(Path path) throws IOException {
     try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
+      channel.force(/* metaData= */ true);
     }
   }
 

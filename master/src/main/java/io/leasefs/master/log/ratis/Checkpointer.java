@@ -72,7 +72,7 @@ final class Checkpointer {
   synchronized void loaded(TermIndex checkpoint) {
     position = checkpoint;
     startInterval();
-    startIfWanted(false);
+    startIfWanted(/* due= */ false);
   }
 
   synchronized void applied(TermIndex entry, int entryBytes) {
@@ -97,7 +97,7 @@ final class Checkpointer {
       requested = new CompletableFuture<>();
     }
     CompletableFuture<CheckpointFile> written = requested;
-    startIfWanted(false);
+    startIfWanted(/* due= */ false);
     return written;
   }
 
@@ -153,7 +153,7 @@ final class Checkpointer {
 
   private synchronized void writerFinished() {
     writer = null;
-    startIfWanted(false);
+    startIfWanted(/* due= */ false);
   }
 
   private void write(

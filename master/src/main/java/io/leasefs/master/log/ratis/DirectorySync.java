@@ -45,7 +45,7 @@ final class DirectorySync implements AutoCloseable {
   void sync() throws IOException {
     // Unlike a FileChannel, this does not fail if Ratis interrupts the thread.
     try (var channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
+      channel.force(/* metaData= */ true);
     }
     count.incrementAndGet();
   }

@@ -75,7 +75,7 @@ final class Elections implements AutoCloseable {
     DivisionInfo info = self.division.getInfo();
     return info.isFollower()
         && timer.isDue(self.leader().filter(id -> !peers.isGone(id)).isPresent())
-        && self.status(false).phase() == PeerStatus.Phase.VOTING
+        && self.status(/* withAddresses= */ false).phase() == PeerStatus.Phase.VOTING
         // A master whose disk has not finished an append would not be able to lead.
         && info.getRoleInfoProto().getFollowerInfo().getOutstandingOp() == 0;
   }

@@ -12,7 +12,8 @@ import java.util.function.Supplier;
  */
 public record Founding(
     Optional<String> evidence, boolean restoring, Supplier<Optional<String>> objection) {
-  static final Founding ALLOWED = new Founding(Optional.empty(), false, Optional::empty);
+  static final Founding ALLOWED =
+      new Founding(Optional.empty(), /* restoring= */ false, Optional::empty);
 
   Optional<String> expectedCluster() {
     return restoring ? Optional.of("the setting 'restore.master' is present") : evidence;

@@ -76,7 +76,7 @@ final class LeaderConfirmation {
       var _ =
           peers
               .link(peer)
-              .ask(false)
+              .ask(/* withAddresses= */ false)
               .whenComplete((status, failure) -> {
                 boolean counts =
                     failure == null

@@ -135,7 +135,7 @@ public final class MasterGroup {
 
   /** Whether this master waits for an operator to add it. */
   public boolean isWaitingToBeAdded() {
-    return self.status(false).phase() == PeerStatus.Phase.JOINING;
+    return self.status(/* withAddresses= */ false).phase() == PeerStatus.Phase.JOINING;
   }
 
   /** Publishes the state and lag of every master, and the backups of this one. */
@@ -159,12 +159,12 @@ public final class MasterGroup {
         .register(registry);
     Gauge.builder(
             "leasefs.master.backup.interval.seconds",
-            () -> self.status(false).backups().intervalMillis() / 1e3)
+            () -> self.status(/* withAddresses= */ false).backups().intervalMillis() / 1e3)
         .description("Time between scheduled backups; 0 without a schedule")
         .register(registry);
     Gauge.builder(
             "leasefs.master.backup.timestamp.seconds",
-            () -> self.status(false).backups().newestMillis() / 1e3)
+            () -> self.status(/* withAddresses= */ false).backups().newestMillis() / 1e3)
         .description("Unix time of this master's newest scheduled backup; 0 if it has none")
         .register(registry);
     every(

@@ -75,7 +75,10 @@ final class Membership {
         "start " + id + " with an empty data directory and --peers, and wait until it is ready";
     PeerStatus status;
     try (PeerLink link = new PeerLink(id, address, self.tls)) {
-      status = link.ask(false).orTimeout(PeerLink.TIMEOUT_NANOS, TimeUnit.NANOSECONDS).join();
+      status =
+          link.ask(/* withAddresses= */ false)
+              .orTimeout(PeerLink.TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
+              .join();
     } catch (CompletionException e) {
       throw invalid(
           e.getCause() instanceof IOException cause
@@ -163,7 +166,7 @@ final class Membership {
   }
 
   private Set<ServerId> members() {
-    Set<ServerId> members = self.status(true).addresses().members().keySet();
+    Set<ServerId> members = self.status(/* withAddresses= */ true).addresses().members().keySet();
     if (members.isEmpty()) {
       throw self.leads() ? inProgress() : MasterGroup.notLeader();
     }

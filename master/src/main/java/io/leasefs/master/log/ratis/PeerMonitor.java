@@ -48,7 +48,7 @@ final class PeerMonitor implements AutoCloseable {
 
     Peer(ServerId id, PeerLink link) {
       this.link = link;
-      status = PeerStatus.starting(id, PeerStatus.Phase.STARTING, false);
+      status = PeerStatus.starting(id, PeerStatus.Phase.STARTING, /* hasLog= */ false);
     }
   }
 
@@ -87,8 +87,10 @@ final class PeerMonitor implements AutoCloseable {
   void poll(Consumer<PeerStatus> listener) {
     stuck.sample(
         list(Endpoints::internal),
-        id -> (id.equals(self.id) ? self.status(false) : peer(id).status).receivedBytes());
-    appliedAtPoll = self.status(false).appliedIndex();
+        id ->
+            (id.equals(self.id) ? self.status(/* withAddresses= */ false) : peer(id).status)
+                .receivedBytes());
+    appliedAtPoll = self.status(/* withAddresses= */ false).appliedIndex();
     for (ServerId id : addresses().keySet()) {
       if (id.equals(self.id)) {
         continue;
@@ -97,7 +99,7 @@ final class PeerMonitor implements AutoCloseable {
       peer.link.expire(Duration.ofMillis(POLL_MILLIS));
       var _ =
           peer.link
-              .ask(true)
+              .ask(/* withAddresses= */ true)
               .whenComplete((status, failure) -> {
                 if (failure != null) {
                   lost(peer, String.valueOf(failure.getMessage()));
@@ -134,7 +136,7 @@ final class PeerMonitor implements AutoCloseable {
               .handleException(
                   RaftPeerId.valueOf(status.id().name()),
                   new IOException("the peer was unreachable"),
-                  true));
+                  /* reconnect= */ true));
     }
   }
 
@@ -190,7 +192,7 @@ final class PeerMonitor implements AutoCloseable {
       Peer peer = id.equals(self.id) ? null : peer(id);
       boolean reachable = peer == null || peer.reachable;
       if (reachable || self.addresses().containsKey(id)) {
-        PeerStatus status = peer == null ? self.status(true) : peer.status;
+        PeerStatus status = peer == null ? self.status(/* withAddresses= */ true) : peer.status;
         masters.add(
             new MasterStatus(
                 id,

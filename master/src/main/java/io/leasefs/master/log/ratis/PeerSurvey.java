@@ -32,7 +32,7 @@ final class PeerSurvey implements AutoCloseable {
     for (PeerLink link : links.values()) {
       link.expire(POLL);
       var _ =
-          link.ask(true)
+          link.ask(/* withAddresses= */ true)
               .whenComplete((status, failure) -> {
                 if (failure == null) {
                   answers.put(status.id(), status);

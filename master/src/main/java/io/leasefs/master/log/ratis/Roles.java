@@ -15,7 +15,7 @@ final class Roles implements LogStateMachine.Leadership {
   private final ServerId self;
   private final List<RoleListener> listeners = new ArrayList<>();
   private @Nullable DivisionInfo ratis;
-  private Role role = new Role(0, false, false, Optional.empty());
+  private Role role = Role.INITIAL;
 
   Roles(ServerId self) {
     this.self = self;
@@ -47,13 +47,16 @@ final class Roles implements LogStateMachine.Leadership {
   public synchronized void ready() {
     // Ratis may report readiness after the leadership has already been lost.
     if (ratis == null || ratis.isLeader()) {
-      become(true, true, Optional.of(self));
+      become(/* leading= */ true, /* ready= */ true, Optional.of(self));
     }
   }
 
   @Override
   public synchronized void lost() {
-    become(false, false, role.leader().filter(leader -> !leader.equals(self)));
+    become(
+        /* leading= */ false,
+        /* ready= */ false,
+        role.leader().filter(leader -> !leader.equals(self)));
   }
 
   private long currentTerm() {

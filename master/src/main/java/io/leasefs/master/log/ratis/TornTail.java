@@ -118,7 +118,7 @@ public final class TornTail {
       while (intact.hasRemaining()) {
         file.write(intact);
       }
-      file.force(true);
+      file.force(/* metaData= */ true);
     }
     if (end.isEmpty()) {
       return;
