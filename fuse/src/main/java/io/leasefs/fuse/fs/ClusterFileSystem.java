@@ -165,7 +165,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public Stat getAttributes(long number) {
     Inode inode = inodes.get(number);
-    inode.acl.dropped(System.nanoTime());
+    inode.acl.recordAttributesRequested(System.nanoTime());
     return attributes.get(inode);
   }
 

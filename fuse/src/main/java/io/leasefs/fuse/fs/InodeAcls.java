@@ -1,5 +1,8 @@
 package io.leasefs.fuse.fs;
 
+import static io.leasefs.server.linux.AclAttribute.ACCESS;
+import static io.leasefs.server.linux.AclAttribute.DEFAULT;
+
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.common.api.PathChange;
@@ -15,8 +18,6 @@ import java.util.stream.Stream;
 
 /** Reads and changes ACLs, which the kernel passes as two extended attributes. */
 final class InodeAcls {
-  private static final String ACCESS = "system.posix_acl_access";
-  private static final String DEFAULT = "system.posix_acl_default";
 
   private final NamespaceClient namespace;
   private final Lookups lookups;
@@ -48,7 +49,7 @@ final class InodeAcls {
 
   /** Any error but ENODATA would fail the kernel's check of access. */
   byte[] get(Inode inode, String name) {
-    Acl acl = hidden ? Acl.NONE : inode.acl.withoutLease().orElseGet(() -> fetch(inode));
+    Acl acl = hidden ? Acl.NONE : inode.acl.ifFetchedForThisCheck().orElseGet(() -> fetch(inode));
     List<AclEntry> entries = entries(acl, name);
     if (entries.isEmpty()) {
       throw Errno.ENODATA.exception();
@@ -121,6 +122,6 @@ final class InodeAcls {
 
   /** The kernel does not get these attributes, so the next call must not rely on them. */
   private static void record(Inode inode, FileStatus status) {
-    var _ = inode.acl.shown(status.acl(), true, System.nanoTime());
+    inode.acl.recordUnsent(status.acl(), System.nanoTime());
   }
 }

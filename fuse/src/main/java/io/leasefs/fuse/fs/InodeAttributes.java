@@ -133,7 +133,7 @@ final class InodeAttributes {
     }
     Duration valid = cacheable ? leases.grant(inode, status, nameValid) : Duration.ZERO;
     boolean leased = valid.isPositive() || lookups.isCurrent(status);
-    boolean hasCurrentAcl = inode.acl.shown(status.acl(), leased, System.nanoTime());
+    boolean hasCurrentAcl = inode.acl.recordSent(status.acl(), leased, System.nanoTime());
     int mode = owners.seesAcls ? status.mode() : status.acl().narrow(status.mode());
     return new Stat(
         inode.number,

@@ -4,50 +4,69 @@ import io.leasefs.common.model.Acl;
 import java.util.Optional;
 
 /**
- * Keeps the kernel's copy of one inode's ACL as current as its attributes. Thread-safe.
+ * Tracks whether the kernel may still have an outdated copy of one inode's ACL. Thread-safe.
  *
- * <p>That copy has no timeout. The kernel drops it at an invalidation and before it asks for the
- * attributes, but not when they arrive with a new name of the inode. So after a change of the ACL,
- * the attributes may not be cached until the kernel has asked for them. An invalidation would be
- * simpler, but would make the kernel ignore the reply that brings the new mode.
+ * <p>The kernel caches an ACL without a timeout. It drops its copy at an invalidation and before it
+ * asks for the inode's attributes, but not when the attributes arrive with a new name of the inode.
+ * So after a change of the ACL, the mount lets the kernel cache no attributes. That makes the
+ * kernel ask for them, and drop the old ACL. An invalidation would be simpler, but would make the
+ * kernel ignore the reply that brings the new mode.
  */
 final class KernelAcl {
-  /** A request that arrives this soon may have been sent before the old ACL was last fetched. */
+  /**
+   * A request that arrives this soon after a change proves nothing: the kernel may have sent it,
+   * and then fetched the old ACL once more, before the change.
+   */
   private static final long MARGIN_NANOS = 200_000_000L;
 
-  private Acl acl;
-  private boolean leased = true;
-  private boolean mayBeOutdated;
+  private Acl latest;
   private long changedNanos;
+  private boolean kernelMayBeOutdated;
+
+  /** Whether the kernel got {@link #latest} with attributes that had no lease. */
+  private boolean sentWithoutLease;
 
   KernelAcl(Acl acl) {
-    this.acl = acl;
+    this.latest = acl;
   }
 
   /**
-   * Records the ACL of a status that the kernel learns of, and returns whether the kernel may cache
-   * that status.
+   * Records the ACL that belongs to attributes which are being sent to the kernel.
+   *
+   * @return whether the kernel may cache those attributes
    */
-  synchronized boolean shown(Acl current, boolean isLeased, long nowNanos) {
-    if (!current.equals(acl)) {
-      acl = current;
-      mayBeOutdated = true;
+  synchronized boolean recordSent(Acl acl, boolean leased, long nowNanos) {
+    update(acl, nowNanos);
+    sentWithoutLease = !leased;
+    return !kernelMayBeOutdated;
+  }
+
+  /** Records the ACL that belongs to attributes which the kernel does not get. */
+  synchronized void recordUnsent(Acl acl, long nowNanos) {
+    update(acl, nowNanos);
+    sentWithoutLease = false;
+  }
+
+  private void update(Acl acl, long nowNanos) {
+    if (!acl.equals(latest)) {
+      latest = acl;
       changedNanos = nowNanos;
+      kernelMayBeOutdated = true;
     }
-    leased = isLeased;
-    return !mayBeOutdated;
   }
 
-  /** The kernel asks for the attributes, and so has dropped its copy. */
-  synchronized void dropped(long nowNanos) {
-    mayBeOutdated &= nowNanos - changedNanos < MARGIN_NANOS;
+  /** Records that the kernel asks for the attributes, and so has dropped its copy of the ACL. */
+  synchronized void recordAttributesRequested(long nowNanos) {
+    if (nowNanos - changedNanos >= MARGIN_NANOS) {
+      kernelMayBeOutdated = false;
+    }
   }
 
   /**
-   * Returns the ACL of the last status if that had no lease. The kernel then fetches the attributes
-   * just before each check of access, so the master need not be asked again.
+   * Returns the ACL if the master need not be asked for it again. That is so if the attributes have
+   * no lease, because the kernel then fetches them just before each check of access.
    */
-  synchronized Optional<Acl> withoutLease() {
-    return leased || mayBeOutdated ? Optional.empty() : Optional.of(acl);
+  synchronized Optional<Acl> ifFetchedForThisCheck() {
+    return sentWithoutLease && !kernelMayBeOutdated ? Optional.of(latest) : Optional.empty();
   }
 }
