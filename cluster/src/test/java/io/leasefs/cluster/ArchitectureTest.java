@@ -51,9 +51,11 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
+import io.leasefs.server.linux.NativeFunction;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
+import java.lang.foreign.Linker;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SeekableByteChannel;
 import java.security.SecureRandom;
@@ -360,6 +362,25 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("..master.state.upgrade..");
+
+  /** Rule 17: the gateway and the mount are libraries, and their commands live elsewhere. */
+  @ArchTest
+  static final ArchRule gatewayAndMountKnowNoCommandLine =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.leasefs.s3..", "io.leasefs.fuse..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.leasefs.cli..", "picocli..");
+
+  /** Rule 18: one class links C functions. */
+  @ArchTest
+  static final ArchRule onlyNativeFunctionUsesTheLinker =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(NativeFunction.class)
+          .should()
+          .callMethod(Linker.class, "nativeLinker");
 
   private static boolean createsARemoval(JavaClass type) {
     var removals =
