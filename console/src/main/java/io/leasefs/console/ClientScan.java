@@ -34,7 +34,8 @@ record ClientScan(Function<Optional<ClientKey>, Clients.Page> list, String filte
       Clients.Page page = list.apply(next);
       page.clients().stream().filter(one -> text(one).contains(wanted)).forEach(found::add);
       if (found.size() > PAGE) {
-        return new Result(found.subList(0, PAGE), Optional.of(found.get(PAGE).client()), false);
+        return new Result(
+            found.subList(0, PAGE), Optional.of(found.get(PAGE).client()), /* partial= */ false);
       }
       next = page.next();
       if (next.isEmpty()) {

@@ -100,7 +100,11 @@ final class DirectoryEntries {
 
   Stat makeDirectory(Operations.Caller caller, Inode directory, String name, int mode) {
     int inherited = lookups.status(directory).mode() & Owners.SETGID;
-    return add(caller, directory, name, NewEntry.of(new PathChange.Mkdir(false, mode | inherited)));
+    return add(
+        caller,
+        directory,
+        name,
+        NewEntry.of(new PathChange.Mkdir(/* parents= */ false, mode | inherited)));
   }
 
   Stat makeSymlink(Operations.Caller caller, Inode directory, String name, String target) {
@@ -131,7 +135,8 @@ final class DirectoryEntries {
     String address = FilePath.ofId(data.status().id()).text();
     Operations.Created created = opened(caller, directory, data, parent, flags);
     try {
-      unlink(data.status(), () -> fs.delete(address, false, true));
+      unlink(
+          data.status(), () -> fs.delete(address, /* recursive= */ false, /* skipTrash= */ true));
     } catch (RuntimeException failure) {
       openFiles.release(openFiles.get(created.opened().handle()));
       inodes.forget(created.stat().inode(), 1);

@@ -68,7 +68,7 @@ final class InodeAcls {
 
   /** As on a local file system, the mode stays, and it is no error if there is no such ACL. */
   void remove(Inode inode, String name) {
-    set(inode, name, new byte[0], false);
+    set(inode, name, new byte[0], /* clearSetgid= */ false);
   }
 
   /** A value without entries removes the ACL. */

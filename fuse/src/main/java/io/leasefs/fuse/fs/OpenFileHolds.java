@@ -101,7 +101,7 @@ final class OpenFileHolds implements AutoCloseable {
   private synchronized void hold(List<OpenInode> files) {
     List<FileId> ids = files.stream().map(file -> file.inode.id).toList();
     requested.addAll(ids);
-    Waits.change(namespace.setAllHeld(ids, true));
+    Waits.change(namespace.setAllHeld(ids, /* held= */ true));
     files.forEach(file -> held.put(file.inode.id, file));
   }
 
@@ -109,7 +109,7 @@ final class OpenFileHolds implements AutoCloseable {
     List<FileId> closed = requested.stream().filter(id -> !open.containsKey(id)).toList();
     for (List<FileId> batch : Lists.partition(closed, SmallFiles.MAX_BATCH)) {
       batch.forEach(held::remove);
-      Waits.change(namespace.setAllHeld(batch, false));
+      Waits.change(namespace.setAllHeld(batch, /* held= */ false));
       batch.forEach(requested::remove);
     }
   }

@@ -79,12 +79,13 @@ public final class Buckets {
   private void createWithLock(Bucket bucket, int mode, Xattrs attribute) {
     FilePath path = FilePath.parse(bucket.path());
     List<PathChange.At> changes = new ArrayList<>();
-    changes.add(new PathChange.Mkdir(false, mode).at(path));
+    changes.add(new PathChange.Mkdir(/* parents= */ false, mode).at(path));
     if (!attribute.isEmpty()) {
-      changes.add(new PathChange.SetXattr(attribute, true, true).at(path));
+      changes.add(S3Attributes.set(attribute).at(path));
     }
     changes.add(
-        new PathChange.SetVersioning(Optional.of(Versioning.State.ENABLED), true, Optional.empty())
+        new PathChange.SetVersioning(
+                Optional.of(Versioning.State.ENABLED), /* enableLock= */ true, Optional.empty())
             .at(path));
     fs.apply(changes);
   }
@@ -132,7 +133,7 @@ public final class Buckets {
     changes.add(GuardedChanges.unchanged(bucket, bucket.path()));
     settings.forEach((setting, value) -> {
       Xattrs attribute = Xattrs.NONE.with(setting.attribute(), value.encode());
-      changes.add(new PathChange.SetXattr(attribute, true, true).at(bucket.path()));
+      changes.add(S3Attributes.set(attribute).at(bucket.path()));
     });
     return GuardedChanges.apply(fs, changes);
   }
@@ -227,7 +228,7 @@ public final class Buckets {
   public void delete(Bucket bucket) {
     boolean versioned = isVersioned(require(bucket));
     String notEmpty = "The bucket '" + bucket.name() + "' is not empty.";
-    if (new KeyCursor(fs, bucket, "", "", false, 1).next().isPresent()) {
+    if (new KeyCursor(fs, bucket, "", "", /* recursive= */ false, 1).next().isPresent()) {
       throw S3Error.BUCKET_NOT_EMPTY.exception(notEmpty);
     }
     String hasVersions = notEmpty + " Delete all its versions and delete markers first.";
@@ -240,7 +241,7 @@ public final class Buckets {
     }
     try {
       deleteInvisible(bucket.path());
-      fs.delete(bucket.path(), false, true);
+      Lookups.deleteEntry(fs, bucket.path());
     } catch (LeaseFsException failure) {
       throw switch (failure.code()) {
         case NOT_EMPTY ->
@@ -266,7 +267,7 @@ public final class Buckets {
         Lookups.discard(fs, directories.prepareDelete(entry).text());
       } else if (entry.isDirectory() && !StoredObject.isObject(entry)) {
         deleteInvisible(entry.path().text());
-        fs.delete(directories.prepareDelete(entry).text(), false, true);
+        Lookups.deleteEntry(fs, directories.prepareDelete(entry).text());
       }
     }
   }

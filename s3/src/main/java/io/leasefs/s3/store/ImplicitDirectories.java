@@ -146,7 +146,7 @@ final class ImplicitDirectories {
       }
       for (FileStatus entry : fs.entries(path.text())) {
         if (StagingName.isNewDirectory(entry)) {
-          fs.delete(entry.path().text(), false, true);
+          Lookups.deleteEntry(fs, entry.path().text());
         } else if (StagingName.isStaging(entry) || !clear(entry.path())) {
           return false;
         }
@@ -172,7 +172,10 @@ final class ImplicitDirectories {
     FilePath path = prepareDelete(directory);
     List<PathChange.At> all = new ArrayList<>(preconditions);
     all.add(GuardedChanges.unchanged(directory, path));
-    PathChange.At delete = new PathChange.Delete(false, true, false).at(path);
+    PathChange.At delete =
+        new PathChange.Delete(
+                /* recursive= */ false, /* skipTrash= */ true, /* expendable= */ false)
+            .at(path);
     return Tolerated.get(() -> GuardedChanges.deleteIfUnused(fs, all, delete), ErrorCode.NOT_EMPTY)
         .orElse(false);
   }

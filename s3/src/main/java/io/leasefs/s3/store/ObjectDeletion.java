@@ -18,7 +18,7 @@ final class ObjectDeletion {
   ObjectDeletion(LeaseFs fs, ImplicitDirectories directories, boolean skipTrash) {
     this.fs = fs;
     this.directories = directories;
-    this.fileDeletion = new PathChange.Delete(false, skipTrash, !skipTrash);
+    this.fileDeletion = new PathChange.Delete(/* recursive= */ false, skipTrash, !skipTrash);
   }
 
   /** Deletes the object, or whichever has replaced it. */

@@ -72,7 +72,8 @@ public final class MasterDiagnostics extends HostDiagnostics {
           for (MasterStatus master : DiagnosticsClient.await(group.list())) {
             master
                 .address()
-                .ifPresent(address -> targets.add(new Target(master.id().name(), true, address)));
+                .ifPresent(address ->
+                    targets.add(new Target(master.id().name(), /* master= */ true, address)));
           }
           return DiagnosticsClient.await(client.diagnostics(find(known, from)).probeLinks(targets));
         });
