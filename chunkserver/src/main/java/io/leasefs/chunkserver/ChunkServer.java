@@ -461,11 +461,6 @@ public final class ChunkServer implements ChunkApi {
   }
 
   @Override
-  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return sync(chunk, version, seal, ChunkPosition.NONE);
-  }
-
-  @Override
   public CompletableFuture<Void> sync(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     // The caller may only write the chunk, so the answer must not confirm a guessed checksum.

@@ -7,8 +7,8 @@ import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.ProcessFaults;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.FixedVolumes;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
-import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -30,6 +30,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkOrigin;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ClusterEvent;
@@ -139,7 +140,7 @@ class ChunkServerTest {
                 network.from(id),
                 network.masters(id, master),
                 payloads::recycle),
-            new VolumeSet(
+            FixedVolumes.of(
                 Stream.concat(Stream.of(store), Stream.of(extra)).toList(),
                 new Random(1)::nextLong),
             ServerRecord.open(Objects.requireNonNull(disks.get(id))),
@@ -1957,7 +1958,7 @@ class ChunkServerTest {
   }
 
   private CompletableFuture<Void> sync(ServerId id, long version, Optional<ChunkSeal> seal) {
-    CompletableFuture<Void> done = server(id).sync(CHUNK, version, seal);
+    CompletableFuture<Void> done = server(id).sync(CHUNK, version, seal, ChunkPosition.NONE);
     assertThat(time.passUntil(done::isDone, 100)).isTrue();
     return done;
   }

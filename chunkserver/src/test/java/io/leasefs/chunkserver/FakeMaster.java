@@ -2,8 +2,10 @@ package io.leasefs.chunkserver;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Copies;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.PageRequest;
 import io.leasefs.common.api.Heartbeat.ReportPage;
@@ -205,5 +207,16 @@ final class FakeMaster implements ClusterApi {
   public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
     return CompletableFuture.completedFuture(
         new SmallFiles.Reservation(new SessionId(1), chunk, new FileId(1), 1, targets, true, true));
+  }
+
+  @Override
+  public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+      ChunkHandle chunk, ServerId server) {
+    return CompletableFuture.completedFuture(Optional.empty());
+  }
+
+  @Override
+  public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+    return CompletableFuture.completedFuture(0L);
   }
 }

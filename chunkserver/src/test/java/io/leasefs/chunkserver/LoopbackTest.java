@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.chunkserver.store.FixedVolumes;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -138,7 +138,7 @@ class LoopbackTest {
                 (peer, address) -> new RemoteChunkServer(peers, address, 5_000_000_000L),
                 address -> master,
                 new PooledPayloads()),
-            new VolumeSet(List.of(store), new Random(1)::nextLong),
+            FixedVolumes.of(List.of(store), new Random(1)::nextLong),
             ServerRecord.open(local),
             new EventLog(id, clock::nanos, clock::wallMillis, 1_000, event -> {}),
             Optional.empty());

@@ -4,13 +4,12 @@ import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.session.ClusterConnector;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.ForwardingClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.Registration;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.lang.reflect.Proxy;
@@ -45,11 +44,7 @@ final class TestNetwork {
   ClusterConnector masters(ServerId from, ClusterApi master) {
     long life = lives.getOrDefault(from, 0L);
     return address ->
-        new ClusterApi() {
-          @Override
-          public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
-            return master.findReservation(chunk);
-          }
+        new ForwardingClusterApi(master) {
 
           @Override
           public CompletableFuture<Registration.Response> register(Registration.Request request) {

@@ -45,6 +45,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.Internal;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.Greeting;
@@ -225,6 +226,7 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /** Creates a client over a custom transport, which it closes when it is closed. */
+  @Internal
   public static LeaseFs connect(LeaseFsConfig config, Network network) {
     return connect(
         config, network, StreamBuffers.forHeap(Runtime.getRuntime().maxMemory()), new SendRate());
@@ -544,19 +546,6 @@ public final class LeaseFs implements AutoCloseable {
   /** Returns the leases of the metadata cache; empty without {@link LeaseFsConfig#withCache}. */
   public Optional<CacheLeases> cacheLeases() {
     return Optional.ofNullable(metadata).map(cache -> new CacheLeases(cache, masters));
-  }
-
-  /**
-   * Starts to use delegations, at most once and before any {@link FileHandle} is opened. Closing
-   * the client sends the delayed changes.
-   *
-   * @param name identifies this client to operators; 1 to 128 characters
-   * @param writeBack whether changes may reach the cluster up to a second after they have returned
-   * @deprecated See {@link Delegations}.
-   */
-  @Deprecated
-  public Delegations useDelegations(String name, boolean writeBack) {
-    return new Delegations(delegate(name, writeBack), handles);
   }
 
   DelegationClient delegate(String name, boolean writeBack) {
@@ -1075,6 +1064,7 @@ public final class LeaseFs implements AutoCloseable {
    * Returns the low-level interface of one chunkserver. Its futures complete on the callback
    * thread, but sinks and stream listeners run on a network thread and must not block.
    */
+  @Internal
   public ChunkApi chunkServer(ServerAddress address) {
     return callbacks.wrap(ChunkApi.class, edges.network().anyChunkServer(address));
   }

@@ -7,6 +7,7 @@ import io.leasefs.client.fake.FakeChunkServer;
 import io.leasefs.client.fake.FakeMaster;
 import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.Layouts;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
@@ -19,6 +20,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -60,7 +62,8 @@ class FileReaderTest {
     int layoutsWithoutThird;
 
     @Override
-    public CompletableFuture<Greeting> greet(ClientId client) {
+    public CompletableFuture<Greeting> greet(
+        ClientId client, Locality locality, ClientDescription description) {
       return CompletableFuture.completedFuture(greeting(0, CHUNK, 3));
     }
 

@@ -11,6 +11,7 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.runtime.SplitMixRandom;
@@ -131,7 +132,8 @@ class CacheScenariosTest {
     Caching.Renewal reply =
         await(
             3 * SECOND,
-            writer.router.ask("renew", master -> master.renewCacheSession(reclaimed, 0)));
+            writer.router.ask(
+                "renew", master -> master.renewCacheSession(reclaimed, 0, Optional.empty())));
     assertThat(reply).isEqualTo(Caching.Renewal.ENDED);
     script.clientHost(1).thaw();
     script.pass(3 * SECOND);
@@ -171,7 +173,10 @@ class CacheScenariosTest {
         new MasterApi.CreateFile(
             path, false, 3, 0, Durability.REPLICATED, 0644, false, Optional.empty());
     MasterApi.OpenFile open =
-        await(SECOND, writer.router.change("create", (master, id) -> master.create(id, create)));
+        await(
+            SECOND,
+            writer.router.change(
+                "create", (master, id) -> master.create(id, create, Locality.UNKNOWN)));
     script.pass(40 * SECOND); // nothing renews the writer's session
     assertThat(await(SECOND, reader.cache.stat(path)).openWriters()).isZero();
     assertThat(reader.cache.cachedStatus(path.text())).isNotNull();
@@ -180,7 +185,8 @@ class CacheScenariosTest {
         await(
             SECOND,
             writer.router.change(
-                "reserve", (master, id) -> master.reserveChunks(id, 1, 3, List.of())));
+                "reserve",
+                (master, id) -> master.reserveChunks(id, 1, 3, List.of(), Locality.UNKNOWN)));
     var content = new SmallFiles.Content(reserved.firstChunk(), 100, 0);
     var close =
         new SmallFiles.Close(

@@ -17,6 +17,7 @@ import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Locality;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -43,7 +44,9 @@ class CachedLayoutScenariosTest {
     MasterRouter creator = other.router();
     var request =
         new CreateFile(FILE, true, 3, CHUNK, Durability.REPLICATED, 0644, false, Optional.empty());
-    var created = await(creator.change("create", (master, id) -> master.create(id, request)));
+    var created =
+        await(
+            creator.change("create", (master, id) -> master.create(id, request, Locality.UNKNOWN)));
     await(
         creator.change(
             "close",

@@ -20,6 +20,7 @@ import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.nio.ByteBuffer;
@@ -59,7 +60,9 @@ class OpenChunkReadsScenariosTest {
     var request =
         new CreateFile(FILE, true, 3, CHUNK, Durability.REPLICATED, 0644, false, Optional.empty());
     file =
-        await(router(writing).change("create", (master, id) -> master.create(id, request)))
+        await(
+                router(writing)
+                    .change("create", (master, id) -> master.create(id, request, Locality.UNKNOWN)))
             .status()
             .id();
     editor = await(AsyncEditor.open(writing, router(writing), FILE, 0, 30 * SECOND));

@@ -10,6 +10,7 @@ import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Writer;
@@ -152,7 +153,9 @@ class PowerCutScenariosTest {
     ChunkEntry chunk = script.chunk();
     for (ChunkNode node : members(script)) {
       var sync =
-          script.server(node).sync(chunk.handle(), chunk.active().version(), Optional.empty());
+          script
+              .server(node)
+              .sync(chunk.handle(), chunk.active().version(), Optional.empty(), ChunkPosition.NONE);
       script.until(SECOND, "the sync", sync::isDone);
       assertThat(sync).isCompleted();
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Writer;
@@ -28,7 +29,10 @@ class SealDurabilityTest {
       Writer writer = script.writer(1);
       writer.appendAndWait(5 * SECOND);
       for (ChunkNode node : script.world.chunkServers().nodes()) {
-        var sync = script.server(node).sync(script.chunk().handle(), 1, Optional.empty());
+        var sync =
+            script
+                .server(node)
+                .sync(script.chunk().handle(), 1, Optional.empty(), ChunkPosition.NONE);
         script.until(SECOND, "the sync", sync::isDone);
       }
 

@@ -19,6 +19,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
@@ -346,7 +347,7 @@ class SeveralMastersScenariosTest {
           new CreateFile(
               path, true, 3, 1 << 20, Durability.REPLICATED, 0644, true, Optional.empty());
       Futures.onDone(
-          router.change("create", (master, id) -> master.create(id, file)),
+          router.change("create", (master, id) -> master.create(id, file, Locality.UNKNOWN)),
           open -> {
             inTime += script.loop.now() - asked <= SECOND ? 1 : 0;
             session.seen(open.session());

@@ -63,7 +63,9 @@ class StallScenariosTest {
         new CreateFile(
             Script.FILE, true, 3, 1 << 20, script.swarm.durability(), 0644, true, Optional.empty());
     CompletableFuture<?> created =
-        mount.router().change("create", (master, id) -> master.create(id, withChunk));
+        mount
+            .router()
+            .change("create", (master, id) -> master.create(id, withChunk, Locality.UNKNOWN));
     CompletableFuture<?> reserved =
         mount
             .router()

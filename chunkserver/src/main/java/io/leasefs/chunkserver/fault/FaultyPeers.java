@@ -15,10 +15,12 @@ import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.DirectReads;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
@@ -227,8 +229,19 @@ public final class FaultyPeers implements PeerConnector {
     }
 
     @Override
-    public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-      return network.call(name, () -> peer.sync(chunk, version, seal));
+    public CompletableFuture<Void> scrub(DiskId disk) {
+      return network.call(name, () -> peer.scrub(disk));
+    }
+
+    @Override
+    public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+      return network.call(name, () -> peer.changeDisk(change, disk));
+    }
+
+    @Override
+    public CompletableFuture<Void> sync(
+        ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
+      return network.call(name, () -> peer.sync(chunk, version, seal, follows));
     }
 
     @Override

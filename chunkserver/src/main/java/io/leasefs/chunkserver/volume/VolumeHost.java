@@ -2,19 +2,12 @@ package io.leasefs.chunkserver.volume;
 
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.directory.DiskCall;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FeatureLevel;
 import java.io.IOException;
 
 /** The machine's side of the data directories. Any thread; calls block on the disk. */
 public interface VolumeHost {
-  /** For a server that has only the volumes that it was created with. */
-  VolumeHost FIXED =
-      _ -> {
-        throw LeaseFsException.invalid("this server cannot open directories");
-      };
-
   /** Locks and opens a directory, and formats it if it is empty. */
   ChunkStore open(String path) throws IOException;
 

@@ -61,16 +61,6 @@ public final class VolumeSet implements IncarnationStore {
   /** The volume that is about to return to service. No other may create a replica that it has. */
   private final AtomicReference<@Nullable ChunkStore> returning = new AtomicReference<>();
 
-  /** Combines volumes that operators cannot change. */
-  public VolumeSet(List<ChunkStore> volumes, RandomSource random) throws IOException {
-    this(
-        volumes,
-        new KnownDisks(List.of(), List.of()),
-        VolumeHost.FIXED,
-        random,
-        (_, _, _, _, _) -> {});
-  }
-
   /**
    * Combines volumes that have just been opened. The open replicas of a volume that may be an old
    * image are marked as failed.

@@ -80,7 +80,7 @@ class ChunkStoreTest {
   private final Random marks = new Random(1);
 
   private VolumeSet start(ChunkStore store) throws IOException {
-    return new VolumeSet(List.of(store), marks::nextLong);
+    return FixedVolumes.of(List.of(store), marks::nextLong);
   }
 
   @Test

@@ -54,7 +54,7 @@ class SeveralVolumesTest {
       disk.disk.killProcess();
       stores.add(disk.open());
     }
-    return new VolumeSet(stores, random::nextLong);
+    return FixedVolumes.of(stores, random::nextLong);
   }
 
   private VolumeSet register(StoreFixture... disks) throws IOException {

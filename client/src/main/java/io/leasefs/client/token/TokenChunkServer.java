@@ -37,11 +37,6 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
   }
 
   @Override
-  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return sync(chunk, version, seal, ChunkPosition.NONE);
-  }
-
-  @Override
   public CompletableFuture<Void> sync(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     return call(new Request(Access.STATUS, chunk), api -> api.sync(chunk, version, seal, follows));

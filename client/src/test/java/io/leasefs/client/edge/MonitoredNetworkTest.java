@@ -12,6 +12,7 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.peer.LagAwareScheduler;
@@ -46,7 +47,7 @@ class MonitoredNetworkTest {
 
           @Override
           public CompletableFuture<Void> sync(
-              ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+              ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
             calls.add(new CompletableFuture<>());
             return calls.get(calls.size() - 1);
           }
@@ -56,7 +57,7 @@ class MonitoredNetworkTest {
   }
 
   private CompletableFuture<Void> call() {
-    return server.sync(new ChunkHandle(1), 1, Optional.empty());
+    return server.sync(new ChunkHandle(1), 1, Optional.empty(), ChunkPosition.NONE);
   }
 
   private void assertFailsBetween(CompletableFuture<Void> call, long fromMillis, long toMillis) {

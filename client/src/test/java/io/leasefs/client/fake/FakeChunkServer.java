@@ -1,12 +1,17 @@
 package io.leasefs.client.fake;
 
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +57,28 @@ public class FakeChunkServer implements ChunkApi {
 
   @Override
   public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<Void> scrub(DiskId disk) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
     return unexpected();
   }
 

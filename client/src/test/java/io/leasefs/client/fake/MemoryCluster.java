@@ -1,7 +1,9 @@
 package io.leasefs.client.fake;
 
 import io.leasefs.client.file.OpenFile;
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -12,6 +14,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ClientId;
@@ -23,6 +26,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -199,7 +203,8 @@ public final class MemoryCluster {
 
   private final class Master extends FakeMaster {
     @Override
-    public CompletableFuture<Greeting> greet(ClientId client) {
+    public CompletableFuture<Greeting> greet(
+        ClientId client, Locality locality, ClientDescription description) {
       return answer(() -> greeting(0, chunkBytes, 1));
     }
 
@@ -213,7 +218,7 @@ public final class MemoryCluster {
     }
 
     @Override
-    public CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
+    public CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
       return answer(() -> {
         MemoryFile file = newFile(request.path());
         if (request.firstChunk()) {
@@ -237,7 +242,7 @@ public final class MemoryCluster {
 
     @Override
     public CompletableFuture<SmallFiles.Reservation> reserveChunks(
-        RequestId id, int count, int replication, List<ServerId> avoid) {
+        RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
       var target = new SmallFiles.Target(new ServerId("cs1"), new DiskId("disk"), address);
       return answer(() ->
           new SmallFiles.Reservation(
@@ -290,7 +295,12 @@ public final class MemoryCluster {
 
     @Override
     public CompletableFuture<AddedChunk> addChunk(
-        RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+        RequestId id,
+        FileId file,
+        int afterIndex,
+        Optional<ChunkSeal> seal,
+        int neededBytes,
+        Locality writer) {
       return answer(() -> {
         MemoryFile found = by(file);
         if (found.chunks.size() == afterIndex + 1) {
@@ -381,7 +391,8 @@ public final class MemoryCluster {
     }
 
     @Override
-    public CompletableFuture<Long> renew(ClientId client, SessionId session) {
+    public CompletableFuture<Long> renew(
+        ClientId client, SessionId session, Optional<ActivityReport> activity) {
       return CompletableFuture.completedFuture(60_000_000_000L);
     }
 
@@ -477,7 +488,8 @@ public final class MemoryCluster {
     }
 
     @Override
-    public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    public CompletableFuture<Void> sync(
+        ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
       return answer(() -> chunks.get((int) chunk.value()).length)
           .thenAccept(length -> syncedBytes.put(chunk, length));
     }

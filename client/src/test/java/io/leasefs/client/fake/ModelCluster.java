@@ -1,5 +1,7 @@
 package io.leasefs.client.fake;
 
+import io.leasefs.common.api.ActivityReport;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.MasterApi.Greeting;
@@ -13,6 +15,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
@@ -613,7 +616,12 @@ public final class ModelCluster {
 
     @Override
     public CompletableFuture<AddedChunk> addChunk(
-        RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+        RequestId id,
+        FileId file,
+        int afterIndex,
+        Optional<ChunkSeal> seal,
+        int neededBytes,
+        Locality writer) {
       return later(() -> {
         if (chunks.size() <= afterIndex + 1) {
           long offset = 0;
@@ -657,7 +665,8 @@ public final class ModelCluster {
     }
 
     @Override
-    public CompletableFuture<Greeting> greet(ClientId client) {
+    public CompletableFuture<Greeting> greet(
+        ClientId client, Locality locality, ClientDescription description) {
       return later(() -> greeting(0, 1 << 20, 1));
     }
 
@@ -673,7 +682,8 @@ public final class ModelCluster {
     }
 
     @Override
-    public CompletableFuture<Long> renew(ClientId client, SessionId session) {
+    public CompletableFuture<Long> renew(
+        ClientId client, SessionId session, Optional<ActivityReport> activity) {
       return dead.contains(session.value())
           ? failure(ErrorCode.UNKNOWN_SESSION, "ended")
           : CompletableFuture.completedFuture(60_000_000_000L);

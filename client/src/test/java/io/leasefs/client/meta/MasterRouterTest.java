@@ -10,6 +10,7 @@ import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -17,6 +18,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import java.time.Duration;
@@ -69,7 +71,8 @@ class MasterRouterTest {
     }
 
     @Override
-    public CompletableFuture<Greeting> greet(ClientId client) {
+    public CompletableFuture<Greeting> greet(
+        ClientId client, Locality locality, ClientDescription description) {
       greetings++;
       return CompletableFuture.completedFuture(greeting(forgetting, 1 << 20, 1));
     }
@@ -365,7 +368,12 @@ class MasterRouterTest {
     var changes = mkdirsWithSilentMasters(3 * RequestIds.WINDOW);
     for (int i = 0; i < 5; i++) {
       time.pass(5 * SECOND);
-      assertThat(router.ask("greet", master -> master.greet(router.client()))).isCompleted();
+      assertThat(
+              router.ask(
+                  "greet",
+                  master ->
+                      master.greet(router.client(), Locality.UNKNOWN, ClientDescription.UNKNOWN)))
+          .isCompleted();
     }
     first.silent = false;
     second.silent = false;
@@ -383,7 +391,12 @@ class MasterRouterTest {
 
   private void answerOtherRequestsFor(int seconds) {
     for (int i = 0; i < seconds; i++) {
-      assertThat(router.ask("greet", master -> master.greet(router.client()))).isCompleted();
+      assertThat(
+              router.ask(
+                  "greet",
+                  master ->
+                      master.greet(router.client(), Locality.UNKNOWN, ClientDescription.UNKNOWN)))
+          .isCompleted();
       time.pass(SECOND);
     }
   }

@@ -17,8 +17,10 @@ import io.leasefs.client.write.append.OpenFiles;
 import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.MasterApi.OpenFile;
@@ -41,6 +43,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -249,12 +252,14 @@ class QueuedWritesTest {
 
   private final class Master extends FakeMaster {
     @Override
-    public CompletableFuture<Greeting> greet(ClientId id) {
+    public CompletableFuture<Greeting> greet(
+        ClientId id, Locality locality, ClientDescription description) {
       return CompletableFuture.completedFuture(greeting(0, 1 << 20, 1));
     }
 
     @Override
-    public CompletableFuture<Long> renew(ClientId client, SessionId renewed) {
+    public CompletableFuture<Long> renew(
+        ClientId client, SessionId renewed, Optional<ActivityReport> activity) {
       return sessionEnded ? refusal(ErrorCode.UNKNOWN_SESSION) : after(MILLI, 60 * SECOND);
     }
 
@@ -277,7 +282,12 @@ class QueuedWritesTest {
 
     @Override
     public CompletableFuture<AddedChunk> addChunk(
-        RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+        RequestId id,
+        FileId file,
+        int afterIndex,
+        Optional<ChunkSeal> seal,
+        int neededBytes,
+        Locality writer) {
       if (time.nanos() < addsChunksFrom) {
         return new CompletableFuture<>();
       }
@@ -301,7 +311,7 @@ class QueuedWritesTest {
 
     @Override
     public CompletableFuture<Reservation> reserveChunks(
-        RequestId id, int count, int replication, List<ServerId> avoid) {
+        RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
       long first = 10_000 * id.sequence();
       var targets = List.of(new Target(Layouts.server(1), new DiskId("d"), Layouts.address(1)));
       return after(

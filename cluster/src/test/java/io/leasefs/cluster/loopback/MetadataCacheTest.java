@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.CacheOptions;
 import io.leasefs.client.CacheStatistics;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -76,14 +79,14 @@ class MetadataCacheTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // The released interface must keep working.
   void operatorsSeeADelegationWithoutRecallingIt() {
     writer.mkdir("/held");
     try (LeaseFs holder = cluster.client()) {
-      var delegations = holder.useDelegations("mount-1", false);
+      var delegations = InternalAccess.delegate(holder, "mount-1", /* writeBack= */ false);
       var directory = holder.stat("/held");
+      var mkdir = NewEntry.of(new PathChange.Mkdir(/* parents= */ false, 0755));
       new Waiting("a delegation", 20_000_000_000L)
-          .until(() -> delegations.createDirectory(directory, "a", 0755, "", "").isPresent());
+          .until(() -> LeaseFs.join(delegations.create(directory, "a", mkdir)).isPresent());
 
       assertThat(cluster.shell().run("why", "/held").mustBe(0).out())
           .contains("mount-1 holds the delegation of /held");

@@ -9,6 +9,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.Program;
 import io.leasefs.client.RecordAppender;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Heartbeat;
@@ -19,6 +20,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
@@ -229,7 +231,15 @@ class ThreeMastersTest {
       server = new ServerId(name.substring(1));
       client.mkdir(name);
       client.touch(name + ".open", CreateOptions.DEFAULT, 0);
-      RequestId request = new RequestId(id, 1, 1, master.greet(id).get().newestForgetting());
+      RequestId request =
+          new RequestId(
+              id,
+              1,
+              1,
+              master
+                  .greet(id, Locality.UNKNOWN, ClientDescription.UNKNOWN)
+                  .get()
+                  .newestForgetting());
       session = master.openForWrite(request, new FilePath(name + ".open"), 0).get().session();
       registered =
           master
@@ -252,7 +262,11 @@ class ThreeMastersTest {
     }
 
     List<CompletableFuture<?>> send() {
-      return List.of(master.stat(path), master.status(), master.renew(id, session), heartbeat());
+      return List.of(
+          master.stat(path),
+          master.status(),
+          master.renew(id, session, Optional.empty()),
+          heartbeat());
     }
 
     private CompletableFuture<?> heartbeat() {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
@@ -20,6 +21,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -89,8 +91,9 @@ class IdentitiesTest {
           ask(
               released,
               m ->
-                  m.greet(client)
-                      .thenCompose(_ -> m.openLockSession("job", SECONDS.toNanos(2), false)));
+                  m.greet(client, Locality.UNKNOWN, ClientDescription.UNKNOWN)
+                      .thenCompose(_ ->
+                          m.openLockSession("job", SECONDS.toNanos(2), false, Optional.empty())));
 
       Optional<Eviction.Stage> stage = Optional.empty();
       while (!stage.equals(Optional.of(Eviction.Stage.DONE))) {
@@ -99,7 +102,7 @@ class IdentitiesTest {
       }
 
       assertRefused(
-          () -> ask(released, m -> m.renewLockSession(locks)),
+          () -> ask(released, m -> m.renewLockSession(locks, Optional.empty())),
           ErrorCode.UNKNOWN_SESSION,
           "evicted");
     }
@@ -121,22 +124,23 @@ class IdentitiesTest {
             0666,
             false,
             Optional.empty());
-    MasterApi.OpenFile open = ask(etl, m -> m.create(first, create));
+    MasterApi.OpenFile open = ask(etl, m -> m.create(first, create, Locality.UNKNOWN));
     FileId file = open.status().id();
-    SessionId locks = ask(etl, m -> m.openLockSession("job", SECONDS.toNanos(600), false));
+    SessionId locks =
+        ask(etl, m -> m.openLockSession("job", SECONDS.toNanos(600), false, Optional.empty()));
     var request = new LockApi.LockRequest(new LockApi.ClaimId(locks, 1), "nightly", "", false);
     long token = ask(etl, m -> m.acquireLock(request, 0));
     admin.admin().identities().setRevoked("retired", true).join();
 
     List<Function<RemoteMaster, CompletableFuture<?>>> requests =
         List.of(
-            m -> m.create(first, create),
-            m -> m.addChunk(second, file, -1, Optional.empty()),
+            m -> m.create(first, create, Locality.UNKNOWN),
+            m -> m.addChunk(second, file, -1, Optional.empty(), 0, Locality.UNKNOWN),
             m -> m.truncate(second, file, 0),
             m -> m.close(second, file, open.openNumber(), Optional.empty(), Optional.empty(), true),
             m -> m.locateWrite(file, open.openNumber(), 0),
-            m -> m.renew(client, open.session()),
-            m -> m.renewLockSession(locks),
+            m -> m.renew(client, open.session(), Optional.empty()),
+            m -> m.renewLockSession(locks, Optional.empty()),
             m -> m.closeLockSession(locks),
             m -> m.acquireLock(request, 0),
             m -> m.releaseLock("nightly", request.claim()),
@@ -145,13 +149,14 @@ class IdentitiesTest {
     cluster.leader().kill();
     requests.forEach(IdentitiesTest::assertNotTheAnalysts);
 
-    assertThat(ask(etl, m -> m.create(first, create)).session()).isEqualTo(open.session());
-    assertThat(ask(etl, m -> m.renewLockSession(locks)).size()).isZero();
+    assertThat(ask(etl, m -> m.create(first, create, Locality.UNKNOWN)).session())
+        .isEqualTo(open.session());
+    assertThat(ask(etl, m -> m.renewLockSession(locks, Optional.empty())).size()).isZero();
     Credentials ops = cluster.authority().issue(new Identity("ops", Role.ADMIN));
     try (Channels channels = new Channels("ops", 1).secure(Tls.load(ops))) {
       ask(channels, m -> m.revokeLock("nightly", token));
     }
-    assertThat(ask(etl, m -> m.renewLockSession(locks)).getFirst()).isEqualTo(1L);
+    assertThat(ask(etl, m -> m.renewLockSession(locks, Optional.empty())).getFirst()).isEqualTo(1L);
     assertRefused(
         () -> {
           try (LeaseFs retired = cluster.connect(new Identity("retired", Role.USER))) {
@@ -188,7 +193,7 @@ class IdentitiesTest {
   void cacheSessionBelongsToItsCreator() {
     List<BiFunction<RemoteMaster, Caching.Session, CompletableFuture<?>>> requests =
         List.of(
-            (m, session) -> m.renewCacheSession(session, 0),
+            (m, session) -> m.renewCacheSession(session, 0, Optional.empty()),
             (m, session) -> m.cacheLookup(session, FilePath.ROOT, 1),
             RemoteMaster::closeCacheSession);
     for (var request : requests) {

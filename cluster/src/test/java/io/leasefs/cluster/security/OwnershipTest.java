@@ -36,12 +36,14 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
@@ -146,14 +148,17 @@ class OwnershipTest {
   private void addRequestIds() {
     var attributes =
         new MasterApi.Attributes(Optional.empty(), Optional.of(0600), Optional.empty());
-    withRequestId("Create", id -> master.create(id, newFile(PATH, 0644)));
+    withRequestId("Create", id -> master.create(id, newFile(PATH, 0644), Locality.UNKNOWN));
     withRequestId("OpenForWrite", id -> master.openForWrite(id, path(writable), 0));
     withRequestId("OpenExclusive", id -> master.openExclusive(id, path(writable)));
     withRequestId("RecoverLease", id -> master.recoverLease(id, path(writable)));
-    withRequestId("AddChunk", id -> master.addChunk(id, file(writable), -1, Optional.empty()));
+    withRequestId(
+        "AddChunk",
+        id -> master.addChunk(id, file(writable), -1, Optional.empty(), 0, Locality.UNKNOWN));
     withRequestId("Truncate", id -> master.truncate(id, file(writable), 0));
     withRequestId(
-        "AllocateSpare", id -> master.allocateSpare(id, file(writable), new ChunkHandle(1)));
+        "AllocateSpare",
+        id -> master.allocateSpare(id, file(writable), new ChunkHandle(1), Locality.UNKNOWN));
     withRequestId(
         "AttachSpare",
         id -> master.attachSpare(id, file(writable), new ChunkHandle(1), new ChunkSeal(1, 1, 0)));
@@ -190,15 +195,16 @@ class OwnershipTest {
         id -> master.acknowledgeScheduleMove(new SnapshotApi.ScheduleMove(id, PATH)));
     withRequestId("RestoreSnapshot", id -> master.restoreSnapshot(id, PATH, "a"));
     withRequestId("Clone", id -> master.cloneTree(id, path(writable), PATH, CloneMode.CREATE));
-    withRequestId("ReserveChunks", id -> master.reserveChunks(id, 1, 1, List.of()));
+    withRequestId(
+        "ReserveChunks", id -> master.reserveChunks(id, 1, 1, List.of(), Locality.UNKNOWN));
     withRequestId(
         "WriteFiles",
         id -> master.writeFiles(id, new SmallFiles.Batch(List.of(), List.of(), true)));
   }
 
   private void addSessions() {
-    withSessions("Renew", session -> master.renew(OWNER_ID, session));
-    withSessions("RenewLockSession", session -> master.renewLockSession(session));
+    withSessions("Renew", session -> master.renew(OWNER_ID, session, Optional.empty()));
+    withSessions("RenewLockSession", session -> master.renewLockSession(session, Optional.empty()));
     withSessions("CloseLockSession", session -> master.closeLockSession(session));
     withSessions("AcquireLock", session -> master.acquireLock(lock(session), 0));
     LockRange range = new LockRange(1, 1, LockRange.Mode.SHARED, 0, 0);
@@ -210,17 +216,15 @@ class OwnershipTest {
     withSessions(
         "GetChunkToken",
         session -> master.chunkToken(new Request(Access.WRITE, handle(writable), session.value())));
-    withCacheSessions("RenewCacheSession", (api, session) -> api.renewCacheSession(session, 0));
+    withCacheSessions(
+        "RenewCacheSession", (api, session) -> api.renewCacheSession(session, 0, Optional.empty()));
     withCacheSessions("CloseCacheSession", MasterApi::closeCacheSession);
     withCacheSessions("CacheList", (api, session) -> api.cacheList(session, FilePath.ROOT, "", 1));
-    withCacheSessions(
-        "CacheChangePath", (api, session) -> cacheChangePath(api, next(OTHER_ID), session));
     withCacheSessions(
         "CacheWriteFiles", (api, session) -> cacheWriteFiles(api, next(OTHER_ID), session));
     var unknown =
         new Caching.Session(
             new SessionId(1), OTHER_ID, 1, 0, /* cooperative= */ false, /* knowsAcls= */ false);
-    withRequestId("CacheChangePath", id -> cacheChangePath(master, id, unknown));
     withRequestId("CacheWriteFiles", id -> cacheWriteFiles(master, id, unknown));
     withCacheSessions(
         "RequestAllowance", (api, session) -> api.requestAllowance(session, FilePath.ROOT));
@@ -252,12 +256,16 @@ class OwnershipTest {
         "AddChunk",
         "open file",
         UNKNOWN_SESSION,
-        () -> master.addChunk(next(OTHER_ID), file(writable), -1, Optional.empty()));
+        () ->
+            master.addChunk(
+                next(OTHER_ID), file(writable), -1, Optional.empty(), 0, Locality.UNKNOWN));
     add(
         "AllocateSpare",
         "open file",
         UNKNOWN_SESSION,
-        () -> master.allocateSpare(next(OTHER_ID), file(writable), new ChunkHandle(1)));
+        () ->
+            master.allocateSpare(
+                next(OTHER_ID), file(writable), new ChunkHandle(1), Locality.UNKNOWN));
     add(
         "AttachSpare",
         "open file",
@@ -311,7 +319,8 @@ class OwnershipTest {
                     handle(secret), 1, Optional.empty(), 0, 1, ReadMode.STALE_OK),
                 _ -> {}));
     withTokens("Inspect", server -> server.inspect(handle(secret), true));
-    withTokens("Sync", server -> server.sync(handle(secret), 1, Optional.empty()));
+    withTokens(
+        "Sync", server -> server.sync(handle(secret), 1, Optional.empty(), ChunkPosition.NONE));
     withTokens("Mutate", OwnershipTest::sealInOwnersSession);
   }
 
@@ -340,7 +349,8 @@ class OwnershipTest {
                   Durability.REPLICATED);
           return server.storeChunks(
               reservation.targets().getFirst().disk(),
-              List.of(new SmallFiles.Chunk(spec, 0, ByteBuffer.allocate(1), /* sync= */ false)));
+              List.of(new SmallFiles.Chunk(spec, 0, ByteBuffer.allocate(1), /* sync= */ false)),
+              List.of());
         });
   }
 
@@ -388,8 +398,9 @@ class OwnershipTest {
       secret = create("/shared/secret", 0600);
       readable = create("/shared/readable", 0644);
       writable = create("/shared/writable", 0666);
-      reservation = owner.reserveChunks(next(OWNER_ID), 1, 1, List.of()).join();
-      lockSession = owner.openLockSession("job", SECONDS.toNanos(600), false).join();
+      reservation = owner.reserveChunks(next(OWNER_ID), 1, 1, List.of(), Locality.UNKNOWN).join();
+      lockSession =
+          owner.openLockSession("job", SECONDS.toNanos(600), false, Optional.empty()).join();
       lockToken = owner.acquireLock(lock(lockSession), 0).join();
       serverSession = LeaseFs.join(admin.admin().nodes()).getFirst().session();
     }
@@ -446,15 +457,17 @@ class OwnershipTest {
     }
 
     private static void assertOwnerKeepsEverything() {
-      assertThat(owner.renew(OWNER_ID, writable.session()).join()).isPositive();
+      assertThat(owner.renew(OWNER_ID, writable.session(), Optional.empty()).join()).isPositive();
       assertThat(owner.getOpening(file(writable), writable.openNumber()).join().last()).isPresent();
       assertThat(owner.chunkToken(storeRequest()).join().text()).isNotEmpty();
-      assertThat(owner.renewLockSession(lockSession).join()).isEmpty();
+      assertThat(owner.renewLockSession(lockSession, Optional.empty()).join()).isEmpty();
       assertThat(owner.getLock("job", 0, 0).join().orElseThrow().token()).isEqualTo(lockToken);
     }
 
     private static OpenFile create(String path, int mode) {
-      return owner.create(next(OWNER_ID), newFile(new FilePath(path), mode)).join();
+      return owner
+          .create(next(OWNER_ID), newFile(new FilePath(path), mode), Locality.UNKNOWN)
+          .join();
     }
 
     private static RemoteNetwork network(Identity identity) {
@@ -470,16 +483,6 @@ class OwnershipTest {
   private void add(
       String rpc, String object, ErrorCode refusal, Supplier<CompletableFuture<?>> call) {
     attempts.add(new Attempt(rpc, object, refusal, call));
-  }
-
-  @SuppressWarnings("deprecation") // Released clients call it.
-  private static CompletableFuture<?> cacheChangePath(
-      MasterApi api, RequestId id, Caching.Session session) {
-    return api.cacheChangePath(
-        id,
-        PATH,
-        new PathChange.Mkdir(false, 0755),
-        new Caching.Release(session, List.of(), List.of()));
   }
 
   private static CompletableFuture<?> cacheWriteFiles(

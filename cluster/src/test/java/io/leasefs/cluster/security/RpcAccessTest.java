@@ -61,7 +61,7 @@ class RpcAccessTest {
       ua-m MasterService ListVersions ListKeyVersions GetChecksums
       ua-m MasterService LocateWrite Truncate MakeHole Trash ListTrash EmptyTrash Usage ReserveChunks
       ua-m MasterService WriteFiles OpenCacheSession RenewCacheSession CloseCacheSession CacheLookup
-      ua-m MasterService CacheList CacheChangePath CacheWriteFiles OpenDelegationSession Delegate
+      ua-m MasterService CacheList CacheWriteFiles OpenDelegationSession Delegate
       ua-m MasterService OpenExclusive GetOpening RecoverLease IsFileClosed Concat Move
       ua-m MasterService GetChunkToken SetOwner CheckAccess GetQuota ChangePath
       -a-m MasterService SetQuota

@@ -26,8 +26,10 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -157,14 +159,14 @@ class TokenAndRouteTest {
         assertDenied(read(server, chunk, 1, mode));
         assertDenied(read(server, chunk, 0, mode));
       }
-      assertDenied(server.sync(chunk.handle(), 1, chunk.seal()));
+      assertDenied(server.sync(chunk.handle(), 1, chunk.seal(), ChunkPosition.NONE));
       assertDenied(server.inspect(chunk.handle(), true));
       assertDenied(
           server.storeChunks(
               at.member().disk(),
               List.of(
-                  new SmallFiles.Chunk(
-                      chunk.spec(), 0, ByteBuffer.allocate(1), /* sync= */ false))));
+                  new SmallFiles.Chunk(chunk.spec(), 0, ByteBuffer.allocate(1), /* sync= */ false)),
+              List.of()));
       assertDenied(asOther.chunkToken(new Request(Access.READ, chunk.handle())));
       assertDenied(asOther.chunkToken(new Request(Access.STATUS, chunk.handle())));
       assertDenied(asOther.chunkToken(new Request(Access.WRITE, chunk.handle(), 1)));
@@ -182,7 +184,10 @@ class TokenAndRouteTest {
       assertThat(borrowed).isEqualTo(ErrorCode.PERMISSION);
 
       SmallFiles.Reservation reserved =
-          master.reserveChunks(new RequestId(new ClientId(1, 1), 1, 1, 0), 1, 1, List.of()).join();
+          master
+              .reserveChunks(
+                  new RequestId(new ClientId(1, 1), 1, 1, 0), 1, 1, List.of(), Locality.UNKNOWN)
+              .join();
       assertDenied(asOther.chunkToken(new Request(Access.STORE, reserved.firstChunk())));
       assertDenied(
           asOther.chunkToken(

@@ -1,7 +1,5 @@
 package io.leasefs.common.api;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClusterEvent;
@@ -32,14 +30,10 @@ public interface AdminApi {
   CompletableFuture<ClusterStatus> status();
 
   /** Administration of the masters themselves. */
-  default MastersApi masters() {
-    throw new UnsupportedOperationException("masters");
-  }
+  MastersApi masters();
 
   /** The caller's identity, and revocation. */
-  default IdentityApi identities() {
-    throw new UnsupportedOperationException("identities");
-  }
+  IdentityApi identities();
 
   /** The replicated chunks and the stripes that depend on one rack although they need not. */
   record Misplaced(long chunks, long stripes) {
@@ -123,45 +117,31 @@ public interface AdminApi {
   }
 
   /** Unlike {@link #nodes}, this is cheap enough for every client of a large cluster to ask. */
-  default CompletableFuture<Space> space() {
-    return nodes().thenApply(Space::of);
-  }
+  CompletableFuture<Space> space();
 
   /** One page of what the chunks store for a directory, as far as the caller may list it. */
   @Internal
-  default CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("countSpace"));
-  }
+  CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request);
 
   /** One page of the clients. A user gets only that user's. */
   @Internal
-  default CompletableFuture<Clients.Page> listClients(Clients.Query query) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("listClients"));
-  }
+  CompletableFuture<Clients.Page> listClients(Clients.Query query);
 
   /** Begins to evict a client, unless that has begun, and reports the progress. */
   @Internal
-  default CompletableFuture<Eviction> evictClient(Eviction.Request request) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("evictClient"));
-  }
+  CompletableFuture<Eviction> evictClient(Eviction.Request request);
 
   /** One client and what it holds. Fails with NOT_FOUND if it is unknown, or another user's. */
   @Internal
-  default CompletableFuture<Clients.Details> getClient(ClientKey client) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("getClient"));
-  }
+  CompletableFuture<Clients.Details> getClient(ClientKey client);
 
   /** Who writes, locks or has the delegation of a path. Needs the permissions of {@code stat}. */
   @Internal
-  default CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("fileHolders"));
-  }
+  CompletableFuture<Clients.Holders> fileHolders(FilePath path);
 
   /** Which clients load the cluster. A user gets only that user's. */
   @Internal
-  default CompletableFuture<Activity.Sample> activity(Activity.Query query) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("activity"));
-  }
+  CompletableFuture<Activity.Sample> activity(Activity.Query query);
 
   /** One chunkserver. */
   record NodeStatus(
@@ -204,14 +184,10 @@ public interface AdminApi {
    * zero ends it. Leases and new replicas avoid them. While they are down, their replicas are
    * replaced only where one more loss would lose data.
    */
-  default CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("setMaintenance"));
-  }
+  CompletableFuture<Void> setMaintenance(List<ServerId> servers, long durationMillis);
 
   /** Why stopping all these servers now could make data unreadable; empty if it cannot. */
-  default CompletableFuture<Optional<String>> checkStop(List<ServerId> servers) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("checkStop"));
-  }
+  CompletableFuture<Optional<String>> checkStop(List<ServerId> servers);
 
   /** Removes a dead or drained server from the cluster. */
   CompletableFuture<Void> removeNode(ServerId server);
@@ -223,10 +199,8 @@ public interface AdminApi {
    * Up to {@code limit} leases of chunks above {@code after}, ascending. An older master returns
    * all.
    */
-  default CompletableFuture<List<LeaseStatus>> leases(
-      Optional<ServerId> server, ChunkHandle after, int limit) {
-    return leases(server);
-  }
+  CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, ChunkHandle after, int limit);
 
   /**
    * Starts revoking a chunk's lease and granting it to another replica; {@link #chunk} shows the
@@ -234,10 +208,7 @@ public interface AdminApi {
    *
    * @param to the new primary; the master chooses if this is empty or that server fails
    */
-  default CompletableFuture<Void> moveLease(
-      ChunkHandle chunk, long version, Optional<ServerId> to) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("moveLease"));
-  }
+  CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to);
 
   /** One chunk lease as the grantor sees it. */
   record LeaseStatus(
@@ -325,9 +296,7 @@ public interface AdminApi {
    * releases can then no longer run the cluster. Does nothing at that level; otherwise fails with
    * INVALID_ARGUMENT while a master or chunkserver is too old or unreachable.
    */
-  default CompletableFuture<FeatureLevel> finalizeUpgrade() {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("finalizeUpgrade"));
-  }
+  CompletableFuture<FeatureLevel> finalizeUpgrade();
 
   /**
    * One page of the replicas that the log does not account for but that have not been deleted,
@@ -375,54 +344,31 @@ public interface AdminApi {
    * Makes {@link #check} stop reporting that a restore from a backup may have mixed the files at or
    * below this path. Their content stays as it is.
    */
-  default CompletableFuture<Void> acceptMixedFiles(FilePath path) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("acceptMixedFiles"));
-  }
+  CompletableFuture<Void> acceptMixedFiles(FilePath path);
 
   /** The clients whose cache leases a change of this path may have to wait for. */
-  default CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
-    return CompletableFuture.completedFuture(List.of());
-  }
+  CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path);
 
   /**
    * Lists a page of what clients hold, in the order of names. Rows without a name are all in the
    * first page. A page with fewer than {@link ClientLease#PAGE} rows is the last.
    */
-  default CompletableFuture<List<ClientLease>> clientLeases(ClientLease.Kind kind, String after) {
-    return CompletableFuture.completedFuture(List.of());
-  }
+  CompletableFuture<List<ClientLease>> clientLeases(ClientLease.Kind kind, String after);
 
   /** The limit on repair, draining, rebalancing and erasure coding. */
-  default CompletableFuture<Copies.Rate> copyRate() {
-    return noCopyRate();
-  }
+  CompletableFuture<Copies.Rate> copyRate();
 
   /** Changes that limit, also for running copies. Empty returns to the master's setting. */
-  default CompletableFuture<Copies.Rate> setCopyRate(Optional<Long> bytesPerSecond) {
-    return noCopyRate();
-  }
-
-  private static CompletableFuture<Copies.Rate> noCopyRate() {
-    return CompletableFuture.failedFuture(
-        invalid("this master does not support a copy rate", "upgrade the master"));
-  }
+  CompletableFuture<Copies.Rate> setCopyRate(Optional<Long> bytesPerSecond);
 
   /** Starts, stops or reports on moving replicas from fuller to emptier chunkservers. */
-  default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
-    return CompletableFuture.failedFuture(
-        invalid("this master does not support rebalancing", "upgrade the master"));
-  }
+  CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request);
 
   /**
    * Sets or removes a directory's erasure coding policy. Its files are converted in the background.
    */
-  default CompletableFuture<Void> setErasurePolicy(
-      FilePath directory, Optional<ErasurePolicy> policy) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("setErasurePolicy"));
-  }
+  CompletableFuture<Void> setErasurePolicy(FilePath directory, Optional<ErasurePolicy> policy);
 
   /** The directories that have an erasure coding policy, by path. */
-  default CompletableFuture<List<Erasure.DirectoryPolicy>> erasurePolicies() {
-    return CompletableFuture.completedFuture(List.of());
-  }
+  CompletableFuture<List<Erasure.DirectoryPolicy>> erasurePolicies();
 }

@@ -1,7 +1,5 @@
 package io.leasefs.common.api;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -9,7 +7,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Messages of the cache lease protocol. A client opens a session, obtains leases with its lookups,
@@ -141,18 +138,10 @@ public final class Caching {
   }
 
   /**
-   * The reply to a change of a path with a release.
+   * The reply to a batch with a release.
    *
-   * @param status empty after a deletion
    * @param lookups one for each wanted path, or none. Only leased ones are sure to be current.
    */
-  public record PathChanged(Optional<FileStatus> status, List<Lookup> lookups) {
-    public PathChanged {
-      lookups = List.copyOf(lookups);
-    }
-  }
-
-  /** The reply to a batch with a release. Its lookups are like those of {@link PathChanged}. */
   public record FilesWritten(SmallFiles.BatchResult result, List<Lookup> lookups) {
     public FilesWritten {
       lookups = List.copyOf(lookups);
@@ -178,9 +167,4 @@ public final class Caching {
       long remainingNanos,
       boolean delegates,
       Optional<FilePath> directory) {}
-
-  static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(
-        invalid("this master does not support cache leases", "upgrade the master"));
-  }
 }

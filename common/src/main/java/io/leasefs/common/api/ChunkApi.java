@@ -1,8 +1,6 @@
 package io.leasefs.common.api;
 
 import io.leasefs.common.checksum.Checksums;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
@@ -168,25 +166,15 @@ public interface ChunkApi {
    * before it. Fails with NOT_FOUND, or with STALE_VERSION if the replica may lack one of them.
    *
    * @param seal present if the chunk is sealed: any replica with this seal qualifies
+   * @param follows the call fails with the reason WRITES_LOST if the chunk has lost this write
    */
-  default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INTERNAL, "this chunkserver does not support sync"));
-  }
-
-  /**
-   * Like the other sync, but fails with the reason WRITES_LOST if the chunk has lost this write.
-   */
-  @Internal
-  default CompletableFuture<Void> sync(
-      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
-    return sync(chunk, version, seal);
-  }
+  CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows);
 
   /** Like {@link #sync}, for a chunkserver. It acknowledges no write, so it needs no site lease. */
   default CompletableFuture<Void> syncForPeer(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return sync(chunk, version, seal);
+    return sync(chunk, version, seal, ChunkPosition.NONE);
   }
 
   /** Opens a stream to a peer; messages of one chunk keep their order. */
@@ -274,45 +262,32 @@ public interface ChunkApi {
   CompletableFuture<List<String>> fault(String command, List<String> arguments);
 
   /** Starts verifying all replicas of a disk, from the first. Does not wait for the result. */
-  default CompletableFuture<Void> scrub(DiskId disk) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("scrub"));
-  }
+  CompletableFuture<Void> scrub(DiskId disk);
 
   /**
    * Changes a disk durably.
    *
    * @param disk its absolute path on the server or, unless it is being added, its id
    */
-  default CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("changeDisk"));
-  }
+  CompletableFuture<Void> changeDisk(DiskChange change, String disk);
 
   /**
    * Stores sealed replicas under reserved handles, each as durably as its spec demands. Never
    * overwrites a replica. After a failure, any of them may have been stored.
+   *
+   * @param chain other targets, along which the chunks are forwarded. The call completes when all
+   *     have stored them, and fails with BUSY if one has not. It must be empty unless the
+   *     reservation {@linkplain SmallFiles.Reservation#forwards forwards}.
    */
-  default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
-    return storeChunks(disk, chunks, List.of());
-  }
-
-  /**
-   * Also forwards the chunks along a chain of other targets, and completes when all have stored
-   * them. Fails with BUSY if one of those has not. Older servers ignore the chain, so it must be
-   * empty unless the reservation {@linkplain SmallFiles.Reservation#forwards forwards}.
-   */
-  default CompletableFuture<Void> storeChunks(
-      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
-    return SmallFiles.unsupported();
-  }
+  CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain);
 
   /**
    * Asks whether the server and its disks work. The call never queues behind data.
    *
    * @param from the calling chunkserver; empty for a client
    */
-  default CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
-    return CompletableFuture.completedFuture(ProbeAnswer.UNKNOWN);
-  }
+  CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from);
 
   /**
    * Counts the bytes that this process has received from the server in data calls and streams,

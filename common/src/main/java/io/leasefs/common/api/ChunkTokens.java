@@ -5,7 +5,6 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The access tokens of secure mode. The master signs a token after checking permissions, and
@@ -75,15 +74,5 @@ public final class ChunkTokens {
   public static LeaseFsException stale() {
     return new LeaseFsException(
         ErrorCode.BUSY, ErrorReason.STALE_TOKEN, ErrorReason.STALE_TOKEN.text());
-  }
-
-  /**
-   * Whether a refusal that arrived as a code and a message is {@link #stale}.
-   *
-   * @deprecated use {@link FrameAnswer.Refused#reason}
-   */
-  @Deprecated
-  public static boolean isStale(ErrorCode code, @Nullable String message) {
-    return message != null && ErrorReason.decode(code, message) == ErrorReason.STALE_TOKEN;
   }
 }

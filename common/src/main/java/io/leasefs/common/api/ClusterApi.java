@@ -25,25 +25,19 @@ public interface ClusterApi {
    * How this server can compute a chunk that it cannot read. Empty if the chunk is not coded, has
    * lost too many members, or should be read from another server.
    */
-  default CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
-      ChunkHandle chunk, ServerId server) {
-    return CompletableFuture.completedFuture(Optional.empty());
-  }
+  CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+      ChunkHandle chunk, ServerId server);
 
   /**
    * The active reservation of a handle, with internal addresses. Fails with NOT_FOUND without one.
    */
-  default CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
-    return SmallFiles.unsupported();
-  }
+  CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk);
 
   /**
    * For how many nanoseconds from this call the site leases let the server send such a success. The
    * answer is 0 if it must not.
    */
-  default CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
-    return CompletableFuture.completedFuture(0L);
-  }
+  CompletableFuture<Long> permit(Acknowledgement acknowledgement);
 
   /** The server's side of an open stream. */
   interface HeartbeatStream {

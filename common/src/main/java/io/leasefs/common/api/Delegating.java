@@ -1,14 +1,11 @@
 package io.leasefs.common.api;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import com.google.common.primitives.Longs;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Messages of delegations. A delegation is an exclusive cache lease on a directory and everything
@@ -124,10 +121,5 @@ public final class Delegating {
     return Optional.ofNullable(Longs.tryParse(name.substring(name.indexOf(':') + 1)))
         .filter(id -> id >= 0)
         .map(FileId::new);
-  }
-
-  static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(
-        invalid("this master does not support delegations", "upgrade the master"));
   }
 }

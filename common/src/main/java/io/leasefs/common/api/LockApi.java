@@ -1,7 +1,5 @@
 package io.leasefs.common.api;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
@@ -50,103 +48,59 @@ public interface LockApi {
    * Opens a session. A repeated request leaves an unused session behind, which expires.
    *
    * @param detached whether the client stops renewing after the grant
+   * @param client to which the session belongs
    */
-  default CompletableFuture<SessionId> openLockSession(
-      String owner, long ttlNanos, boolean detached) {
-    return unsupported();
-  }
+  CompletableFuture<SessionId> openLockSession(
+      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client);
 
   /**
-   * Like {@link #openLockSession(String, long, boolean)}, for a session that belongs to this
-   * client.
+   * Extends a session by its TTL and returns the numbers of its revoked claims.
+   *
+   * @param client names the session's client, in case the master does not know it
    */
-  @Internal
-  default CompletableFuture<SessionId> openLockSession(
-      String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
-    return openLockSession(owner, ttlNanos, detached);
-  }
-
-  /**
-   * Like {@link #renewLockSession(SessionId)}, and names the client in case the master does not
-   * know it.
-   */
-  @Internal
-  default CompletableFuture<List<Long>> renewLockSession(
-      SessionId session, Optional<ClientKey> client) {
-    return renewLockSession(session);
-  }
-
-  /** Extends a session by its TTL and returns the numbers of its revoked claims. */
-  default CompletableFuture<List<Long>> renewLockSession(SessionId session) {
-    return unsupported();
-  }
+  CompletableFuture<List<Long>> renewLockSession(SessionId session, Optional<ClientKey> client);
 
   /** Ends a session and releases all its claims. */
-  default CompletableFuture<Void> closeLockSession(SessionId session) {
-    return unsupported();
-  }
+  CompletableFuture<Void> closeLockSession(SessionId session);
 
   /**
    * Returns the token once the lock is granted, or 0 if it is not granted in time. A queued claim
    * keeps its place. Fails with STALE_VERSION if the number can no longer be used.
    */
-  default CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos) {
-    return unsupported();
-  }
+  CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos);
 
   /** Ends a claim, whether it is granted, queued or still on its way to the master. */
-  default CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
-    return unsupported();
-  }
+  CompletableFuture<Void> releaseLock(String name, ClaimId claim);
 
   /** Tells the holder with this token to release the lock. A detached lock is released at once. */
-  default CompletableFuture<Void> revokeLock(String name, long token) {
-    return unsupported();
-  }
+  CompletableFuture<Void> revokeLock(String name, long token);
 
   /** Returns a lock's holder, after waiting for a token other than the known one (0 for free). */
-  default CompletableFuture<Optional<LockStatus>> getLock(
-      String name, long knownToken, long waitNanos) {
-    return unsupported();
-  }
+  CompletableFuture<Optional<LockStatus>> getLock(String name, long knownToken, long waitNanos);
 
   /** Returns held locks whose names sort after {@code after}; at most 1,000. */
-  default CompletableFuture<List<LockStatus>> listLocks(String after, int limit) {
-    return unsupported();
-  }
+  CompletableFuture<List<LockStatus>> listLocks(String after, int limit);
 
   /**
    * Sets a range, or returns another owner's range that prevents it. Fails with STALE_VERSION if
    * the request had no effect and must be repeated with a new number.
    */
-  default CompletableFuture<Optional<LockRange>> setRangeLock(RangeRequest request) {
-    return unsupported();
-  }
+  CompletableFuture<Optional<LockRange>> setRangeLock(RangeRequest request);
 
   /** Returns another owner's range that excludes this one, after waiting for there to be none. */
-  default CompletableFuture<Optional<LockRange>> testRangeLock(
-      SessionId session, String name, LockRange range, long waitNanos) {
-    return unsupported();
-  }
+  CompletableFuture<Optional<LockRange>> testRangeLock(
+      SessionId session, String name, LockRange range, long waitNanos);
 
   /**
    * Like {@link #setRangeLock}, for a lock that a holder has granted itself. Recalls none of its
    * delegations, and fails with FENCED if their session has ended.
    */
-  default CompletableFuture<Optional<LockRange>> setDelegatedRangeLock(
-      SessionId delegations, RangeRequest request) {
-    return Delegating.unsupported();
-  }
+  CompletableFuture<Optional<LockRange>> setDelegatedRangeLock(
+      SessionId delegations, RangeRequest request);
 
   /**
    * Like {@link #testRangeLock} without a wait, and otherwise as {@link #setDelegatedRangeLock}.
    */
-  default CompletableFuture<Optional<LockRange>> testDelegatedRangeLock(
-      SessionId delegations, SessionId session, String name, LockRange range) {
-    return Delegating.unsupported();
-  }
-
-  private static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(invalid("this master does not support locks"));
-  }
+  CompletableFuture<Optional<LockRange>> testDelegatedRangeLock(
+      SessionId delegations, SessionId session, String name, LockRange range);
 }

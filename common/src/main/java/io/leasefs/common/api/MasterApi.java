@@ -1,7 +1,5 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -32,26 +30,16 @@ import java.util.concurrent.CompletableFuture;
  * addresses is returned.
  */
 public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
-  /** Identifies the cluster and its leader. Called once per connection. */
-  CompletableFuture<Greeting> greet(ClientId client);
 
-  /** Also asks for the client's rack. */
-  default CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
-    return greet(client);
-  }
-
-  /** Also describes the client to the leader. */
-  @Internal
-  default CompletableFuture<Greeting> greet(
-      ClientId client, Locality locality, ClientDescription description) {
-    return greet(client, locality);
-  }
+  /**
+   * Identifies the cluster, its leader and the client's rack, and describes the client to the
+   * leader. Called once per connection.
+   */
+  CompletableFuture<Greeting> greet(
+      ClientId client, Locality locality, ClientDescription description);
 
   /** Keeps a client in the leader's list. */
-  @Internal
-  default CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("announce"));
-  }
+  CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement);
 
   /**
    * The identity and settings of the cluster.
@@ -79,13 +67,8 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
       FeatureLevel featureLevel,
       String clientRack) {}
 
-  /** Creates a file and opens it for writing. */
-  CompletableFuture<OpenFile> create(RequestId id, CreateFile request);
-
-  /** Places the first chunk near the writer. */
-  default CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
-    return create(id, request);
-  }
+  /** Creates a file and opens it for writing. The first chunk is placed near the writer. */
+  CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer);
 
   /**
    * The parameters of a new file.
@@ -113,10 +96,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    * Like {@link #openForWrite}, but fails with NOT_FOUND unless the path names this file. Older
    * masters open any file, so the caller must also check the reply.
    */
-  default CompletableFuture<OpenFile> reopenForWrite(
-      RequestId id, FilePath path, long token, FileId file) {
-    return openForWrite(id, path, token);
-  }
+  CompletableFuture<OpenFile> reopenForWrite(RequestId id, FilePath path, long token, FileId file);
 
   /**
    * A file that this client may write.
@@ -134,53 +114,34 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
       Optional<ChunkLayout> last,
       Optional<LeaseGrant> birth) {}
 
-  /** Logs the length of chunk {@code afterIndex} and adds the next chunk. Idempotent. */
-  CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal);
-
   /**
-   * Adds a chunk for a write of this length. Under a quota the chunk may be as small as that;
-   * without the length, it has room for a whole frame.
+   * Logs the length of chunk {@code afterIndex} and adds the next chunk, near the writer.
+   * Idempotent.
+   *
+   * @param neededBytes the length of the write; under a quota the chunk may be as small as that.
+   *     With 0, it has room for a whole frame.
    */
-  default CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
-    return addChunk(id, file, afterIndex, seal);
-  }
-
-  /** Places the chunk near the writer. */
-  default CompletableFuture<AddedChunk> addChunk(
+  CompletableFuture<AddedChunk> addChunk(
       RequestId id,
       FileId file,
       int afterIndex,
       Optional<ChunkSeal> seal,
       int neededBytes,
-      Locality writer) {
-    return addChunk(id, file, afterIndex, seal, neededBytes);
-  }
+      Locality writer);
 
   /**
-   * Allocates a chunk and its lease, to follow the file's last chunk. It is in no file until {@link
-   * #attachSpare}, and its layout has no file offset.
+   * Allocates a chunk near the writer, and its lease, to follow the file's last chunk. It is in no
+   * file until {@link #attachSpare}, and its layout has no file offset.
    */
-  default CompletableFuture<AddedChunk> allocateSpare(
-      RequestId id, FileId file, ChunkHandle predecessor) {
-    return unsupported("spare chunks");
-  }
-
-  /** Places the spare near the writer. */
-  default CompletableFuture<AddedChunk> allocateSpare(
-      RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
-    return allocateSpare(id, file, predecessor);
-  }
+  CompletableFuture<AddedChunk> allocateSpare(
+      RequestId id, FileId file, ChunkHandle predecessor, Locality writer);
 
   /**
    * Logs the predecessor's seal, and adds the spare to the file with what has been written to it.
    * Idempotent. The result is empty if the spare has never been in the file, and never will be.
    */
-  default CompletableFuture<Optional<ChunkLayout>> attachSpare(
-      RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal) {
-    return unsupported("spare chunks");
-  }
+  CompletableFuture<Optional<ChunkLayout>> attachSpare(
+      RequestId id, FileId file, ChunkHandle spare, ChunkSeal predecessorSeal);
 
   /** A chunk and, if this request created it, the lease grant to send with its first frame. */
   record AddedChunk(ChunkLayout layout, Optional<LeaseGrant> birth) {}
@@ -207,15 +168,13 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    * the modification time if it is later than the file's and within a minute of the master's clock,
    * and the seal that follows keeps it. Older masters ignore it.
    */
-  default CompletableFuture<FileStatus> closeWritten(
+  CompletableFuture<FileStatus> closeWritten(
       RequestId id,
       FileId file,
       long openNumber,
       Optional<SealedChunk> sealed,
       long writtenMillis,
-      boolean endSession) {
-    return close(id, file, openNumber, sealed, Optional.empty(), endSession);
-  }
+      boolean endSession);
 
   /**
    * The final path of a completely written file.
@@ -241,10 +200,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /**
    * Returns an access token in secure mode. Fails with PERMISSION unless the caller has the access.
    */
-  default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master issues no access tokens"));
-  }
+  CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request);
 
   /**
    * Reports that a writer gets no response from the primary. The master may then seal the chunk
@@ -255,21 +211,12 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /** Reports that a reader found a corrupt replica. */
   CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block);
 
-  /** Renews the client's session and returns its TTL in nanoseconds. */
-  CompletableFuture<Long> renew(ClientId client, SessionId session);
-
-  /** Also reports what the client has done. An older master ignores that. */
-  @Internal
-  default CompletableFuture<Long> renew(
-      ClientId client, SessionId session, Optional<ActivityReport> activity) {
-    return renew(client, session);
-  }
+  /** Renews the client's session, reports its activity, and returns the TTL in nanoseconds. */
+  CompletableFuture<Long> renew(
+      ClientId client, SessionId session, Optional<ActivityReport> activity);
 
   /** Reports what a client has done, if no renewal does. */
-  @Internal
-  default CompletableFuture<Void> reportActivity(ClientId client, ActivityReport report) {
-    return CompletableFuture.failedFuture(new UnsupportedOperationException("reportActivity"));
-  }
+  CompletableFuture<Void> reportActivity(ClientId client, ActivityReport report);
 
   CompletableFuture<FileStatus> stat(FilePath path);
 
@@ -290,9 +237,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   CompletableFuture<Void> delete(RequestId id, FilePath path, boolean recursive, boolean skipTrash);
 
   /** Moves a file or an empty directory to the trash, from which it may be removed early. */
-  default CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
-    return delete(id, path, false, false);
-  }
+  CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path);
 
   /** Restores the file or directory that was most recently deleted at this path. */
   CompletableFuture<FileStatus> restore(RequestId id, FilePath path);
@@ -312,27 +257,16 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    *
    * @param cursor 0 for the first page, then the previous page's {@code nextCursor}
    */
-  default CompletableFuture<TrashPage> listTrash(long cursor) {
-    return trash().thenApply(entries -> new TrashPage(entries, 0));
-  }
+  CompletableFuture<TrashPage> listTrash(long cursor);
 
   /** One page of the present and former versions that the caller may see. */
-  @Internal
-  default CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
-    return unsupported("listVersions");
-  }
+  CompletableFuture<Versions.Page> listVersions(Versions.Query query);
 
   /** One version of a key, or one page of a bucket's old versions, as the caller may see them. */
-  @Internal
-  default CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query) {
-    return unsupported("listKeyVersions");
-  }
+  CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query);
 
   /** The CRC32C of files, which depends only on their content. It needs feature level 4. */
-  @Internal
-  default CompletableFuture<Checksums.Page> checksums(Checksums.Request request) {
-    return unsupported("checksums");
-  }
+  CompletableFuture<Checksums.Page> checksums(Checksums.Request request);
 
   /** A part of the trash; {@code nextCursor} is 0 on the last page. */
   record TrashPage(List<Trashed> entries, long nextCursor) {
@@ -409,68 +343,39 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   record OpenChunk(FilePath path, FileId file, long fileLengthBytes, int replicas) {}
 
   /**
-   * Reserves handles for small chunks until they are released or the client's session ends.
+   * Reserves handles for small chunks until they are released or the client's session ends. The
+   * targets form a chain that starts near the writer.
    *
    * @param avoid servers to leave out if enough others are available
    */
-  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
-      RequestId id, int count, int replication, List<ServerId> avoid) {
-    return SmallFiles.unsupported();
-  }
-
-  /** Orders the targets as a chain that starts near the writer. */
-  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
-      RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
-    return reserveChunks(id, count, replication, avoid);
-  }
+  CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid, Locality writer);
 
   /** Opens a file for appending and keeps other writers out. FILE_IN_USE if it has a writer. */
-  default CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
-    return unsupported("openExclusive");
-  }
+  CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path);
 
   /** Returns the current state of an opening, or fails with FENCED if it has ended. */
-  default CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
-    return unsupported("getOpening");
-  }
+  CompletableFuture<OpenFile> getOpening(FileId file, long openNumber);
 
   /**
    * Ends the opening of the file's exclusive writer, and returns whether the file is now closed.
    */
-  default CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
-    return unsupported("recoverLease");
-  }
+  CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path);
 
   /** Whether the file has no writer and its length is final. */
-  default CompletableFuture<Boolean> isFileClosed(FilePath path) {
-    return unsupported("isFileClosed");
-  }
+  CompletableFuture<Boolean> isFileClosed(FilePath path);
 
   /** Moves the chunks of the sources to the end of the target and removes the sources. */
-  default CompletableFuture<FileStatus> concat(
-      RequestId id, FilePath target, List<FilePath> sources) {
-    return unsupported("concat");
-  }
+  CompletableFuture<FileStatus> concat(RequestId id, FilePath target, List<FilePath> sources);
 
   /** Renames with a rule for an existing target. */
-  default CompletableFuture<FileStatus> move(
-      RequestId id, FilePath from, FilePath to, RenameMode mode) {
-    return unsupported("move");
-  }
-
-  private static <T> CompletableFuture<T> unsupported(String method) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support " + method));
-  }
+  CompletableFuture<FileStatus> move(RequestId id, FilePath from, FilePath to, RenameMode mode);
 
   /**
    * Applies a batch of changes in order, with one log entry. A batch with a {@link PathChange} or a
    * {@link ChangeGroup} fails as a whole, with INVALID_ARGUMENT, until all masters support those.
    */
-  default CompletableFuture<SmallFiles.BatchResult> writeFiles(
-      RequestId id, SmallFiles.Batch batch) {
-    return SmallFiles.unsupported();
-  }
+  CompletableFuture<SmallFiles.BatchResult> writeFiles(RequestId id, SmallFiles.Batch batch);
 
   /**
    * Opens a session for cache leases; see {@link Caching}.
@@ -478,141 +383,84 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    * @param name shown to operators
    * @param maxLeases beyond this many, the master revokes the oldest
    */
-  default CompletableFuture<Caching.Session> openCacheSession(
-      ClientId client, String name, int maxLeases) {
-    return Caching.unsupported();
-  }
+  CompletableFuture<Caching.Session> openCacheSession(ClientId client, String name, int maxLeases);
 
   /**
-   * Renews a cache session and waits for revocations.
+   * Renews a cache session, reports the client's activity, and waits for revocations.
    *
    * @param acknowledged the number of revocations that the client has applied in this session
    */
-  default CompletableFuture<Caching.Renewal> renewCacheSession(
-      Caching.Session session, long acknowledged) {
-    return Caching.unsupported();
-  }
-
-  /** Also reports what the client has done. An older master ignores that. */
-  @Internal
-  default CompletableFuture<Caching.Renewal> renewCacheSession(
-      Caching.Session session, long acknowledged, Optional<ActivityReport> activity) {
-    return renewCacheSession(session, acknowledged);
-  }
+  CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged, Optional<ActivityReport> activity);
 
   /** Gives up all leases of a session. The client must already have stopped using them. */
-  default CompletableFuture<Void> closeCacheSession(Caching.Session session) {
-    return Caching.unsupported();
-  }
+  CompletableFuture<Void> closeCacheSession(Caching.Session session);
 
   /** Returns a path's status and first chunks, under a cache lease if possible. */
-  default CompletableFuture<Caching.Lookup> cacheLookup(
-      Caching.Session session, FilePath path, int maxChunks) {
-    return Caching.unsupported();
-  }
+  CompletableFuture<Caching.Lookup> cacheLookup(
+      Caching.Session session, FilePath path, int maxChunks);
 
   /** Lists the entries of a directory that follow a name, under cache leases where possible. */
-  default CompletableFuture<Caching.Listing> cacheList(
-      Caching.Session session, FilePath directory, String after, int limit) {
-    return Caching.unsupported();
-  }
-
-  /**
-   * Changes one path after releasing cache leases.
-   *
-   * @deprecated Use {@link #cacheWriteFiles}.
-   */
-  @Deprecated
-  default CompletableFuture<Caching.PathChanged> cacheChangePath(
-      RequestId id, FilePath path, PathChange change, Caching.Release release) {
-    return Caching.unsupported();
-  }
+  CompletableFuture<Caching.Listing> cacheList(
+      Caching.Session session, FilePath directory, String after, int limit);
 
   /** Like {@link #writeFiles}, after releasing cache leases. */
-  default CompletableFuture<Caching.FilesWritten> cacheWriteFiles(
-      RequestId id, SmallFiles.Batch batch, Caching.Release release) {
-    return Caching.unsupported();
-  }
+  CompletableFuture<Caching.FilesWritten> cacheWriteFiles(
+      RequestId id, SmallFiles.Batch batch, Caching.Release release);
 
   /** Opens a session for delegations, which is renewed and closed like a cache session. */
-  default CompletableFuture<Delegating.Session> openDelegationSession(
-      ClientId client, String name) {
-    return Delegating.unsupported();
-  }
+  CompletableFuture<Delegating.Session> openDelegationSession(ClientId client, String name);
 
   /**
    * Asks for a delegation, which replaces the session's own ones below the directory. The reply is
    * leased, and has the directory's status, if it is granted.
    */
-  default CompletableFuture<Caching.Lookup> delegate(Caching.Session session, FilePath directory) {
-    return Delegating.unsupported();
-  }
+  CompletableFuture<Caching.Lookup> delegate(Caching.Session session, FilePath directory);
 
   /**
    * Reserves room in the quotas of a delegated directory. The reply replaces the earlier allowance,
    * and must also cover the changes that were not applied when this was called.
    */
-  default CompletableFuture<Delegating.Allowance> requestAllowance(
-      Caching.Session session, FilePath directory) {
-    return Delegating.unsupported();
-  }
+  CompletableFuture<Delegating.Allowance> requestAllowance(
+      Caching.Session session, FilePath directory);
 
   /**
    * Returns the chunk that holds the offset, or else the file's last chunk, after trying to make it
    * writable. Fails with UNKNOWN_SESSION if the opening has ended, and FENCED if its token is too
    * small.
    */
-  default CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
-    return unsupported("writes at an offset");
-  }
+  CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset);
 
   /**
    * Atomically shortens a file that the client has open. INVALID_ARGUMENT if it is shorter already.
    */
-  default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
-    return unsupported("truncate");
-  }
+  CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes);
 
   /**
    * Adds holes to a file that the client has open. Fails with RECORD_TOO_LARGE if the file would be
    * too long, and with INVALID_ARGUMENT until all masters support holes.
    */
-  default CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change) {
-    return unsupported("holes");
-  }
+  CompletableFuture<Void> makeHole(RequestId id, FileId file, HoleChange change);
 
   /** Changes the owner and the group, where present. */
-  default CompletableFuture<FileStatus> setOwner(
-      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
-    return unsupported("owners");
-  }
+  CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group);
 
   /** Fails with PERMISSION unless the caller has this access, a sum of {@code FileMode} bits. */
-  default CompletableFuture<Void> checkAccess(FilePath path, int access) {
-    return unsupported("permissions");
-  }
+  CompletableFuture<Void> checkAccess(FilePath path, int access);
 
   /** Fails if permissions or snapshots would refuse a recursive delete. Changes nothing. */
-  default CompletableFuture<Void> checkDelete(FilePath path) {
-    return checkAccess(path, 0);
-  }
+  CompletableFuture<Void> checkDelete(FilePath path);
 
   /**
    * Changes an extended attribute, creates a link, holds or publishes a file. The other kinds of
    * change need {@link #writeFiles}.
    */
-  default CompletableFuture<PathChange.Result> changePath(
-      RequestId id, FilePath path, PathChange change) {
-    return unsupported("changePath");
-  }
+  CompletableFuture<PathChange.Result> changePath(RequestId id, FilePath path, PathChange change);
 
   /** Replaces a directory's quota. */
-  default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
-    return unsupported("quotas");
-  }
+  CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota);
 
   /** Returns a directory's quota and usage. */
-  default CompletableFuture<QuotaUsage> quota(FilePath path) {
-    return unsupported("quotas");
-  }
+  CompletableFuture<QuotaUsage> quota(FilePath path);
 }

@@ -1,8 +1,6 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import java.util.List;
@@ -170,30 +168,14 @@ public interface MirrorApi {
    * another, or its role does not allow the step; and with {@link ErrorReason#MIRROR_RESTORED}
    * after a restore from a backup.
    */
-  default CompletableFuture<Long> changeMirror(RequestId id, Transition transition) {
-    return unsupported();
-  }
+  CompletableFuture<Long> changeMirror(RequestId id, Transition transition);
 
   /** Returns the mirrored directories that the caller may list, by path. */
-  default CompletableFuture<List<Status>> listMirrors() {
-    return unsupported();
-  }
+  CompletableFuture<List<Status>> listMirrors();
 
   /** Stores a report in the leader's memory. Fails with FENCED if the token is not current. */
-  default CompletableFuture<Void> reportMirror(FilePath directory, long token, Report report) {
-    return unsupported();
-  }
+  CompletableFuture<Void> reportMirror(FilePath directory, long token, Report report);
 
   /** Returns a ticket of this master, which need not be the leader. */
-  default CompletableFuture<Ticket> takeTicket() {
-    return unsupported();
-  }
-
-  private static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            ErrorReason.UNSUPPORTED,
-            "this master does not support mirrors"));
-  }
+  CompletableFuture<Ticket> takeTicket();
 }

@@ -27,7 +27,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Messages and limits of the small-file protocol, which needs no lease because its chunks are
@@ -372,10 +371,5 @@ public final class SmallFiles {
     if (value < min || value > max) {
       throw invalid(what + " must be " + min + " to " + max + ", not " + value);
     }
-  }
-
-  static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(
-        invalid("this server does not support batched small files", "upgrade the server"));
   }
 }

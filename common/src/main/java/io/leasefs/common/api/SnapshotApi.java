@@ -1,7 +1,5 @@
 package io.leasefs.common.api;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -124,7 +122,6 @@ public interface SnapshotApi {
    * @param lockMillis for how long to lock the schedule and its snapshots
    * @param shorten whether existing snapshots expire by the new tiers even if that is sooner
    */
-  @Internal
   record ScheduleChange(
       RequestId id,
       FilePath directory,
@@ -133,7 +130,6 @@ public interface SnapshotApi {
       boolean shorten) {}
 
   /** A request to accept that a locked schedule is now at this directory's path. */
-  @Internal
   record ScheduleMove(RequestId id, FilePath directory) {}
 
   /**
@@ -142,7 +138,6 @@ public interface SnapshotApi {
    * @param recursive includes those of the directories below that the caller may list
    * @param after the cursor from the previous page; 0 for the first page
    */
-  @Internal
   record ScheduleQuery(FilePath directory, boolean recursive, long after) {}
 
   /**
@@ -150,7 +145,6 @@ public interface SnapshotApi {
    *
    * @param next the cursor of the next page, which may follow even an empty one; 0 on the last page
    */
-  @Internal
   record SchedulePage(List<ScheduleStatus> entries, long next) {
     public SchedulePage {
       entries = List.copyOf(entries);
@@ -163,7 +157,6 @@ public interface SnapshotApi {
    * @param path relative to the root of {@code to}; empty for that root
    * @param after the cursor from the previous page; empty for the first page
    */
-  @Internal
   record MatchQuery(FilePath directory, String from, String to, String path, String after) {}
 
   /**
@@ -173,7 +166,6 @@ public interface SnapshotApi {
    * @param firstIndex the cursor from the previous page; 0 for the first page
    * @param excluded the full paths of files that the answer must not name
    */
-  @Internal
   record SharerQuery(
       FilePath directory,
       Optional<String> from,
@@ -195,7 +187,6 @@ public interface SnapshotApi {
    * @param namedByOthers whether the answer for another file may name this one
    * @param nextIndex the cursor of the next page; 0 on the last page
    */
-  @Internal
   record SharerPage(List<FilePath> files, boolean namedByOthers, int nextIndex) {
     public SharerPage {
       files = List.copyOf(files);
@@ -214,26 +205,16 @@ public interface SnapshotApi {
   }
 
   /** Takes a snapshot of a directory and returns the status of the snapshot's root. */
-  default CompletableFuture<FileStatus> createSnapshot(
-      RequestId id, FilePath directory, String name) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> createSnapshot(RequestId id, FilePath directory, String name);
 
   /** Deletes a snapshot permanently. */
-  default CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name) {
-    return unsupported();
-  }
+  CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name);
 
-  default CompletableFuture<FileStatus> renameSnapshot(
-      RequestId id, FilePath directory, String from, String to) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> renameSnapshot(
+      RequestId id, FilePath directory, String from, String to);
 
   /** Replaces the entries of a directory with those of its snapshot. */
-  default CompletableFuture<FileStatus> restoreSnapshot(
-      RequestId id, FilePath directory, String name) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> restoreSnapshot(RequestId id, FilePath directory, String name);
 
   /**
    * Lists snapshots in the order of their paths. An empty page is the last.
@@ -241,16 +222,12 @@ public interface SnapshotApi {
    * @param recursive includes those of the directories below that the caller may list
    * @param after the path of the last snapshot of the previous page; empty for the first page
    */
-  default CompletableFuture<List<SnapshotStatus>> listSnapshots(
-      FilePath directory, boolean recursive, String after, int limit) {
-    return unsupported();
-  }
+  CompletableFuture<List<SnapshotStatus>> listSnapshots(
+      FilePath directory, boolean recursive, String after, int limit);
 
   /** Compares a snapshot with another, or with the directory if {@code to} is empty. */
-  default CompletableFuture<DiffPage> diffSnapshots(
-      FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
-    return unsupported();
-  }
+  CompletableFuture<DiffPage> diffSnapshots(
+      FilePath directory, String from, Optional<String> to, Optional<String> cursor);
 
   /**
    * Compares the entries of one directory in {@code to} with those that the same directory has in
@@ -261,10 +238,8 @@ public interface SnapshotApi {
    * @param path relative to the root of {@code to}; empty for that root
    * @param after the cursor from the previous page; empty for the first page
    */
-  default CompletableFuture<DirectoryComparison> compareDirectories(
-      FilePath directory, String from, Optional<String> to, String path, String after) {
-    return unsupported();
-  }
+  CompletableFuture<DirectoryComparison> compareDirectories(
+      FilePath directory, String from, Optional<String> to, String path, String after);
 
   /**
    * Like {@link #compareDirectories}, but entries are also counterparts if one has replaced the
@@ -272,69 +247,40 @@ public interface SnapshotApi {
    * has both. Counterparts report the same origin, and those that are equal may be left out. Only
    * for administrators.
    */
-  @Internal
-  default CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request) {
-    return unsupported();
-  }
+  CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request);
 
   /**
    * For each chunk of a file in {@code to}, names a file in {@code from} that contains it, or else
    * an older file in {@code to}. Following these answers therefore never leads in a circle. Only
    * for administrators.
    */
-  @Internal
-  default CompletableFuture<SharerPage> findSharers(SharerQuery request) {
-    return unsupported();
-  }
+  CompletableFuture<SharerPage> findSharers(SharerQuery request);
 
   /** Makes a writable copy of a file or directory tree and returns the copy's status. */
-  default CompletableFuture<FileStatus> cloneTree(
-      RequestId id, FilePath source, FilePath target, CloneMode mode) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> cloneTree(
+      RequestId id, FilePath source, FilePath target, CloneMode mode);
 
   /** Sets or removes a directory's schedule, and returns the directory's status. */
-  default CompletableFuture<FileStatus> setSnapshotSchedule(
-      RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> setSnapshotSchedule(
+      RequestId id, FilePath directory, Optional<SnapshotSchedule> schedule);
 
   /** Lists the schedules at and below a directory that the caller may list, by path. */
-  default CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
-    return unsupported();
-  }
+  CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory);
 
   /** Keeps a snapshot from being deleted for at least this long, and returns its status. */
-  default CompletableFuture<FileStatus> lockSnapshot(
-      RequestId id, FilePath directory, String name, long millis) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> lockSnapshot(
+      RequestId id, FilePath directory, String name, long millis);
 
   /** Sets a schedule that locks its snapshots, and is itself locked for at least this long. */
-  default CompletableFuture<FileStatus> lockSnapshotSchedule(
-      RequestId id, FilePath directory, SnapshotSchedule schedule, long millis) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> lockSnapshotSchedule(
+      RequestId id, FilePath directory, SnapshotSchedule schedule, long millis);
 
   /** Needs feature level 4. Returns the directory's status. */
-  @Internal
-  default CompletableFuture<FileStatus> changeSchedule(ScheduleChange request) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> changeSchedule(ScheduleChange request);
 
   /** Needs feature level 4. Returns the directory's status. */
-  @Internal
-  default CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request) {
-    return unsupported();
-  }
+  CompletableFuture<FileStatus> acknowledgeScheduleMove(ScheduleMove request);
 
   /** Like {@link #listSnapshotSchedules}, for any number of schedules. */
-  @Internal
-  default CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request) {
-    return unsupported();
-  }
-
-  private static <T> CompletableFuture<T> unsupported() {
-    return CompletableFuture.failedFuture(invalid("this master does not support snapshots"));
-  }
+  CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request);
 }

@@ -53,11 +53,6 @@ record MonitoredChunkServer(FailureDetector detector, ServerAddress address, Chu
   }
 
   @Override
-  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return sync(chunk, version, seal, ChunkPosition.NONE);
-  }
-
-  @Override
   public CompletableFuture<Void> sync(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     return unary(() -> server.sync(chunk, version, seal, follows));

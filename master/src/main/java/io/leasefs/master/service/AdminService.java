@@ -11,6 +11,8 @@ import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Eviction;
+import io.leasefs.common.api.IdentityApi;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.edge.Scheduler;
@@ -114,6 +116,16 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<ClusterStatus> status() {
     return status.current();
+  }
+
+  @Override
+  public MastersApi masters() {
+    throw new UnsupportedOperationException("a master serves MastersApi as a service of its own");
+  }
+
+  @Override
+  public IdentityApi identities() {
+    throw new UnsupportedOperationException("a master serves IdentityApi as a service of its own");
   }
 
   @Override

@@ -27,7 +27,6 @@ import io.leasefs.master.state.session.ClientEntry;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -49,29 +48,6 @@ final class ChangeService {
 
   CompletableFuture<Void> changeWithoutStatus(RequestId id, FilePath path, PathChange change) {
     return single(id, path, change, (_, value) -> value).thenAccept(_ -> {});
-  }
-
-  /** Accepts the kinds of change that end cache leases. A deletion has no status. */
-  CompletableFuture<Optional<FileStatus>> changeCached(
-      RequestId id, FilePath path, PathChange change) {
-    return switch (change) {
-      case PathChange.Delete delete when !delete.expendable() ->
-          single(id, path, change, (_, _) -> Optional.empty());
-      case PathChange.Mkdir _,
-          PathChange.Rename _,
-          PathChange.SetAttributes _,
-          PathChange.SetOwner _,
-          PathChange.SetXattr _,
-          PathChange.RemoveXattr _,
-          PathChange.CreateSymlink _,
-          PathChange.Publish _ ->
-          single(
-              id,
-              path,
-              change,
-              (view, value) -> Optional.of(Replies.status(view, (Touched) value)));
-      default -> Requests.invalid("this kind of change cannot release cache leases");
-    };
   }
 
   /** Accepts only the kinds of change that every master can read in such a log entry. */

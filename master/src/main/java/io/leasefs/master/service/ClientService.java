@@ -127,16 +127,6 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
-  public CompletableFuture<Greeting> greet(ClientId client) {
-    return greet(client, Locality.UNKNOWN);
-  }
-
-  @Override
-  public CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
-    return greet(client, locality, ClientDescription.UNKNOWN);
-  }
-
-  @Override
   public CompletableFuture<Greeting> greet(
       ClientId client, Locality locality, ClientDescription description) {
     contacts.greeted(client, locality, description);
@@ -172,19 +162,8 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
-  public CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
-    return create(id, request, Locality.UNKNOWN);
-  }
-
-  @Override
   public CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
     return names.of(openFiles.create(id, request, writer), request.path());
-  }
-
-  @Override
-  public CompletableFuture<SmallFiles.Reservation> reserveChunks(
-      RequestId id, int count, int replication, List<ServerId> avoid) {
-    return reserveChunks(id, count, replication, avoid, Locality.UNKNOWN);
   }
 
   @Override
@@ -224,18 +203,6 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
-    return addChunk(id, file, afterIndex, seal, 0);
-  }
-
-  @Override
-  public CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
-    return addChunk(id, file, afterIndex, seal, neededBytes, Locality.UNKNOWN);
-  }
-
-  @Override
-  public CompletableFuture<AddedChunk> addChunk(
       RequestId id,
       FileId file,
       int afterIndex,
@@ -247,12 +214,6 @@ public final class ClientService implements MasterApi {
             ? Requests.invalid("negative length: " + neededBytes)
             : openFiles.addChunk(id, file, afterIndex, seal, neededBytes, writer),
         file);
-  }
-
-  @Override
-  public CompletableFuture<AddedChunk> allocateSpare(
-      RequestId id, FileId file, ChunkHandle predecessor) {
-    return allocateSpare(id, file, predecessor, Locality.UNKNOWN);
   }
 
   @Override
@@ -417,7 +378,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Long> renew(
       ClientId client, SessionId session, Optional<ActivityReport> activity) {
-    CompletableFuture<Long> renewal = renew(client, session);
+    CompletableFuture<Long> renewal = renewSession(client, session);
     activity.ifPresent(report -> contacts.reported(client, report));
     if (state.read(view -> !new ClientReads(view).openFiles(session).isEmpty())) {
       contacts.renewedWithOpenFile(client);
@@ -425,8 +386,7 @@ public final class ClientService implements MasterApi {
     return renewal;
   }
 
-  @Override
-  public CompletableFuture<Long> renew(ClientId client, SessionId session) {
+  private CompletableFuture<Long> renewSession(ClientId client, SessionId session) {
     ownership.checkSession(session);
     contacts.renewed(ClientKey.of(client), settings.clientTtlNanos() / 10);
     return loop.urgently((leader, answer) -> {
@@ -475,13 +435,12 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged, Optional<ActivityReport> activity) {
-    CompletableFuture<Caching.Renewal> renewal = renewCacheSession(session, acknowledged);
+    CompletableFuture<Caching.Renewal> renewal = renewCache(session, acknowledged);
     activity.ifPresent(report -> contacts.reported(session.client(), report));
     return renewal;
   }
 
-  @Override
-  public CompletableFuture<Caching.Renewal> renewCacheSession(
+  private CompletableFuture<Caching.Renewal> renewCache(
       Caching.Session session, long acknowledged) {
     ownership.checkSession(session.id());
     contacts.renewed(ClientKey.of(session.client()), settings.terms().ttlNanos() / 2);
@@ -517,16 +476,6 @@ public final class ClientService implements MasterApi {
     ownership.checkSession(session.id());
     return names.of(
         cacheLookups.list(session, directory, after, limit, Caller.current()), directory);
-  }
-
-  @Override
-  @Deprecated
-  public CompletableFuture<Caching.PathChanged> cacheChangePath(
-      RequestId id, FilePath path, PathChange change, Caching.Release release) {
-    return cacheReleases.around(
-        release,
-        () -> names.of(changes.changeCached(id, path, change), change.at(path)),
-        Caching.PathChanged::new);
   }
 
   @Override
@@ -858,22 +807,11 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<SessionId> openLockSession(
-      String owner, long ttlNanos, boolean detached) {
-    return openLockSession(owner, ttlNanos, detached, Optional.empty());
-  }
-
-  @Override
-  public CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
     Optional<Identity> caller = Caller.current();
     Optional<ClientKey> known = client.or(() -> contacts.ofLockOwner(owner));
     return loop.later((leader, reply) ->
         leader.locks.openSession(owner, ttlNanos, detached, known, caller, reply));
-  }
-
-  @Override
-  public CompletableFuture<List<Long>> renewLockSession(SessionId session) {
-    return renewLockSession(session, Optional.empty());
   }
 
   @Override

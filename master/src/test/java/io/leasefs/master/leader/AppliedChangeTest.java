@@ -15,6 +15,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
@@ -85,7 +86,7 @@ class AppliedChangeTest {
   @Test
   void leaseEndsIfAConcatMovesTheChunkBeforeTheLeaderHandlesItsSeal() {
     world.writeSmallFiles(List.of("/all"));
-    OpenFile open = world.get(client.create(world.request(), newFile(true)));
+    OpenFile open = world.get(client.create(world.request(), newFile(true), Locality.UNKNOWN));
     world.pass(World.SECOND);
     ChunkHandle chunk = open.last().orElseThrow().handle();
     var primary = world.server(world.chunk(chunk).active().primary().orElseThrow().name());
@@ -115,22 +116,28 @@ class AppliedChangeTest {
   @Test
   void createOfAFileThatWasFencedMeanwhileSucceedsButCannotWrite() {
     RequestId id = world.request();
-    OpenFile first = world.get(client.create(id, newFile(true)));
+    OpenFile first = world.get(client.create(id, newFile(true), Locality.UNKNOWN));
     world.log.follow(new Operation.OpenForWrite(otherClient(), NEXT, 5, 0, Optional.empty()));
 
-    OpenFile retried = world.get(client.create(id, newFile(true)));
+    OpenFile retried = world.get(client.create(id, newFile(true), Locality.UNKNOWN));
 
     assertThat(retried.status()).isEqualTo(first.status());
     assertThat(retried.last()).isEmpty();
     assertThat(
             world.refusal(
-                client.addChunk(world.request(), first.status().id(), -1, Optional.empty())))
+                client.addChunk(
+                    world.request(),
+                    first.status().id(),
+                    -1,
+                    Optional.empty(),
+                    0,
+                    Locality.UNKNOWN)))
         .isEqualTo(ErrorCode.FENCED);
   }
 
   @Test
   void retryIsNotRefusedForGoodWhileTheFirstAttemptIsBeingLogged() {
-    OpenFile open = world.get(client.create(world.request(), newFile(true)));
+    OpenFile open = world.get(client.create(world.request(), newFile(true), Locality.UNKNOWN));
     RequestId id = world.request();
     Supplier<CompletableFuture<FileStatus>> close =
         () ->
@@ -161,9 +168,10 @@ class AppliedChangeTest {
       world.writeSmallFiles(List.of(NEXT.text()));
     }
     return switch (name) {
-      case "create" -> id -> client.create(id, newFile(false)).thenApply(OpenFile::status);
+      case "create" ->
+          id -> client.create(id, newFile(false), Locality.UNKNOWN).thenApply(OpenFile::status);
       case "close" -> {
-        OpenFile open = world.get(client.create(world.request(), newFile(false)));
+        OpenFile open = world.get(client.create(world.request(), newFile(false), Locality.UNKNOWN));
         yield id ->
             client.close(
                 id,

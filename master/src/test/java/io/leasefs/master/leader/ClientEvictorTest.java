@@ -4,6 +4,7 @@ import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Eviction;
@@ -66,9 +67,9 @@ class ClientEvictorTest {
     assertThat(evict()).isEqualTo(Stage.LEASES);
     world.pass(20 * SECOND);
     world.log.lead();
-    assertThat(world.refusal(world.client.renewLockSession(locks)))
+    assertThat(world.refusal(world.client.renewLockSession(locks, Optional.empty())))
         .isEqualTo(ErrorCode.UNKNOWN_SESSION);
-    world.get(world.client.renewLockSession(others));
+    world.get(world.client.renewLockSession(others, Optional.empty()));
     assertThat(restarted().evicted().unfinished()).containsExactly(KEY);
     assertThat(restarted().locks().sessionsOf(KEY)).containsExactly(locks);
 
@@ -90,7 +91,9 @@ class ClientEvictorTest {
 
   @Test
   void olderMountGetsNoLockOnANewConnection() {
-    world.get(world.client.greet(world.clientId, new Locality(List.of("old1"), "")));
+    world.get(
+        world.client.greet(
+            world.clientId, new Locality(List.of("old1"), ""), ClientDescription.UNKNOWN));
     world.get(world.client.openCacheSession(world.clientId, "mount 42", 10));
     evict();
     world.pass(700 * SECOND);
@@ -124,7 +127,7 @@ class ClientEvictorTest {
     var session = world.get(world.client.openDelegationSession(world.clientId, "mount")).leases();
     assertThat(evict()).isEqualTo(Stage.DELEGATIONS);
     world.pass(9 * SECOND);
-    assertThat(world.get(world.client.renewCacheSession(session, 0)))
+    assertThat(world.get(world.client.renewCacheSession(session, 0, Optional.empty())))
         .isEqualTo(Caching.Renewal.ENDED);
     RequestId inTime = world.request();
     world.get(mkdir(inTime, "/in-time"));
@@ -160,7 +163,7 @@ class ClientEvictorTest {
     var create =
         new MasterApi.CreateFile(
             path, false, 1, 0, Durability.REPLICATED, 0644, false, Optional.empty());
-    var made = world.get(world.client.create(world.request(), create));
+    var made = world.get(world.client.create(world.request(), create, Locality.UNKNOWN));
     world.get(
         world.client.close(
             world.request(),
@@ -175,7 +178,7 @@ class ClientEvictorTest {
     assertThat(evict()).isEqualTo(Stage.WRITERS);
     assertThat(world.get(world.operator.getClient(KEY)).status().state())
         .isEqualTo(Clients.State.EVICTING);
-    assertThat(world.refusal(world.client.renew(world.clientId, open.session())))
+    assertThat(world.refusal(world.client.renew(world.clientId, open.session(), Optional.empty())))
         .isEqualTo(ErrorCode.FENCED);
     assertThat(world.refusal(mkdir(world.request(), "/d"))).isEqualTo(ErrorCode.FENCED);
 

@@ -18,6 +18,7 @@ import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cache.CacheStats;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -127,7 +128,7 @@ class ClientLeaseViewTest {
   }
 
   private SessionId lockSession(String owner, int ttlSeconds) {
-    return world.get(master.openLockSession(owner, ttlSeconds * SECOND, false));
+    return world.get(master.openLockSession(owner, ttlSeconds * SECOND, false, Optional.empty()));
   }
 
   private LockRequest request(SessionId session, String name) {

@@ -133,7 +133,8 @@ class ClientListTest {
     assertThat(list(false).getFirst().openFiles()).isOne();
 
     CallerAddress.runFrom(
-        "10.0.0.5", () -> world.get(world.client.renew(world.clientId, open.session())));
+        "10.0.0.5",
+        () -> world.get(world.client.renew(world.clientId, open.session(), Optional.empty())));
     assertThat(list(false).getFirst().state()).isEqualTo(State.ACTIVE);
     assertThat(list(false).getFirst().address()).isEqualTo("10.0.0.5");
     announce(key, false);
@@ -142,7 +143,11 @@ class ClientListTest {
 
   @Test
   void aReleasedClientHasItsHostAndTheNameOfItsSession() {
-    world.get(world.client.greet(world.clientId, new Locality(List.of("localhost", "old1"), "")));
+    world.get(
+        world.client.greet(
+            world.clientId,
+            new Locality(List.of("localhost", "old1"), ""),
+            ClientDescription.UNKNOWN));
     world.get(world.client.openCacheSession(world.clientId, "mount 42", 10));
     Status status = list(false).getFirst();
     assertThat(status.description().host()).isEqualTo("old1");
@@ -199,7 +204,7 @@ class ClientListTest {
               0644,
               false,
               Optional.empty());
-      OpenFile open = world.get(world.client.create(world.request(), create));
+      OpenFile open = world.get(world.client.create(world.request(), create, Locality.UNKNOWN));
       world.get(
           world.client.writeFiles(
               world.request(), new SmallFiles.Batch(List.of(hold), List.of(), false)));
@@ -237,7 +242,8 @@ class ClientListTest {
                 Durability.REPLICATED,
                 0644,
                 false,
-                Optional.empty())));
+                Optional.empty()),
+            Locality.UNKNOWN));
     assertThat(world.get(world.operator.getClient(key)).holdings())
         .containsExactly(new Holding(Kind.PUT, "/app.log"));
   }

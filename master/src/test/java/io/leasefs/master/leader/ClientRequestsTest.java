@@ -32,15 +32,17 @@ class ClientRequestsTest {
     SessionId server =
         world.state.server(new ServerId("cs1")).orElseThrow().session().orElseThrow();
 
-    assertThat(world.get(world.client.renew(world.clientId, own))).isPositive();
-    assertThat(world.refusal(world.client.renew(OTHER, own))).isEqualTo(ErrorCode.UNKNOWN_SESSION);
-    assertThat(world.refusal(world.client.renew(world.clientId, server)))
+    assertThat(world.get(world.client.renew(world.clientId, own, Optional.empty()))).isPositive();
+    assertThat(world.refusal(world.client.renew(OTHER, own, Optional.empty())))
+        .isEqualTo(ErrorCode.UNKNOWN_SESSION);
+    assertThat(world.refusal(world.client.renew(world.clientId, server, Optional.empty())))
         .isEqualTo(ErrorCode.UNKNOWN_SESSION);
   }
 
   @Test
   void aUserCannotEndALockSessionThatWasCreatedWithoutTls() {
-    SessionId session = world.get(world.client.openLockSession("job", 60 * SECOND, true));
+    SessionId session =
+        world.get(world.client.openLockSession("job", 60 * SECOND, true, Optional.empty()));
 
     Caller.runAs(
         Optional.of(new Identity("etl", Role.USER)),

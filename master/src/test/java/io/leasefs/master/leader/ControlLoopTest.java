@@ -19,6 +19,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -236,7 +237,7 @@ class ControlLoopTest {
     for (int i = 0; i < 1500; i++) {
       trouble(world, random);
       world.pass(random.nextInt(400) * MILLIS);
-      var _ = world.client.renew(world.clientId, open.session());
+      var _ = world.client.renew(world.clientId, open.session(), Optional.empty());
       assertThat(world.servers.values().stream().filter(s -> s.isValid(chunk)).count())
           .as("holders after step %s", i)
           .isLessThanOrEqualTo(1);
@@ -244,7 +245,7 @@ class ControlLoopTest {
     heal(world);
     for (int i = 0; i < 20; i++) {
       world.pass(SECOND);
-      var _ = world.client.renew(world.clientId, open.session());
+      var _ = world.client.renew(world.clientId, open.session(), Optional.empty());
     }
     assertThat(world.get(world.client.chunkLayout(chunk, 0, 10 * SECOND)).primary()).isPresent();
     world.pass(SECOND);
@@ -1833,9 +1834,9 @@ class ControlLoopTest {
         new CreateFile(
             FilePath.parse("/f"), false, 3, 0, Durability.REPLICATED, 0644, true, Optional.empty());
 
-    OpenFile first = world.get(world.client.create(request, file));
+    OpenFile first = world.get(world.client.create(request, file, Locality.UNKNOWN));
     world.servers.values().forEach(FakeServer::kill);
-    OpenFile again = world.get(world.client.create(request, file));
+    OpenFile again = world.get(world.client.create(request, file, Locality.UNKNOWN));
 
     assertThat(again.openNumber()).isEqualTo(first.openNumber());
     assertThat(again.status().id()).isEqualTo(first.status().id());
@@ -1933,7 +1934,8 @@ class ControlLoopTest {
 
     var file = world.chunk(chunk).spec().file();
     var next = new RequestId(id.client(), id.sequence() + 1, id.floor(), 0);
-    var added = world.get(world.client.addChunk(next, file, 0, Optional.empty()));
+    var added =
+        world.get(world.client.addChunk(next, file, 0, Optional.empty(), 0, Locality.UNKNOWN));
     var retry = world.client.openForWrite(id, FilePath.parse("/f"), 0);
     world.pass(100 * MILLIS);
 

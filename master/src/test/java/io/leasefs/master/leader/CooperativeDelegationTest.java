@@ -10,6 +10,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +42,7 @@ class CooperativeDelegationTest {
     var late = master.stat(A);
     holder.flush(holder.mkdir("/q/a/x"));
 
-    var _ = master.renewCacheSession(holder.session.leases(), 1);
+    var _ = master.renewCacheSession(holder.session.leases(), 1, Optional.empty());
 
     assertThat(world.get(first).folder()).isTrue();
     assertThat(world.get(second).usedFiles()).isEqualTo(3);

@@ -15,6 +15,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
@@ -220,7 +221,9 @@ class DelegatedBatchTest {
 
   private SmallFiles.Content content(DelegationHolder holder, int length) {
     ChunkHandle chunk =
-        world.get(world.client.reserveChunks(holder.request(), 1, 3, List.of())).firstChunk();
+        world
+            .get(world.client.reserveChunks(holder.request(), 1, 3, List.of(), Locality.UNKNOWN))
+            .firstChunk();
     return new SmallFiles.Content(chunk, length, 5);
   }
 

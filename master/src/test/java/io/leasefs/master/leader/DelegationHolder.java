@@ -88,7 +88,7 @@ final class DelegationHolder {
   }
 
   CompletableFuture<Caching.Renewal> renew() {
-    return world.client.renewCacheSession(session.leases(), acknowledged);
+    return world.client.renewCacheSession(session.leases(), acknowledged, Optional.empty());
   }
 
   void close() {

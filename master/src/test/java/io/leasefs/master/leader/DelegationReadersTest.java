@@ -7,6 +7,7 @@ import io.leasefs.common.api.Delegating.Demand;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,7 +156,8 @@ class DelegationReadersTest {
     var grant = master.delegate(holder.session.leases(), new FilePath(D));
     world.settle();
     while (!grant.isDone()) {
-      revoked += world.get(master.renewCacheSession(reader, revoked)).revoked().size();
+      revoked +=
+          world.get(master.renewCacheSession(reader, revoked, Optional.empty())).revoked().size();
     }
     return grant.join().leased();
   }
@@ -164,7 +166,7 @@ class DelegationReadersTest {
   private void pass(long millis) {
     for (long passed = 0; passed < millis; passed += 500) {
       var _ = holder.renew();
-      var _ = master.renewCacheSession(reader, revoked);
+      var _ = master.renewCacheSession(reader, revoked, Optional.empty());
       world.pass(500 * World.MILLIS);
     }
   }

@@ -108,10 +108,11 @@ class DelegationScenariosTest {
 
     var grant = master.delegate(holder(1).session.leases(), D);
 
-    assertThat(world.get(master.renewCacheSession(reader, 0)).revoked()).containsExactly(FILE);
+    assertThat(world.get(master.renewCacheSession(reader, 0, Optional.empty())).revoked())
+        .containsExactly(FILE);
     assertThat(world.get(master.cacheLookup(reader, D, 0)).leased()).isFalse();
     assertThat(grant).isNotDone();
-    var _ = master.renewCacheSession(reader, 1);
+    var _ = master.renewCacheSession(reader, 1, Optional.empty());
     assertThat(world.get(grant).leased()).isTrue();
   }
 
@@ -550,7 +551,8 @@ class DelegationScenariosTest {
 
   private static RangeRequest lockRequest(World world) {
     FileId file = world.state.lookUp(FILE);
-    var session = world.get(world.client.openLockSession("test", 600 * SECOND, false));
+    var session =
+        world.get(world.client.openLockSession("test", 600 * SECOND, false, Optional.empty()));
     return new RangeRequest(new ClaimId(session, 1), Delegating.lockName("fcntl", file), ALL);
   }
 

@@ -30,7 +30,9 @@ class DeposedLeaderTest {
 
   @Test
   void repeatedAcquireGetsNoToken() {
-    ClaimId claim = new ClaimId(world.get(master.openLockSession("test", 60 * SECOND, false)), 1);
+    ClaimId claim =
+        new ClaimId(
+            world.get(master.openLockSession("test", 60 * SECOND, false, Optional.empty())), 1);
     LockRequest request = new LockRequest(claim, "x", "", true);
     long token = world.get(master.acquireLock(request, 0));
     assertThat(confirmed(() -> master.acquireLock(request, 0))).isCompletedWithValue(token);
@@ -63,9 +65,9 @@ class DeposedLeaderTest {
             0,
             /* cooperative= */ false,
             /* knowsAcls= */ false);
-    assertThat(confirmed(() -> master.renewCacheSession(session, 0)))
+    assertThat(confirmed(() -> master.renewCacheSession(session, 0, Optional.empty())))
         .isCompletedWithValue(Caching.Renewal.ENDED);
-    assertRedirected(() -> master.renewCacheSession(session, 0));
+    assertRedirected(() -> master.renewCacheSession(session, 0, Optional.empty()));
   }
 
   @Test

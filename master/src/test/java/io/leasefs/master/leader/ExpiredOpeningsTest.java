@@ -10,6 +10,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.Checkpoint;
 import java.io.ByteArrayInputStream;
@@ -42,7 +43,9 @@ class ExpiredOpeningsTest {
     file = world.state.lookUp(FILE);
     chunk =
         world
-            .get(world.client.addChunk(holder.request(), file, -1, Optional.empty()))
+            .get(
+                world.client.addChunk(
+                    holder.request(), file, -1, Optional.empty(), 0, Locality.UNKNOWN))
             .layout()
             .handle();
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -13,6 +14,7 @@ import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.UpgradePolicy;
@@ -230,6 +232,10 @@ class FeatureLevelTest {
     byte[] bytes = out.toByteArray();
     assertThat(ByteBuffer.wrap(bytes).getInt("LEASEFSC".length())).isEqualTo(checkpointFormat);
     assertThat(Checkpoint.read(new ByteArrayInputStream(bytes)).featureLevel()).isEqualTo(level);
-    assertThat(world.get(world.client.greet(CLIENT)).featureLevel()).isEqualTo(level);
+    assertThat(
+            world
+                .get(world.client.greet(CLIENT, Locality.UNKNOWN, ClientDescription.UNKNOWN))
+                .featureLevel())
+        .isEqualTo(level);
   }
 }

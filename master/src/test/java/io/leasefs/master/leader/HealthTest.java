@@ -10,6 +10,7 @@ import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
@@ -159,7 +160,8 @@ class HealthTest {
     for (int i = 0; i < 3; i++) {
       assertThat(problems()).isEmpty();
       world.get(
-          world.client.reserveChunks(world.request(), 1, 2, List.of(a, new ServerId("unknown"))));
+          world.client.reserveChunks(
+              world.request(), 1, 2, List.of(a, new ServerId("unknown")), Locality.UNKNOWN));
       world.pass(11 * SECOND);
     }
 

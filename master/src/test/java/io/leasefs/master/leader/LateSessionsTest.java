@@ -4,6 +4,7 @@ import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.error.ErrorCode;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,8 @@ class LateSessionsTest {
 
   @Test
   void lockSessionEnds() {
-    logInTheNextTerm(() -> world.client.openLockSession("test", 10 * SECOND, false));
+    logInTheNextTerm(
+        () -> world.client.openLockSession("test", 10 * SECOND, false, Optional.empty()));
 
     world.pass(10 * SECOND);
     assertThat(world.state.locks().sessions()).hasSize(1);

@@ -14,6 +14,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
@@ -250,11 +251,11 @@ class LeaseScenariosTest {
     CreateFile file =
         new CreateFile(
             FilePath.parse("/f"), false, 3, 0, Durability.REPLICATED, 0644, true, Optional.empty());
-    CompletableFuture<OpenFile> lost = world.client.create(request, file);
+    CompletableFuture<OpenFile> lost = world.client.create(request, file, Locality.UNKNOWN);
     world.pass(SECOND);
     assertThat(lost).isCompleted();
 
-    OpenFile again = world.get(world.client.create(request, file));
+    OpenFile again = world.get(world.client.create(request, file, Locality.UNKNOWN));
 
     assertThat(again.session()).isEqualTo(lost.join().session());
     assertThat(again.openNumber()).isEqualTo(lost.join().openNumber());
@@ -283,7 +284,7 @@ class LeaseScenariosTest {
     long token = held(holder, chunk).token();
     for (int i = 0; i < 1_200; i++) {
       world.pass(100 * MILLIS);
-      var _ = world.client.renew(world.clientId, open.session());
+      var _ = world.client.renew(world.clientId, open.session(), Optional.empty());
       if (i == 400) {
         world.log.lead();
       }

@@ -28,7 +28,8 @@ class LockScenariosTest {
   private final MasterApi master = world.client;
 
   private ClaimId contender(int ttlSeconds) {
-    return new ClaimId(world.get(master.openLockSession("test", ttlSeconds * SECOND, false)), 1);
+    return new ClaimId(
+        world.get(master.openLockSession("test", ttlSeconds * SECOND, false, Optional.empty())), 1);
   }
 
   private CompletableFuture<Long> acquire(ClaimId claim) {
@@ -76,13 +77,13 @@ class LockScenariosTest {
     ClaimId holder = contender(10);
     world.get(acquire(holder));
     world.pass(8 * SECOND);
-    world.get(master.renewLockSession(holder.session()));
+    world.get(master.renewLockSession(holder.session(), Optional.empty()));
     world.log.lead();
     world.pass(world.terms.grantorValidityNanos() - MILLIS);
     assertThat(status()).isPresent();
     world.pass(2 * MILLIS);
     assertThat(status()).isEmpty();
-    assertThat(world.refusal(master.renewLockSession(holder.session())))
+    assertThat(world.refusal(master.renewLockSession(holder.session(), Optional.empty())))
         .isEqualTo(ErrorCode.UNKNOWN_SESSION);
   }
 
@@ -90,7 +91,7 @@ class LockScenariosTest {
   void leaderWithoutAQuorumRenewsNothing() {
     ClaimId holder = contender(10);
     world.log.loseQuorum();
-    var renewal = master.renewLockSession(holder.session());
+    var renewal = master.renewLockSession(holder.session(), Optional.empty());
     world.pass(SECOND);
     assertThat(renewal).isNotDone();
     world.log.regainQuorum();
@@ -168,7 +169,9 @@ class LockScenariosTest {
 
   @Test
   void releasingADetachedLockFreesItsSession() {
-    ClaimId holder = new ClaimId(world.get(master.openLockSession("test", 10 * SECOND, true)), 1);
+    ClaimId holder =
+        new ClaimId(
+            world.get(master.openLockSession("test", 10 * SECOND, true, Optional.empty())), 1);
     world.get(master.revokeLock("x", world.get(acquire(holder))));
     assertThat(world.state.locks().sessionCount()).isZero();
     world.log.appended.clear();
@@ -181,10 +184,11 @@ class LockScenariosTest {
     ClaimId holder = contender(10);
     long token = world.get(acquire(holder));
     world.get(master.revokeLock("x", token - 1));
-    assertThat(world.get(master.renewLockSession(holder.session()))).isEmpty();
+    assertThat(world.get(master.renewLockSession(holder.session(), Optional.empty()))).isEmpty();
     world.get(master.revokeLock("x", token));
     world.log.lead();
-    assertThat(world.get(master.renewLockSession(holder.session()))).containsExactly(1L);
+    assertThat(world.get(master.renewLockSession(holder.session(), Optional.empty())))
+        .containsExactly(1L);
     assertThat(status().orElseThrow().token()).isEqualTo(token);
   }
 

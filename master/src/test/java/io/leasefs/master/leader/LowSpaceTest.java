@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import java.util.List;
 import java.util.Optional;
@@ -91,7 +92,8 @@ class LowSpaceTest {
   }
 
   private ErrorCode refusalOfAChunk() {
-    return world.refusal(world.client.reserveChunks(world.request(), 1, 3, List.of()));
+    return world.refusal(
+        world.client.reserveChunks(world.request(), 1, 3, List.of(), Locality.UNKNOWN));
   }
 
   private List<String> trash() {

@@ -9,6 +9,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.term.CacheLimits;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -63,7 +64,7 @@ class ManyMountsTest {
 
     Caching.Listing listing = world.get(world.client.cacheList(session, FilePath.ROOT, "", 10));
 
-    assertThat(world.get(world.client.renewCacheSession(session, 0)).revoked())
+    assertThat(world.get(world.client.renewCacheSession(session, 0, Optional.empty())).revoked())
         .containsExactly(FilePath.ROOT, new FilePath("/a"));
     assertThat(listing.directory().leased()).isFalse();
     assertThat(listing.entries())

@@ -10,6 +10,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.master.leader.World.FakeServer;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,7 +126,9 @@ class OverloadTest {
   void newLeaderAsksClientsToRetryUntilServersReconnect() {
     world.log.lead();
 
-    assertThat(world.refusal(world.client.reserveChunks(world.request(), 1, 3, List.of())))
+    assertThat(
+            world.refusal(
+                world.client.reserveChunks(world.request(), 1, 3, List.of(), Locality.UNKNOWN)))
         .isEqualTo(ErrorCode.STARTING);
   }
 

@@ -15,6 +15,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
@@ -76,7 +77,9 @@ class PrivateNamesTest {
     answers(id -> change(id, byId, new PathChange.Hold(true)), "Succeeded");
     var opened = reply(id -> master.openForWrite(id, LINK, 0), LINK.text()).join();
     answers(_ -> master.getOpening(file, opened.openNumber()), byId.text());
-    answers(id -> master.addChunk(id, file, 0, Optional.empty()), "quota exceeded");
+    answers(
+        id -> master.addChunk(id, file, 0, Optional.empty(), 0, Locality.UNKNOWN),
+        "quota exceeded");
     answers(id -> close(id, opened), byId.text());
   }
 

@@ -30,7 +30,7 @@ class RangeLockScenariosTest {
   private long number;
 
   private SessionId session(int ttlSeconds) {
-    return world.get(master.openLockSession("test", ttlSeconds * SECOND, false));
+    return world.get(master.openLockSession("test", ttlSeconds * SECOND, false, Optional.empty()));
   }
 
   private static LockRange range(LockRange.Mode mode, long first, long last) {
@@ -77,7 +77,7 @@ class RangeLockScenariosTest {
 
     world.stall(30 * SECOND);
     world.pass(SECOND / 10);
-    world.get(master.renewLockSession(live));
+    world.get(master.renewLockSession(live, Optional.empty()));
     world.pass(9 * SECOND);
 
     assertThat(world.state.locks().session(live)).isPresent();

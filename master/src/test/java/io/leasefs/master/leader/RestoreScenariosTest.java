@@ -14,6 +14,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.master.leader.World.Copy;
@@ -39,7 +40,9 @@ class RestoreScenariosTest {
     restore(world);
     for (int term = 0; term < 2; term++) {
       long end = world.state.lastApplied();
-      assertThat(world.refusal(world.client.openLockSession("job", 10 * SECOND, false)))
+      assertThat(
+              world.refusal(
+                  world.client.openLockSession("job", 10 * SECOND, false, Optional.empty())))
           .isEqualTo(ErrorCode.LOG_SHORT);
       assertThat(world.refusal(world.client.delete(world.request(), FILE, false, true)))
           .isEqualTo(ErrorCode.LOG_SHORT);
@@ -170,7 +173,8 @@ class RestoreScenariosTest {
   void fileWithSeveralChunksThatWasOpenAtTheBackupIsReported() {
     twoChunks();
     FileId file = world.get(openForWrite()).status().id();
-    world.get(world.client.addChunk(world.request(), file, 1, Optional.empty()));
+    world.get(
+        world.client.addChunk(world.request(), file, 1, Optional.empty(), 0, Locality.UNKNOWN));
     resume();
     assertThat(mixed()).containsExactly(FILE);
   }
@@ -442,7 +446,9 @@ class RestoreScenariosTest {
   }
 
   private static long newOrdinal(World world) {
-    return world.get(world.client.openLockSession("job", 10 * SECOND, false)).value();
+    return world
+        .get(world.client.openLockSession("job", 10 * SECOND, false, Optional.empty()))
+        .value();
   }
 
   private CompletableFuture<OpenFile> openForWrite() {

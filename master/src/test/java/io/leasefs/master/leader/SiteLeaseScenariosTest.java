@@ -159,7 +159,7 @@ class SiteLeaseScenariosTest {
     assertThat(world.get(world.client.delegate(session, DATA)).leased()).isTrue();
 
     world.stall(3 * SECOND);
-    assertThat(world.get(world.client.renewCacheSession(session, 0)).revoked())
+    assertThat(world.get(world.client.renewCacheSession(session, 0, Optional.empty())).revoked())
         .containsExactly(DATA);
     world.get(world.client.closeCacheSession(session));
     world.pass(SECOND);

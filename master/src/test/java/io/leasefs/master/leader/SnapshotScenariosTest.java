@@ -20,6 +20,7 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
@@ -51,7 +52,12 @@ class SnapshotScenariosTest {
     world.pass(10 * MILLIS);
     CompletableFuture<AddedChunk> next =
         world.client.addChunk(
-            new RequestId(world.clientId, 50, 1, 0), fast.status().id(), 0, Optional.empty());
+            new RequestId(world.clientId, 50, 1, 0),
+            fast.status().id(),
+            0,
+            Optional.empty(),
+            0,
+            Locality.UNKNOWN);
     world.pass(10 * MILLIS);
     assertThat(next).isNotDone();
 
@@ -316,7 +322,9 @@ class SnapshotScenariosTest {
   void chunkThatOccursTwiceIsNamedAtThePositionThatWasAskedFor() {
     OpenFile open = doubled();
     AddedChunk next =
-        world.get(world.client.addChunk(world.request(), open.status().id(), 0, Optional.empty()));
+        world.get(
+            world.client.addChunk(
+                world.request(), open.status().id(), 0, Optional.empty(), 0, Locality.UNKNOWN));
     assertThat(next.layout().index()).isEqualTo(1);
     assertThat(next.layout().fileOffset()).isEqualTo(100);
   }
@@ -346,7 +354,12 @@ class SnapshotScenariosTest {
     AddedChunk next =
         world.get(
             world.client.addChunk(
-                world.request(), open.status().id(), 0, Optional.of(new ChunkSeal(99, 100, 5))));
+                world.request(),
+                open.status().id(),
+                0,
+                Optional.of(new ChunkSeal(99, 100, 5)),
+                0,
+                Locality.UNKNOWN));
     assertThat(next.layout().handle()).isEqualTo(copy);
     assertThat(world.chunk(copy).isSealed()).isFalse();
   }
@@ -358,7 +371,10 @@ class SnapshotScenariosTest {
     FileId file = open.status().id();
     var seal = Optional.of(new ChunkSeal(1, 100, 5));
     ChunkHandle second =
-        world.get(world.client.addChunk(world.request(), file, 0, seal)).layout().handle();
+        world
+            .get(world.client.addChunk(world.request(), file, 0, seal, 0, Locality.UNKNOWN))
+            .layout()
+            .handle();
     world.pass(SECOND);
     replicas(second).forEach(server -> server.copy(second).length = 100);
     snapshot();
@@ -431,7 +447,7 @@ class SnapshotScenariosTest {
     for (int i = 0; i < 24; i++) {
       assertThat(world.get(world.client.chunkLayout(handle(open), 1, MILLIS)).spec().file())
           .isEqualTo(open.status().id());
-      world.get(world.client.renew(world.clientId, open.session()));
+      world.get(world.client.renew(world.clientId, open.session(), Optional.empty()));
       world.pass(30 * SECOND);
     }
     close(open);

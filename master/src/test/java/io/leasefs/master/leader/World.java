@@ -48,6 +48,7 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Release;
@@ -327,7 +328,8 @@ final class World {
                 Durability.REPLICATED,
                 0644,
                 true,
-                Optional.empty())));
+                Optional.empty()),
+            Locality.UNKNOWN));
   }
 
   /** The chunk of a file that was created and closed: sealed, with three copies. */
@@ -353,7 +355,7 @@ final class World {
   void writeSmallFiles(List<String> paths) {
     for (List<String> batch : Lists.partition(paths, 50)) {
       SmallFiles.Reservation reserved =
-          get(client.reserveChunks(request(), batch.size(), 3, List.of()));
+          get(client.reserveChunks(request(), batch.size(), 3, List.of(), Locality.UNKNOWN));
       List<SmallFiles.Change> puts = new ArrayList<>();
       for (String path : batch) {
         var content =

@@ -8,6 +8,7 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.stream.Stream;
@@ -74,7 +75,9 @@ class WritesDuringDrainsTest {
   @Test
   void drainedServerStaysEmpty() {
     drain("a", "b");
-    assertThat(world.refusal(world.client.reserveChunks(world.request(), 1, 3, List.of())))
+    assertThat(
+            world.refusal(
+                world.client.reserveChunks(world.request(), 1, 3, List.of(), Locality.UNKNOWN)))
         .isEqualTo(ErrorCode.TOO_FEW_SERVERS);
   }
 

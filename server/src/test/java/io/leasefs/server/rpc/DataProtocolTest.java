@@ -17,6 +17,7 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
@@ -66,7 +67,7 @@ class DataProtocolTest {
       new FakeChunks() {
         @Override
         public CompletableFuture<Void> sync(
-            ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+            ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
           syncWasDirect = Thread.currentThread().getName().contains("-data");
           return syncResult.get();
         }
@@ -218,7 +219,7 @@ class DataProtocolTest {
   }
 
   private static CompletableFuture<Void> sync(RemoteChunkServer remote) {
-    return remote.sync(CHUNK, 1, Optional.empty());
+    return remote.sync(CHUNK, 1, Optional.empty(), ChunkPosition.NONE);
   }
 
   /** Returns once a pooled connection has carried a sync. */
@@ -269,7 +270,7 @@ class DataProtocolTest {
     Await.until(
         "a batch uses the data port",
         () -> {
-          remote.storeChunks(DISK, batch).join();
+          remote.storeChunks(DISK, batch, List.of()).join();
           return !storedDirectly.isEmpty();
         });
     assertThat(storedDirectly).isEqualTo(batch);

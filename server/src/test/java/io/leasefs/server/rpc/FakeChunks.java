@@ -1,17 +1,24 @@
 package io.leasefs.server.rpc;
 
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.ProbeAnswer;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -133,5 +140,36 @@ class FakeChunks implements ChunkApi {
   @Override
   public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
     throw new LeaseFsException(ErrorCode.PERMISSION, "no faults here");
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(
+      ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<Void> storeChunks(
+      DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<Void> scrub(DiskId disk) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+    return unexpected();
+  }
+
+  @Override
+  public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
+    return CompletableFuture.completedFuture(ProbeAnswer.UNKNOWN);
+  }
+
+  private static <T> CompletableFuture<T> unexpected() {
+    return CompletableFuture.failedFuture(LeaseFsException.invalid("not expected in this test"));
   }
 }

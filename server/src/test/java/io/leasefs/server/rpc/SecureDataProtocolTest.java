@@ -13,6 +13,7 @@ import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.RemoteChunkServer;
@@ -72,7 +73,7 @@ class SecureDataProtocolTest {
       new FakeChunks() {
         @Override
         public CompletableFuture<Void> sync(
-            ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+            ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
           return CompletableFuture.completedFuture(null);
         }
       };
@@ -192,8 +193,11 @@ class SecureDataProtocolTest {
     remote.mutate(answers::add, broken::add).close();
     broken.take();
     server.servers.close(); // Leaves only the pooled connection.
-    remote.withAccessToken(token(ETL, Access.STATUS)).sync(CHUNK, 1, Optional.empty()).get();
-    assertThat(failure(remote.sync(CHUNK, 1, Optional.empty())).code())
+    remote
+        .withAccessToken(token(ETL, Access.STATUS))
+        .sync(CHUNK, 1, Optional.empty(), ChunkPosition.NONE)
+        .get();
+    assertThat(failure(remote.sync(CHUNK, 1, Optional.empty(), ChunkPosition.NONE)).code())
         .isEqualTo(ErrorCode.PERMISSION);
     assertRefusalAudited(ETL, "Sync");
   }

@@ -4,14 +4,17 @@ import static io.leasefs.server.rpc.ChunkFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Erasure;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
@@ -307,6 +310,22 @@ class StreamsTest {
           closed.incrementAndGet();
         }
       };
+    }
+
+    @Override
+    public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
+        ChunkHandle chunk, ServerId server) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    @Override
+    public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
+      return CompletableFuture.completedFuture(0L);
+    }
+
+    @Override
+    public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
+      return CompletableFuture.failedFuture(new LeaseFsException(ErrorCode.NOT_FOUND, "none"));
     }
   }
 

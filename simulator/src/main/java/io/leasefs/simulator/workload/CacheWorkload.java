@@ -10,6 +10,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
@@ -182,7 +183,7 @@ public final class CacheWorkload {
     var publication =
         Optional.of(new MasterApi.Publication(target, true, Optional.empty(), PublishOptions.NONE));
     return router
-        .change("create", (master, id) -> master.create(id, create))
+        .change("create", (master, id) -> master.create(id, create, Locality.UNKNOWN))
         .thenCompose(open ->
             router.change(
                 "publish",

@@ -19,6 +19,7 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
@@ -763,7 +764,8 @@ final class RawWriter implements ChunkWrites.Listener {
             true,
             Optional.empty());
     Futures.onDone(
-        router.change("create " + file.path(), (master, id) -> master.create(id, request)),
+        router.change(
+            "create " + file.path(), (master, id) -> master.create(id, request, Locality.UNKNOWN)),
         open -> run(() -> opened(open, true)),
         failure -> run(() -> notDone("create", failure)));
   }
@@ -819,7 +821,8 @@ final class RawWriter implements ChunkWrites.Listener {
     Optional<ChunkSeal> by = last == null ? Optional.empty() : seal;
     Futures.onDone(
         router.change(
-            file.path() + ": next chunk", (master, id) -> master.addChunk(id, of.id(), index, by)),
+            file.path() + ": next chunk",
+            (master, id) -> master.addChunk(id, of.id(), index, by, 0, Locality.UNKNOWN)),
         added ->
             run(() -> {
               asksMaster = false;

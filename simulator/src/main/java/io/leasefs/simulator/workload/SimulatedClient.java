@@ -18,6 +18,7 @@ import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.simulator.rules.LayoutRules;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -411,7 +412,9 @@ public final class SimulatedClient {
     Futures.onDone(
         router.change(
             "fenced chunk of " + work.path,
-            (master, id) -> master.addChunk(id, appender.status().id(), -1, Optional.empty())),
+            (master, id) ->
+                master.addChunk(
+                    id, appender.status().id(), -1, Optional.empty(), 0, Locality.UNKNOWN)),
         added -> {
           if (works.stream()
               .noneMatch(later -> later.path.equals(work.path) && later.token > work.token)) {

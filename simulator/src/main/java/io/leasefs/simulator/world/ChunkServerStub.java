@@ -2,6 +2,7 @@ package io.leasefs.simulator.world;
 
 import io.leasefs.chunkserver.pipeline.PeerPayloads;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.PeerMessage;
@@ -481,6 +482,28 @@ final class ChunkServerStub implements ChunkApi {
   }
 
   @Override
+  public CompletableFuture<Void> scrub(DiskId disk) {
+    return network.call(
+        from,
+        address,
+        ChunkApi.class,
+        "scrub",
+        CALL_NANOS,
+        (ChunkApi chunks) -> chunks.scrub(disk));
+  }
+
+  @Override
+  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
+    return network.call(
+        from,
+        address,
+        ChunkApi.class,
+        "changeDisk",
+        CALL_NANOS,
+        (ChunkApi chunks) -> chunks.changeDisk(change, disk));
+  }
+
+  @Override
   public CompletableFuture<Void> syncForPeer(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return network
@@ -492,11 +515,6 @@ final class ChunkServerStub implements ChunkApi {
             CALL_NANOS,
             (ChunkApi chunks) -> chunks.syncForPeer(chunk, version, seal).thenApply(_ -> true))
         .thenAccept(_ -> {});
-  }
-
-  @Override
-  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return sync(chunk, version, seal, ChunkPosition.NONE);
   }
 
   @Override

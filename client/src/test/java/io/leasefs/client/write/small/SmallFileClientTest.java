@@ -17,6 +17,7 @@ import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.OpenFiles;
 import io.leasefs.client.write.frame.SendRate;
 import io.leasefs.client.write.frame.WriteLimits;
+import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;
@@ -39,6 +40,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
@@ -351,13 +353,14 @@ class SmallFileClientTest {
 
   private final class Master extends FakeMaster {
     @Override
-    public CompletableFuture<Greeting> greet(ClientId id) {
+    public CompletableFuture<Greeting> greet(
+        ClientId id, Locality locality, ClientDescription description) {
       return later(greeting(0, 1 << 20, 3));
     }
 
     @Override
     public CompletableFuture<Reservation> reserveChunks(
-        RequestId id, int count, int replication, List<ServerId> avoid) {
+        RequestId id, int count, int replication, List<ServerId> avoid, Locality writer) {
       List<Target> targets = new ArrayList<>();
       for (int server = 1; server <= 4 && targets.size() < replication; server++) {
         if (avoid.size() > 2 || !avoid.contains(Layouts.server(server))) {

@@ -7,7 +7,6 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.AllowanceProto;
-import io.leasefs.proto.v1.CacheChangePathResponse;
 import io.leasefs.proto.v1.CacheHolderProto;
 import io.leasefs.proto.v1.CacheListingProto;
 import io.leasefs.proto.v1.CacheLookupProto;
@@ -175,18 +174,6 @@ public final class CachingCodec {
         toModel(from.getSession()),
         ProtoCodec.each(from.getReleasedList(), FilePath::new),
         ProtoCodec.each(from.getWantedList(), FilePath::new));
-  }
-
-  public static CacheChangePathResponse toProto(Caching.PathChanged from) {
-    CacheChangePathResponse.Builder to = CacheChangePathResponse.newBuilder();
-    from.status().ifPresent(status -> to.setStatus(ProtoCodec.toProto(status)));
-    return to.addAllLookups(ProtoCodec.each(from.lookups(), CachingCodec::toProto)).build();
-  }
-
-  public static Caching.PathChanged toModel(CacheChangePathResponse from) {
-    return new Caching.PathChanged(
-        from.hasStatus() ? Optional.of(ProtoCodec.toModel(from.getStatus())) : Optional.empty(),
-        ProtoCodec.each(from.getLookupsList(), CachingCodec::toModel));
   }
 
   public static CacheWriteFilesResponse toProto(Caching.FilesWritten from) {

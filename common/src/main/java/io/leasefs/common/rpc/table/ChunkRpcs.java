@@ -69,11 +69,6 @@ public interface ChunkRpcs extends ChunkApi {
           MethodTable::nothing);
 
   @Override
-  default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return sync(chunk, version, seal, ChunkPosition.NONE);
-  }
-
-  @Override
   default CompletableFuture<Void> sync(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
     return callSync(chunk, version, seal, follows, /* forPeer= */ false);

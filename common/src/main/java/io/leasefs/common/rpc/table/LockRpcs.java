@@ -48,12 +48,6 @@ public interface LockRpcs extends LockApi {
 
   @Override
   default CompletableFuture<SessionId> openLockSession(
-      String owner, long ttlNanos, boolean detached) {
-    return openLockSession(owner, ttlNanos, detached, Optional.empty());
-  }
-
-  @Override
-  default CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
     return OPEN_SESSION.call(calls(), LockCodec.open(owner, ttlNanos, detached, client));
   }
@@ -67,11 +61,6 @@ public interface LockRpcs extends LockApi {
                   LockCodec.toModel(request), LockCodec.client(request.getClient())),
           revoked -> RenewLockSessionResponse.newBuilder().addAllRevoked(revoked).build(),
           RenewLockSessionResponse::getRevokedList);
-
-  @Override
-  default CompletableFuture<List<Long>> renewLockSession(SessionId session) {
-    return renewLockSession(session, Optional.empty());
-  }
 
   @Override
   default CompletableFuture<List<Long>> renewLockSession(

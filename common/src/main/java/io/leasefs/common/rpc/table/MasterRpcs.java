@@ -52,7 +52,6 @@ import io.leasefs.proto.v1.AllocateSpareRequest;
 import io.leasefs.proto.v1.AnnounceRequest;
 import io.leasefs.proto.v1.AttachSpareRequest;
 import io.leasefs.proto.v1.AttachSpareResponse;
-import io.leasefs.proto.v1.CacheChangePathRequest;
 import io.leasefs.proto.v1.CacheListRequest;
 import io.leasefs.proto.v1.CacheLookupRequest;
 import io.leasefs.proto.v1.CacheSessionProto;
@@ -133,16 +132,6 @@ public interface MasterRpcs extends MasterApi {
           MasterCodec::toModel);
 
   @Override
-  default CompletableFuture<Greeting> greet(ClientId client) {
-    return greet(client, Locality.UNKNOWN);
-  }
-
-  @Override
-  default CompletableFuture<Greeting> greet(ClientId client, Locality locality) {
-    return greet(client, locality, ClientDescription.UNKNOWN);
-  }
-
-  @Override
   default CompletableFuture<Greeting> greet(
       ClientId client, Locality locality, ClientDescription description) {
     return GREET.call(
@@ -180,11 +169,6 @@ public interface MasterRpcs extends MasterApi {
           MasterCodec::toModel);
 
   @Override
-  default CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
-    return create(id, request, Locality.UNKNOWN);
-  }
-
-  @Override
   default CompletableFuture<OpenFile> create(RequestId id, CreateFile request, Locality writer) {
     return CREATE.call(
         calls(),
@@ -207,12 +191,6 @@ public interface MasterRpcs extends MasterApi {
                   ProtoCodec.toModel(request.getLocality())),
           SmallFilesCodec::toProto,
           SmallFilesCodec::toModel);
-
-  @Override
-  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
-      RequestId id, int count, int replication, List<ServerId> avoid) {
-    return reserveChunks(id, count, replication, avoid, Locality.UNKNOWN);
-  }
 
   @Override
   default CompletableFuture<SmallFiles.Reservation> reserveChunks(
@@ -304,18 +282,6 @@ public interface MasterRpcs extends MasterApi {
 
   @Override
   default CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
-    return addChunk(id, file, afterIndex, seal, 0);
-  }
-
-  @Override
-  default CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
-    return addChunk(id, file, afterIndex, seal, neededBytes, Locality.UNKNOWN);
-  }
-
-  @Override
-  default CompletableFuture<AddedChunk> addChunk(
       RequestId id,
       FileId file,
       int afterIndex,
@@ -345,12 +311,6 @@ public interface MasterRpcs extends MasterApi {
                   ProtoCodec.toModel(request.getLocality())),
           MasterCodec::toProto,
           MasterCodec::toModel);
-
-  @Override
-  default CompletableFuture<AddedChunk> allocateSpare(
-      RequestId id, FileId file, ChunkHandle predecessor) {
-    return allocateSpare(id, file, predecessor, Locality.UNKNOWN);
-  }
 
   @Override
   default CompletableFuture<AddedChunk> allocateSpare(
@@ -610,11 +570,6 @@ public interface MasterRpcs extends MasterApi {
                   ActivityCodec.toModel(request.hasActivity(), request.getActivity())),
           ttl -> RenewResponse.newBuilder().setTtlNanos(ttl).build(),
           RenewResponse::getTtlNanos);
-
-  @Override
-  default CompletableFuture<Long> renew(ClientId client, SessionId session) {
-    return renew(client, session, Optional.empty());
-  }
 
   @Override
   default CompletableFuture<Long> renew(
@@ -1213,12 +1168,6 @@ public interface MasterRpcs extends MasterApi {
 
   @Override
   default CompletableFuture<Caching.Renewal> renewCacheSession(
-      Caching.Session session, long acknowledged) {
-    return renewCacheSession(session, acknowledged, Optional.empty());
-  }
-
-  @Override
-  default CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged, Optional<ActivityReport> activity) {
     RenewCacheSessionRequest.Builder request =
         RenewCacheSessionRequest.newBuilder()
@@ -1286,34 +1235,6 @@ public interface MasterRpcs extends MasterApi {
             .setPath(directory.text())
             .setAfter(after)
             .setLimit(limit)
-            .build());
-  }
-
-  @Deprecated
-  Rpc<CacheChangePathRequest, Caching.PathChanged> CACHE_CHANGE_PATH =
-      TABLE.add(
-          MasterServiceGrpc.getCacheChangePathMethod(),
-          Access.CLIENTS.withAudit(),
-          (master, request) ->
-              master.cacheChangePath(
-                  ProtoCodec.toModel(request.getId()),
-                  new FilePath(request.getPath()),
-                  PathChangeCodec.toModel(request.getChange()),
-                  CachingCodec.toModel(request.getRelease())),
-          CachingCodec::toProto,
-          CachingCodec::toModel);
-
-  @Override
-  @Deprecated
-  default CompletableFuture<Caching.PathChanged> cacheChangePath(
-      RequestId id, FilePath path, PathChange change, Caching.Release release) {
-    return CACHE_CHANGE_PATH.call(
-        calls(),
-        CacheChangePathRequest.newBuilder()
-            .setId(ProtoCodec.toProto(id))
-            .setPath(path.text())
-            .setChange(PathChangeCodec.toProto(change))
-            .setRelease(CachingCodec.toProto(release))
             .build());
   }
 

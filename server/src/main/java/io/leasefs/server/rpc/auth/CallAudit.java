@@ -12,7 +12,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.security.Identity;
-import io.leasefs.proto.v1.CacheChangePathResponse;
 import io.leasefs.proto.v1.CacheReleaseProto;
 import io.leasefs.proto.v1.CacheWriteFilesRequest;
 import io.leasefs.proto.v1.CacheWriteFilesResponse;
@@ -72,12 +71,7 @@ final class CallAudit {
 
   void sent(Object message) {
     if (call.getMethodDescriptor().getType().serverSendsOneMessage()) {
-      response =
-          switch (message) {
-            case CacheWriteFilesResponse cached -> cached.getResult();
-            case CacheChangePathResponse cached -> cached.getStatus();
-            default -> message;
-          };
+      response = message instanceof CacheWriteFilesResponse cached ? cached.getResult() : message;
     }
   }
 

@@ -7,6 +7,7 @@ import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.ForwardingClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.Registration;
@@ -56,7 +57,7 @@ final class InMemoryNetwork implements Network {
 
   ClusterApi cluster(ServerAddress address) {
     InMemoryGroup.Node node = group.at(address);
-    return new ClusterApi() {
+    return new ForwardingClusterApi(node.chunkservers) {
       @Override
       public CompletableFuture<Registration.Response> register(Registration.Request request) {
         return call(node, () -> node.chunkservers.register(request));

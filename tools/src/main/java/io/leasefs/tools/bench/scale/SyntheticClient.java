@@ -158,7 +158,7 @@ final class SyntheticClient {
         router.ask(
             "a renewal",
             session.pollNanos(),
-            master -> master.renewCacheSession(session, acknowledged)),
+            master -> master.renewCacheSession(session, acknowledged, Optional.empty())),
         renewal -> {
           if (renewal.ended()) {
             lost.accept("the session " + session.id() + " of a mount");

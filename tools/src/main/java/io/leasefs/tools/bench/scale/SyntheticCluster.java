@@ -11,6 +11,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
@@ -161,7 +162,8 @@ public final class SyntheticCluster {
       int count = (int) Math.min(SmallFiles.MAX_BATCH, chunks - first);
       RequestId reserve = requestId(client, ++sequence);
       SmallFiles.Reservation reservation =
-          call(() -> master.reserveChunks(reserve, count, REPLICATION, List.of()));
+          call(
+              () -> master.reserveChunks(reserve, count, REPLICATION, List.of(), Locality.UNKNOWN));
       ChunkRange stored = servers.store(reservation).join();
       long base = first;
       RequestId commit = requestId(client, ++sequence);

@@ -149,7 +149,7 @@ public final class CountedOperations {
     // Without a renewal, the leader would soon log how much time each lock has left.
     cluster.awaitAll(
         lockSessions.size(),
-        i -> client.ask(master -> master.renewLockSession(lockSessions.get(i))));
+        i -> client.ask(master -> master.renewLockSession(lockSessions.get(i), Optional.empty())));
     countLater("allocation", i -> client.write("/written/" + i, 2));
     countLater(SESSION_END, i -> cluster.newClient().touch("/touched/" + i));
 
@@ -214,7 +214,7 @@ public final class CountedOperations {
   }
 
   private CompletableFuture<Caching.Renewal> renew(Caching.Session session) {
-    return client.ask(master -> master.renewCacheSession(session, 0));
+    return client.ask(master -> master.renewCacheSession(session, 0, Optional.empty()));
   }
 
   private CompletableFuture<Void> lookUp(Caching.Session session, String path) {
@@ -225,7 +225,9 @@ public final class CountedOperations {
 
   private CompletableFuture<Long> lock(String name) {
     return client
-        .ask(master -> master.openLockSession("test", Duration.ofMinutes(1).toNanos(), false))
+        .ask(master ->
+            master.openLockSession(
+                "test", Duration.ofMinutes(1).toNanos(), false, Optional.empty()))
         .thenCompose(session -> {
           lockSessions.add(session);
           var request = new LockApi.LockRequest(new LockApi.ClaimId(session, 1), name, "", false);
