@@ -142,7 +142,7 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
     }
     LocalTree local =
         localTree(
-            LinkPolicy.of(links, /* followLinks= */ false),
+            links ? LinkPolicy.TRANSLATE : LinkPolicy.KEEP,
             force,
             verify ? this::verify : LocalTree.Verifier.NONE);
     if (source.isLink() && !recursive && !archive) {

@@ -70,12 +70,6 @@ final class PutCommand extends TransferCommand {
   @Option(names = "--follow-links", description = "With -r: follow symbolic links.")
   private boolean followLinks;
 
-  @Option(
-      names = "--links",
-      description =
-          "With -r: store each symbolic link as a file NAME.leasefs-link, for older clients.")
-  private boolean links;
-
   @Mixin private StorageOptions storage = new StorageOptions();
 
   @Option(names = "--direct", description = "Write in place; a failure leaves a partial file.")
@@ -112,8 +106,8 @@ final class PutCommand extends TransferCommand {
     if (direct && archive) {
       throw invalid("--direct cannot be combined with --archive", "omit --direct");
     }
-    LocalTree local =
-        localTree(LinkPolicy.of(links, followLinks), /* replace= */ false, LocalTree.Verifier.NONE);
+    LinkPolicy links = followLinks ? LinkPolicy.FOLLOW : LinkPolicy.KEEP;
+    LocalTree local = localTree(links, /* replace= */ false, LocalTree.Verifier.NONE);
     ClusterTree cluster =
         new ClusterTree(
             client(),
@@ -234,7 +228,6 @@ final class PutCommand extends TransferCommand {
   String resumeHint(String source, String target) {
     String flags =
         (archive ? " -a" : "")
-            + (links ? " --links" : "")
             + (followLinks ? " --follow-links" : "")
             + storage.typed()
             + copying.typed();

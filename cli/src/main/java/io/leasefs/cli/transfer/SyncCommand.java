@@ -73,7 +73,7 @@ final class SyncCommand extends TransferCommand {
 
   @Option(
       names = "--links",
-      description = "Store symbolic links as files NAME.leasefs-link, for older clients.")
+      description = "With --get: turn files named NAME.leasefs-link back into symbolic links.")
   private boolean links;
 
   @Option(names = "--follow-links", description = "Upload what symbolic links point to.")
@@ -104,11 +104,13 @@ final class SyncCommand extends TransferCommand {
     if (download && !uploadFlags.isEmpty()) {
       throw invalid(uploadFlags + ": cannot be used with --get");
     }
-    if (remote && (download || links || followLinks)) {
-      throw invalid("--remote: cannot be used with --get, --links or --follow-links");
+    if (links && !download) {
+      throw invalid("--links: needs --get", "omit it, because symbolic links are stored as links");
     }
-    LocalTree local =
-        localTree(LinkPolicy.of(links, followLinks), /* replace= */ true, LocalTree.Verifier.NONE);
+    if (remote && (download || followLinks)) {
+      throw invalid("--remote: cannot be used with --get or --follow-links");
+    }
+    LocalTree local = localTree(linkPolicy(), /* replace= */ true, LocalTree.Verifier.NONE);
     CopyReport report;
     if (remote) {
       ClusterTree copies = clusterTree(target);
@@ -146,6 +148,13 @@ final class SyncCommand extends TransferCommand {
     report.throwIfIncomplete();
     long differences = report.changedEntries() + adjusted;
     return checksum && dryRun && differences > 0 ? ExitCode.FAILED : ExitCode.DONE;
+  }
+
+  private LinkPolicy linkPolicy() {
+    if (links) {
+      return LinkPolicy.TRANSLATE;
+    }
+    return followLinks ? LinkPolicy.FOLLOW : LinkPolicy.KEEP;
   }
 
   private ClusterTree clusterTree(String top) {

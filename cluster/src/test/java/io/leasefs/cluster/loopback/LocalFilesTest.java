@@ -66,16 +66,30 @@ class LocalFilesTest {
     bash("mkdir -p t/ro t/none; cd t; echo a >ro/a; : >empty; seq 99999 >large; chmod 751 large");
     bash("cd t; ln -s ro dir; ln -s ro/a dir.b; ln -s ../gone broken; chmod 555 ro");
     bash("cd t; touch -h -d 2001-02-03 * .; touch -d @0 empty");
-    ok("put -r --links t /tree");
-    ok("get -r --links --verify /tree");
+    ok("put -r t /tree");
+    ok("get -r --verify /tree");
     assertSameTrees("t", "tree");
-    assertThat(ok("sync -n --delete --links t /tree").out()).isEmpty();
-    assertThat(ok("sync -n --get --delete --links /tree tree").out()).isEmpty();
+    assertThat(ok("sync -n --delete t /tree").out()).isEmpty();
+    assertThat(ok("sync -n --get --delete /tree tree").out()).isEmpty();
 
     bash("cd t; echo more >>ro/a; rm dir dir.b empty; mkdir dir; echo f >dir.b; ln -s ro empty");
-    ok("sync --delete --links t /tree");
-    ok("sync --get --delete --yes --links /tree tree");
+    ok("sync --delete t /tree");
+    ok("sync --get --delete --yes /tree tree");
     assertSameTrees("t", "tree");
+  }
+
+  @Test
+  void linksThatWereStoredAsFilesComeBackAsLinks() throws Exception {
+    bash("mkdir stored; printf ../first >stored/link.leasefs-link");
+    ok("put -r stored /translated");
+    ok("get -r --links /translated");
+    assertThat(bash("readlink translated/link")).isEqualTo("../first\n");
+
+    bash("printf ../second >stored/link.leasefs-link");
+    ok("sync stored /translated");
+    ok("sync --get --links /translated translated");
+    assertThat(bash("readlink translated/link")).isEqualTo("../second\n");
+    assertThat(run("sync --links translated /translated").mustBe(2).err()).contains("needs --get");
   }
 
   @Test
