@@ -13,7 +13,6 @@
     <module>client</module>
     <module>mirror</module>
     <module>cli</module>
-    <module>cli/picocli-relocation</module>
     <module>simulator/disk</module>
     <module>server</module>
     <module>master</module>

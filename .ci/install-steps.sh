@@ -4,7 +4,7 @@
 all_steps() {
   # A new cluster on data disks.
   step install kill_primary add_user expiring_user add_disk mirror reinstall
-  # A cluster, and a directory leasefs-cluster, from release 0.5.
+  # A cluster, and a directory leasefs-cluster, from the previous release.
   step install_previous upgrade move_master go_back finalize renew lose_two_masters lose_all_masters
   step replace_running_host replace_dead_host
 }
@@ -213,9 +213,6 @@ step_install_previous() {
     rm -r leasefs-cluster ~/.config/leasefs
     dpkg-deb -x previous.deb previous
     LEASEFS_NO_AOT=1 previous/opt/leasefs/bin/leasefs init fs1 fs2 fs3
-    # Release 0.5 ignores both changes.
-    sed -i "s|^data:.*|data: /disk1/ignored|" leasefs-cluster/hosts/fs2/chunkserver.conf
-    sed -i /^data:/d leasefs-cluster/hosts/fs2/master.conf
     for host in fs1 fs2 fs3; do
       scp previous.deb $host:
       ssh $host sudo apt-get install -y ./previous.deb
@@ -238,18 +235,9 @@ step_upgrade() {
   on desk 'processes fs2 >processes'
   page operating/upgrade "Upgrade the servers"
   grep "until you restart them" "$scratch/out"
-  grep -c "which the .* has been using" "$scratch/out" | grep -x 2
-  on desk '
-    processes fs2 | cmp - processes
-    refused "in: data;" send fs2
-    refused "data is in /var/lib/leasefs/" send fs2 --overwrite
-    for service in master chunkserver; do
-      sed -i "/^data:/d; \$a data: /var/lib/leasefs/$service" leasefs-cluster/hosts/fs2/$service.conf
-    done'
-  page operating/upgrade "From 0.5 or older"
+  on desk 'processes fs2 | cmp - processes'
   page reference/deployment "Restart all servers"
   expect_new_servers 6
-  [[ ! -e $scratch/fs2/disk1/ignored ]]
   check_writer
 }
 
@@ -275,7 +263,6 @@ step_finalize() {
   start_writer
   on desk 'rm -f before-upgrade.backup'
   page operating/upgrade "Upgrade the servers"
-  [[ ! -s $scratch/fs1/etc/leasefs/master.env ]]
   on desk '
     ssh fs2 sudo systemctl restart leasefs@master
     leasefs wait --for healthy --timeout 5m

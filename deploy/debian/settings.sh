@@ -1,8 +1,5 @@
 # Reads the servers' settings for leasefs-setup and the package's scripts.
-# shellcheck shell=sh disable=SC2034
-
-# Release 0.5 ignores the setting "data". This comment precedes the variable that gives it the directory instead.
-rollback_note="# The next line is for release 0.5, and an upgrade removes it."
+# shellcheck shell=sh
 
 setting() { # file, names separated by |: prints one item per line, and nothing if the file is missing
   [ ! -f "$1" ] || LC_ALL=C awk -v names="$2" '
