@@ -23,13 +23,13 @@ import java.util.concurrent.CompletableFuture;
 final class BuildPhase {
   private final Transfer transfer;
   private final ClusterCalls target;
-  private final Changes changes;
+  private final ChangeListing changes;
   private final TreeWalk walk;
   private final FilePlacer files;
   private final boolean mayLeaveOut;
 
   BuildPhase(
-      Transfer transfer, Changes changes, TreeWalk walk, FilePlacer files, boolean mayLeaveOut) {
+      Transfer transfer, ChangeListing changes, TreeWalk walk, FilePlacer files, boolean mayLeaveOut) {
     this.changes = changes;
     this.transfer = transfer;
     this.target = transfer.target();

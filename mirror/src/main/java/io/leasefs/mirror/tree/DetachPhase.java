@@ -23,10 +23,10 @@ import java.util.concurrent.CompletableFuture;
  */
 final class DetachPhase {
   private final Transfer transfer;
-  private final Changes changes;
+  private final ChangeListing changes;
   private final ClusterCalls target;
 
-  DetachPhase(Transfer transfer, Changes changes) {
+  DetachPhase(Transfer transfer, ChangeListing changes) {
     this.changes = changes;
     this.transfer = transfer;
     this.target = transfer.target();

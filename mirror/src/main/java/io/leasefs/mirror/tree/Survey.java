@@ -8,10 +8,10 @@ import java.util.concurrent.CompletableFuture;
 /** Estimates the entries that a job has to visit, and the bytes that it has to send. */
 final class Survey {
   private final Transfer transfer;
-  private final Changes changes;
+  private final ChangeListing changes;
   private long entries;
 
-  Survey(Transfer transfer, Changes changes) {
+  Survey(Transfer transfer, ChangeListing changes) {
     this.changes = changes;
     this.transfer = transfer;
   }

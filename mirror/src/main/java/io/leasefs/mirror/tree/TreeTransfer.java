@@ -253,7 +253,7 @@ public final class TreeTransfer {
       Suspects suspects,
       Phase resumeAt,
       Function<Phase, CompletableFuture<?>> save) {
-    var changes = new Changes(transfer, suspects, resumeAt);
+    var changes = new ChangeListing(transfer, suspects, resumeAt);
     Phase build = resumeAt.isByPath() ? Phase.BUILD_BY_PATH : Phase.BUILD;
     return new Survey(transfer, changes)
         .run()

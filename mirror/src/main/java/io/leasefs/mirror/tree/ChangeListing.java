@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /** Lists the names that a job must visit: those that differ, and those of its {@link Suspects}. */
-final class Changes {
+final class ChangeListing {
   private static final int LOOKUPS_IN_FLIGHT = 64;
 
   private final TreeTransfer.Job job;
@@ -21,7 +21,7 @@ final class Changes {
   private final Suspects suspects;
   private final TreeTransfer.Phase phase;
 
-  Changes(Transfer transfer, Suspects suspects, TreeTransfer.Phase phase) {
+  ChangeListing(Transfer transfer, Suspects suspects, TreeTransfer.Phase phase) {
     this.job = transfer.job();
     this.source = transfer.source();
     this.suspects = suspects;
