@@ -95,7 +95,7 @@ final class MirrorSnapshots {
                           timeoutsLeft > 1
                               ? attempt
                                   .check()
-                                  .thenCompose(_ -> UnsealableFiles.requireNone(site))
+                                  .thenCompose(_ -> new UnsealableFiles(site).requireNone())
                                   .thenCompose(_ -> create(attempt, name, timeoutsLeft - 1))
                               : failedFuture(failure));
               case ALREADY_EXISTS -> unlessTaken(name, () -> failedFuture(failure));

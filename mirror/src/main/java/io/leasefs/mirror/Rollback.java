@@ -1,5 +1,6 @@
 package io.leasefs.mirror;
 
+import io.leasefs.mirror.UnsealableFileRemoval.WrittenBy;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.mirror.tree.TreeTransfer;
@@ -42,8 +43,7 @@ final class Rollback {
         .thenCompose(empty ->
             empty
                 ? Futures.done()
-                : new UnsealableFiles(attempt, site, /* ofUsers= */ true)
-                    .removeFor(() -> site.snapshots().create(attempt, name))
+                : new UnsealableFileRemoval(attempt, site, WrittenBy.USERS).runBefore(() -> site.snapshots().create(attempt, name))
                     .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
   }
 
@@ -55,9 +55,8 @@ final class Rollback {
     var progress =
         new StandbyProgress(
             StandbyProgress.Stage.ROLLING_BACK, TreeTransfer.Phase.FIRST, present, 0);
-    return new UnsealableFiles(
-            attempt, site, /* ofUsers= */ before.stage() == StandbyProgress.Stage.DIVERGED)
-        .removeFor(() -> standby.snapshot(attempt, present, before.pinning(present)))
+    WrittenBy writtenBy = before.stage() == StandbyProgress.Stage.DIVERGED ? WrittenBy.USERS : WrittenBy.MIRROR;
+ return new UnsealableFileRemoval(attempt, site, writtenBy).runBefore(() -> standby.snapshot(attempt, present, before.pinning(present)))
         .thenCompose(_ -> standby.save(progress.pinning(present)))
         .thenCompose(_ -> finish(progress));
   }

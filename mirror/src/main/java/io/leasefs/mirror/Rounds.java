@@ -175,7 +175,7 @@ final class Rounds {
         .check()
         .thenCompose(_ -> new Rollback(attempt, standby).run())
         .thenCompose(_ -> narrowRoot())
-        .thenCompose(_ -> UnsealableFiles.requireNoneLost(source.site))
+        .thenCompose(_ -> new UnsealableFiles(source.site).requireNoneLost())
         .thenCompose(_ -> start())
         .thenCompose(this::snapshotAndSend);
   }
@@ -234,16 +234,30 @@ final class Rounds {
     Round sent = new Round(number(), progress.snapshot(), progress.takenMillis());
     attempt.tell(
         new MirrorEvent.RoundStarted(source.site, standby.site, sent.snapshot(), sent.number()));
-    return gapLog
-        .lostFiles()
+    return lostAtStandby()
         .thenCompose(lost ->
-            gapLog
-                .job(sent.snapshot(), lost)
+            plan(sent.snapshot(), lost)
                 // A parent may have become private just before the snapshot was taken.
                 .thenCompose(job -> narrowRoot().thenCompose(above -> copy(job, progress, above)))
                 .thenCompose(transfer -> finish(sent, transfer, start))
                 .thenApply(gaps ->
                     new Outcome(gaps, !Set.copyOf(lost).containsAll(gaps.unreadable().lost()))));
+  }
+
+  /** A first copy needs them too, or it would reuse the lost files that look right. */
+  private CompletableFuture<List<String>> lostAtStandby() {
+    CompletableFuture<UnreadableFiles> unreadable =
+        standby.rounds() == 0
+            ? UnreadableSearch.inDirectory(standby.site)
+            : UnreadableSearch.inSnapshot(standby.site, standby.lastRound().snapshot());
+    return unreadable.thenApply(UnreadableFiles::lost);
+  }
+
+  private CompletableFuture<TreeTransfer.Job> plan(String snapshot, List<String> lostAtStandby) {
+    return UnreadableSearch.inSnapshot(source.site, snapshot)
+        .thenApply(unreadable ->
+            new JobPlanner(source.state(), standby.state(), unreadable, lostAtStandby)
+                .plan(source.site.directory(), snapshot, standby.site.directory()));
   }
 
   private CompletableFuture<TreeTransfer> copy(
@@ -261,7 +275,7 @@ final class Rounds {
                     failure -> TransferFailures.named(source.site, standby.site, failure)),
             transfer::cancel)
         .thenRun(() -> requireSomeFile(transfer))
-        .thenCompose(_ -> gapLog.add(transfer.skipped()))
+        .thenCompose(_ -> gapLog.addBeforeRound(transfer.skipped()))
         .exceptionallyCompose(thrown -> {
           LeaseFsException failure = Futures.failureOf(thrown);
           if (!attempt.isAborted()) {
@@ -302,7 +316,7 @@ final class Rounds {
                             sent,
                             received,
                             gaps.isEmpty() ? start : new Start(start.nanos, List.of()))
-                        .thenCompose(_ -> gapLog.keepOnly(gaps.skipped()))
+                        .thenCompose(_ -> gapLog.replaceAfterRound(gaps.skipped()))
                         .thenRun(() -> completed(sent, transfer.totals(), gaps, start))
                         .thenCompose(_ -> source.deleteUnusedSnapshots())
                         .thenCompose(_ -> standby.deleteUnusedSnapshots())

@@ -50,9 +50,8 @@ final class Attributes {
     if (!sameAcl(wanted, copy)) {
       changes.add(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()).at(byId));
     }
-    Optional<Integer> mode = ifDifferent(wanted.mode(), copy.mode());
-    if (mode.isPresent()) {
-      changes.add(new PathChange.SetAttributes(Optional.empty(), mode, Optional.empty()).at(byId));
+    if (wanted.mode() != copy.mode()) {
+      changes.add(setMode(wanted.mode()).at(byId));
     }
     return changes;
   }
@@ -73,6 +72,31 @@ final class Attributes {
     }
     FilePath byId = FilePath.ofId(copy.id());
     return changes.stream().map(change -> change.at(byId)).toList();
+  }
+
+  static PathChange setMode(int mode) {
+    return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
+  }
+
+  /** The status that the entry would have after a chmod. */
+  static FileStatus withMode(FileStatus entry, int mode) {
+    return new FileStatus(
+        entry.path(),
+        entry.id(),
+        entry.isDirectory(),
+        entry.lengthBytes(),
+        entry.replication(),
+        entry.chunkBytes(),
+        entry.durability(),
+        mode,
+        entry.modifiedMillis(),
+        entry.createdMillis(),
+        entry.openWriters(),
+        entry.chunkCount(),
+        entry.owner(),
+        entry.group(),
+        entry.lengthIncomplete(),
+        entry.details().withAcl(entry.acl().withMode(mode)));
   }
 
   /** Old values go first, so that the attributes never exceed their size limit in between. */

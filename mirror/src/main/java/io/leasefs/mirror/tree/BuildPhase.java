@@ -97,7 +97,7 @@ final class BuildPhase {
           .exceptionallyCompose(why -> failedAt(path, why));
     }
     return (change.sameOrigin() ? completedFuture(false) : placeDirectory(entry, path))
-        .thenCompose(isNew -> buildBelow(changes.inNew(entry), path, isNew))
+        .thenCompose(isNew -> buildBelow(changes.inNewDirectory(entry), path, isNew))
         // Last, because each change of its entries sets the directory's time, and the new mode
         // may admit users who must not see the old entries.
         .thenCompose(_ -> transfer.copyAttributes(entry.status(), path));

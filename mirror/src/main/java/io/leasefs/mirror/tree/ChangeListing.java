@@ -12,7 +12,14 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/** Lists the names that a job must visit: those that differ, and those of its {@link Suspects}. */
+/**
+ * Lists the names that a job must visit, one directory at a time.
+ *
+ * <p>These are the names that differ between the old snapshot and the new one, which the source's
+ * master finds. A directory of the new snapshot also lists the unchanged names that lead to {@link
+ * Suspects}, because those files must be sent again. A first copy has no old snapshot, and visits
+ * every name.
+ */
 final class ChangeListing {
   private static final int LOOKUPS_IN_FLIGHT = 64;
 
@@ -28,44 +35,59 @@ final class ChangeListing {
     this.phase = phase;
   }
 
+  /** The names to visit in the root of the new snapshot. */
   Cursor<Change> inNewRoot() {
-    return inNew(job.newRoot(), job.from().map(_ -> job.oldRoot()));
+    return job.from().isEmpty()
+        ? allNames(job.newRoot())
+        : differencesAndSuspects(job.newRoot(), Optional.of(job.oldRoot()));
   }
 
-  /** What differs in a directory of the new snapshot. In a first copy, that is every entry. */
-  Cursor<Change> inNew(Side directory) {
-    return inNew(directory.status().path(), directory.counterpart().map(FileStatus::path));
+  /** The names to visit in another directory of the new snapshot. */
+  Cursor<Change> inNewDirectory(Side directory) {
+    FilePath path = directory.status().path();
+    return job.from().isEmpty()
+        ? allNames(path)
+        : differencesAndSuspects(path, directory.counterpart().map(FileStatus::path));
   }
 
-  /** What differs in a directory of the old snapshot. */
-  Cursor<Change> inOld(FilePath directory) {
+  /** The names in a directory of the old snapshot that differ in the new one. */
+  Cursor<Change> inOldDirectory(FilePath directory) {
     return Cursor.ofPages(after ->
-        compare(job.oldRoot(), directory, job.newRoot(), after)
+        differences(job.oldRoot(), directory, job.newRoot(), after)
             .thenApply(page -> page.map(Change::of)));
   }
 
-  private Cursor<Change> inNew(FilePath directory, Optional<FilePath> old) {
-    if (job.from().isEmpty()) {
-      return Cursor.ofPages(after ->
-          source
-              .call(files -> files.list(directory, after))
-              .thenApply(page -> page.map(Change::created)));
-    }
-    NavigableSet<String> unseen = new TreeSet<>(suspects.entriesOf(directory));
-    old.ifPresent(path -> unseen.addAll(suspects.entriesOf(path)));
-    Cursor<Change> different =
-        Cursor.ofPages(after ->
-            compare(job.newRoot(), directory, job.oldRoot(), after)
-                .thenApply(page -> {
-                  page.items().forEach(pair -> unseen.remove(pair.name()));
-                  return page.map(pair -> distrusting(Change.of(pair)));
-                }));
-    return unseen.isEmpty() || old.isEmpty()
-        ? different
-        : different.followedBy(Cursor.ofPages(_ -> unchanged(directory, old.get(), unseen)));
+  private Cursor<Change> allNames(FilePath directory) {
+    return Cursor.ofPages(after ->
+        source
+            .call(files -> files.list(directory, after))
+            .thenApply(page -> page.map(Change::created)));
   }
 
-  private CompletableFuture<Page<DirectoryComparison.Pair>> compare(
+  /**
+   * Lists the differences first, and then the suspect names that were not among them.
+   *
+   * @param old where the old snapshot has the directory. If it lacks it, every name differs.
+   */
+  private Cursor<Change> differencesAndSuspects(FilePath directory, Optional<FilePath> old) {
+    NavigableSet<String> suspectsLeft = new TreeSet<>(suspects.entriesOf(directory));
+    old.ifPresent(path -> suspectsLeft.addAll(suspects.entriesOf(path)));
+    Cursor<Change> differences =
+        Cursor.ofPages(after ->
+            differences(job.newRoot(), directory, job.oldRoot(), after)
+                .thenApply(page -> {
+                  page.items().forEach(pair -> suspectsLeft.remove(pair.name()));
+                  return page.map(pair -> resendingIfSuspect(Change.of(pair)));
+                }));
+    if (suspectsLeft.isEmpty() || old.isEmpty()) {
+      return differences;
+    }
+    return differences.followedBy(
+        Cursor.ofPages(_ -> takeUnchanged(suspectsLeft, directory, old.get())));
+  }
+
+  /** Asks for one page of what a directory below {@code root} has unlike the other snapshot. */
+  private CompletableFuture<Page<DirectoryComparison.Pair>> differences(
       FilePath root, FilePath directory, FilePath otherRoot, String after) {
     var query =
         new MatchQuery(
@@ -79,27 +101,27 @@ final class ChangeListing {
         .thenApply(page -> new Page<>(page.pairs(), page.next()));
   }
 
-  /** Takes some of the names, each of which refers to the same entry in both directories. */
-  private CompletableFuture<Page<Change>> unchanged(
-      FilePath directory, FilePath old, NavigableSet<String> names) {
-    List<CompletableFuture<Change>> found = new ArrayList<>();
-    while (!names.isEmpty() && found.size() < LOOKUPS_IN_FLIGHT) {
+  /** Removes the first names from the set, and looks each up in both snapshots. */
+  private CompletableFuture<Page<Change>> takeUnchanged(
+      NavigableSet<String> names, FilePath directory, FilePath old) {
+    List<CompletableFuture<Change>> lookups = new ArrayList<>();
+    while (!names.isEmpty() && lookups.size() < LOOKUPS_IN_FLIGHT) {
       String name = names.removeFirst();
-      found.add(
+      lookups.add(
           source
               .stat(directory.child(name))
               .thenCombine(source.stat(old.child(name)), Change::unchanged)
-              .thenApply(this::distrusting));
+              .thenApply(this::resendingIfSuspect));
     }
     Optional<String> next = names.stream().findFirst();
-    return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
         .thenApply(
-            _ -> new Page<>(found.stream().map(CompletableFuture::resultNow).toList(), next));
+            _ -> new Page<>(lookups.stream().map(CompletableFuture::resultNow).toList(), next));
   }
 
-  private Change distrusting(Change change) {
-    return change.entry().filter(suspects::contains).isPresent()
-        ? change.withOtherChunks()
-        : change;
+  /** A suspect counts as a file with new content, even if the source has not changed it. */
+  private Change resendingIfSuspect(Change change) {
+    boolean suspect = change.entry().filter(suspects::contains).isPresent();
+    return suspect ? change.withOtherChunks() : change;
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.mirror.tree;
 
+import io.leasefs.client.edge.Futures;
 import static io.leasefs.client.edge.Futures.done;
 import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -77,6 +78,13 @@ final class ClusterCalls {
       applied = applied.thenCompose(_ -> steps.call(() -> files.apply(group))).thenAccept(_ -> {});
     }
     return applied;
+  }
+
+  /** Gives the entry at the path a mode, unless it has that already or has gone. */
+  CompletableFuture<Void> setMode(FilePath path, FileStatus present, int mode) {
+    return mode == present.mode()
+        ? Futures.done()
+        : Futures.ignoreErrors(apply(path, Attributes.setMode(mode)), ErrorCode.NOT_FOUND);
   }
 
   /** Deletes a file or tree without the trash. Completes with whether it existed. */

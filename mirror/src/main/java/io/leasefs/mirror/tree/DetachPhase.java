@@ -41,7 +41,7 @@ final class DetachPhase {
   }
 
   private CompletableFuture<Void> narrow(FilePath path, FileStatus present, FileStatus wanted) {
-    return Narrowing.apply(target, path, present, Narrowing.common(present, wanted));
+    return target.setMode(path, present, Narrowing.narrowedMode(present, wanted));
   }
 
   /** An older release gives a copy no ACL, so the old snapshot does not tell what the copy has. */
@@ -79,7 +79,7 @@ final class DetachPhase {
     return transfer
         .walk()
         .visit(
-            changes.inOld(old),
+            changes.inOldDirectory(old),
             Change::isDirectory,
             change -> change.entry().map(it -> makeRoomAt(it, directory)).orElseGet(Futures::done));
   }
@@ -104,7 +104,7 @@ final class DetachPhase {
     return transfer
         .walk()
         .visit(
-            changes.inOld(old),
+            changes.inOldDirectory(old),
             Change::isDirectory,
             change -> change.entry().isEmpty() ? done() : detach(change, directory, toBeDeleted));
   }
@@ -130,7 +130,7 @@ final class DetachPhase {
 
   /** It reaches its new parents before its entries are final, so it stays closed until then. */
   private CompletableFuture<Void> stageDirectory(Side entry, FilePath path) {
-    PathChange close = Narrowing.change(Narrowing.closed(entry.status()));
+    PathChange close = Attributes.setMode(Narrowing.closedMode(entry.status()));
     var move = new PathChange.Rename(transfer.staging().moved(entry), false);
     CompletableFuture<Void> staged = target.applyAll(List.of(close.at(path), move.at(path)));
     return tolerate(staged.thenApply(_ -> true), ErrorCode.NOT_FOUND).thenAccept(_ -> {});

@@ -1,113 +1,127 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.client.edge.Futures.done;
-import static io.leasefs.client.edge.Futures.tolerate;
+import static io.leasefs.common.model.FileMode.ALL;
 
-import io.leasefs.common.api.PathChange;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds the modes that entries have while they hold a mix of two snapshots.
+ * Computes the mode that a copy has during a round, while it holds a mix of old and new content.
+ *
+ * <p>Such a copy may admit only the users whom both snapshots admit. If a file changes from 0644 to
+ * 0660, its copy has 0640 in between. Narrowing only takes bits from the mode. The copy keeps its
+ * present owner, group and ACL until all content at and below it is final, and meanwhile the mode's
+ * group bits limit the entries of the ACL.
  *
  * <p>All directories are narrowed before any content arrives, because a file with hard links can be
- * reached through each of them. A file is narrowed before it is written in place. Every entry gets
- * its final owner, mode and ACL when all content at and below it is final. Until then it keeps the
- * entries of its ACL, and the mode's group bits limit them.
+ * reached through each of them. A file is narrowed before it is written in place.
  */
 final class Narrowing {
   private static final int PERMISSION_BITS = 07777;
   private static final int SPECIAL_BITS = 07000;
   private static final int GROUP_BITS = 070;
-  private static final int ALL = 7;
+  private static final int OTHER_BITS = 07;
 
-  /** Repeats three bits for the group and for others. */
-  private static final int BOTH_CLASSES = 011;
+  /** The read, write and execute bits that an entry is certain to grant each class of users. */
+  private record Rights(int owner, int group, int others) {
+    static Rights of(FileStatus entry) {
+      int mode = entry.acl().narrow(entry.mode());
+      return new Rights((mode >> 6) & ALL, (mode >> 3) & ALL, mode & ALL);
+    }
+
+    /** The rights of a user who is not the owner, and may or may not be in the group. */
+    int anybodyElse() {
+      return group & others;
+    }
+  }
 
   private Narrowing() {}
 
+  /** Whether the two entries admit the same users, so that nothing needs to be narrowed. */
   static boolean sameAccess(FileStatus one, FileStatus other) {
     return one.mode() == other.mode()
         && one.acl().access().equals(other.acl().access())
-        && one.owner().equals(other.owner())
-        && one.group().equals(other.group());
+        && sameOwner(one, other)
+        && sameGroup(one, other);
   }
 
   /** The mode that admits only administrators. */
-  static int closed(FileStatus present) {
+  static int closedMode(FileStatus present) {
     return present.mode() & ~PERMISSION_BITS;
   }
 
-  /** The mode that, with the present owner, group and ACL, admits only users whom both admit. */
-  static int common(FileStatus present, FileStatus wanted) {
-    boolean sameOwner = present.owner().equals(wanted.owner());
-    boolean sameGroup = present.group().equals(wanted.group());
-    int plain = wanted.acl().narrow(wanted.mode());
-    int owner = plain >> 6 & ALL;
-    int group = plain >> 3 & ALL;
-    int others = plain & ALL;
-    // Only the first class that matches a user counts, and an empty owner is no user.
-    int asOwner = present.owner().isEmpty() ? ALL : sameOwner ? owner : group & others;
-    int asNewOwner = sameOwner || wanted.owner().isEmpty() ? ALL : owner;
-    int shared = sameGroup ? sharedBits(present, wanted) : (group & others) * BOTH_CLASSES;
-    int special = sameOwner && sameGroup ? wanted.mode() & SPECIAL_BITS : 0;
-    int mode =
-        present.mode()
-            & (~PERMISSION_BITS | special | asOwner << 6 | (shared & (asNewOwner * BOTH_CLASSES)));
-    // Linux ignores an ACL whose mask is empty, and then counts its named users among the others.
-    boolean emptiesMask = (mode & GROUP_BITS) == 0 && (present.mode() & GROUP_BITS) != 0;
-    return emptiesMask && !present.acl().access().isEmpty() ? mode & ~ALL : mode;
+  /** The present mode, without the bits that grant some user more than the wanted entry does. */
+  static int narrowedMode(FileStatus present, FileStatus wanted) {
+    int allowed =
+        allowedSpecialBits(present, wanted)
+            | (allowedOwnerRights(present, wanted) << 6)
+            | allowedGroupAndOtherBits(present, wanted);
+    int mode = closedMode(present) | (present.mode() & allowed);
+    return disablesAcl(present, mode) ? mode & ~OTHER_BITS : mode;
   }
 
-  /** The bits for the group class and for others that can stay, if the group stays the same. */
-  private static int sharedBits(FileStatus present, FileStatus wanted) {
+  /** The setuid, setgid and sticky bits mean something else with another owner or group. */
+  private static int allowedSpecialBits(FileStatus present, FileStatus wanted) {
+    boolean sameMeaning = sameOwner(present, wanted) && sameGroup(present, wanted);
+    return sameMeaning ? wanted.mode() & SPECIAL_BITS : 0;
+  }
+
+  /** What the wanted entry grants the user who is the owner at present. */
+  private static int allowedOwnerRights(FileStatus present, FileStatus wanted) {
+    if (present.owner().isEmpty()) {
+      return ALL; // It belongs to the administrators, so the bits apply to no user.
+    }
+    Rights rights = Rights.of(wanted);
+    return sameOwner(present, wanted) ? rights.owner() : rights.anybodyElse();
+  }
+
+  private static int allowedGroupAndOtherBits(FileStatus present, FileStatus wanted) {
+    Rights rights = Rights.of(wanted);
+    int allowed =
+        sameGroup(present, wanted)
+            ? bitsWithinWantedAcl(present, wanted)
+            : forGroupAndOthers(rights.anybodyElse());
+    if (!sameOwner(present, wanted) && !wanted.owner().isEmpty()) {
+      // The next owner is still in one of these classes, and will have only the owner's rights.
+      allowed &= forGroupAndOthers(rights.owner());
+    }
+    return allowed;
+  }
+
+  /**
+   * Tries the present bits of the others and of the group one by one, and keeps each with which the
+   * present ACL still grants no more than the wanted one. Both entries must have the same group.
+   */
+  private static int bitsWithinWantedAcl(FileStatus present, FileStatus wanted) {
     List<AclEntry> limit = wanted.acl().accessOr(wanted.mode());
     int kept = 0;
     for (int bit = 1; bit <= GROUP_BITS; bit <<= 1) {
       int mode = kept | (present.mode() & bit);
-      if (Acl.grantsNoMore(present.acl().withMode(mode).accessOr(mode), limit, ALL)) {
+      List<AclEntry> granted = present.acl().withMode(mode).accessOr(mode);
+      if (Acl.grantsNoMore(granted, limit, ALL)) {
         kept = mode;
       }
     }
     return kept;
   }
 
-  /** The status that the entry would have after a chmod. */
-  static FileStatus withMode(FileStatus entry, int mode) {
-    return new FileStatus(
-        entry.path(),
-        entry.id(),
-        entry.isDirectory(),
-        entry.lengthBytes(),
-        entry.replication(),
-        entry.chunkBytes(),
-        entry.durability(),
-        mode,
-        entry.modifiedMillis(),
-        entry.createdMillis(),
-        entry.openWriters(),
-        entry.chunkCount(),
-        entry.owner(),
-        entry.group(),
-        entry.lengthIncomplete(),
-        entry.details().withAcl(entry.acl().withMode(mode)));
+  /** Linux ignores an ACL whose mask is empty, and then counts its named users among the others. */
+  private static boolean disablesAcl(FileStatus present, int mode) {
+    boolean hasAclInForce = !present.acl().access().isEmpty() && (present.mode() & GROUP_BITS) != 0;
+    return hasAclInForce && (mode & GROUP_BITS) == 0;
   }
 
-  static PathChange change(int mode) {
-    return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
+  private static int forGroupAndOthers(int rights) {
+    return (rights << 3) | rights;
   }
 
-  /** Gives the entry at the path a mode, unless it has that already or has gone. */
-  static CompletableFuture<Void> apply(
-      ClusterCalls target, FilePath path, FileStatus present, int mode) {
-    return mode == present.mode()
-        ? done()
-        : tolerate(target.apply(path, change(mode)), ErrorCode.NOT_FOUND).thenAccept(_ -> {});
+  private static boolean sameOwner(FileStatus one, FileStatus other) {
+    return one.owner().equals(other.owner());
+  }
+
+  private static boolean sameGroup(FileStatus one, FileStatus other) {
+    return one.group().equals(other.group());
   }
 }

@@ -88,8 +88,8 @@ final class SkippedFiles {
         .counterpart()
         .map(old -> hasSameAncestors(old.path(), entry.status().path()))
         .orElseGet(() -> completedFuture(false))
-        .thenApply(same -> same ? Narrowing.common(copy, entry.status()) : Narrowing.closed(copy))
-        .thenCompose(mode -> Narrowing.apply(target, copy.path(), copy, mode))
+        .thenApply(same -> same ? Narrowing.narrowedMode(copy, entry.status()) : Narrowing.closedMode(copy))
+        .thenCompose(mode -> target.setMode(copy.path(), copy, mode))
         .thenCompose(_ ->
             entry.counterpart().isPresent() && job.base().isPresent()
                 ? undoWrites(job.inBase(entry.counterpart().get().path()), copy)
@@ -132,7 +132,7 @@ final class SkippedFiles {
     FilePath temporary = transfer.staging().joined(copy);
     return target
         .stat(copy.path())
-        .thenCompose(now -> Narrowing.apply(target, copy.path(), now, Narrowing.common(now, saved)))
+        .thenCompose(now -> target.setMode(copy.path(), now, Narrowing.narrowedMode(now, saved)))
         .thenCompose(_ -> target.delete(transfer.staging().progress(copy)))
         .thenCompose(_ -> target.truncate(copy.path(), 0))
         .thenCompose(

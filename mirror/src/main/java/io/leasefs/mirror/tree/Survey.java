@@ -36,7 +36,7 @@ final class Survey {
   private CompletableFuture<Void> count(Change change) {
     entries++;
     if (change.isDirectory()) {
-      return countAll(changes.inNew(change.entry().orElseThrow()));
+      return countAll(changes.inNewDirectory(change.entry().orElseThrow()));
     }
     transfer.counters().bytesLeft.addAndGet(change.entry().map(Counters::expectedBytes).orElse(0L));
     return done();

@@ -191,7 +191,7 @@ public final class TreeTransfer {
     return steps.start(() ->
         source
             .stat(job.newRoot())
-            .thenApply(root -> Narrowing.withMode(root, rootMode.applyAsInt(root)))
+            .thenApply(root -> Attributes.withMode(root, rootMode.applyAsInt(root)))
             .thenCompose(root -> copy(root, resumeAt, save)));
   }
 
