@@ -118,7 +118,9 @@ public final class AtomicPut implements AutoCloseable {
           masters
               .router()
               .change(
-                  "delete " + sibling, (master, id) -> master.delete(id, sibling, false, true)));
+                  "delete " + sibling,
+                  (master, id) ->
+                      master.delete(id, sibling, /* recursive= */ false, /* skipTrash= */ true)));
     } catch (LeaseFsException unreachable) {
       // The master deletes the hidden file when the session ends.
     }

@@ -18,7 +18,7 @@ record ChangeBatches(MasterCalls masters) {
   /** Sends one batch, and returns the outcome of each change. */
   List<SmallFiles.Outcome> send(String what, List<SmallFiles.Change> changes) {
     masters.beforeRequest();
-    SmallFiles.Batch batch = new SmallFiles.Batch(changes, List.of(), false);
+    SmallFiles.Batch batch = SmallFiles.Batch.of(changes);
     return Waits.change(masters.router().writeFiles(what, batch)).outcomes();
   }
 }

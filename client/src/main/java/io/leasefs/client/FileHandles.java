@@ -91,8 +91,7 @@ public final class FileHandles {
     AsyncAppender creator =
         client
             .activity()
-            .call(
-                path, false, () -> writers.createInBatch(options.request(path).asExclusive(false)));
+            .call(path, () -> writers.createInBatch(options.request(path).asExclusive(false)));
     return handle(table.adopt(creator), creator.status());
   }
 

@@ -691,7 +691,7 @@ public final class LeaseFs implements AutoCloseable {
    * {@link PublishOptions#expendable}.
    */
   public void deleteExpendable(String path) {
-    apply(List.of(new PathChange.Delete(false, false, true).at(FilePath.parse(path))));
+    apply(List.of(PathChange.Delete.entryAsExpendable().at(FilePath.parse(path))));
   }
 
   /**
@@ -878,7 +878,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Counts a call as one operation in the directory that holds this path. */
   private <T> T counted(String path, Supplier<T> call) {
-    return activity().call(path, false, call);
+    return activity().call(path, call);
   }
 
   ActivityMeter activity() {

@@ -1,8 +1,8 @@
 package io.leasefs.mirror;
 
-import io.leasefs.mirror.UnsealableFileRemoval.WrittenBy;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MirrorApi.Progress;
+import io.leasefs.mirror.UnsealableFileRemoval.WrittenBy;
 import io.leasefs.mirror.tree.TreeTransfer;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +43,8 @@ final class Rollback {
         .thenCompose(empty ->
             empty
                 ? Futures.done()
-                : new UnsealableFileRemoval(attempt, site, WrittenBy.USERS).runBefore(() -> site.snapshots().create(attempt, name))
+                : new UnsealableFileRemoval(attempt, site, WrittenBy.USERS)
+                    .runBefore(() -> site.snapshots().create(attempt, name))
                     .thenRun(() -> attempt.tell(new MirrorEvent.Kept(site, name))));
   }
 
@@ -55,8 +56,10 @@ final class Rollback {
     var progress =
         new StandbyProgress(
             StandbyProgress.Stage.ROLLING_BACK, TreeTransfer.Phase.FIRST, present, 0);
-    WrittenBy writtenBy = before.stage() == StandbyProgress.Stage.DIVERGED ? WrittenBy.USERS : WrittenBy.MIRROR;
- return new UnsealableFileRemoval(attempt, site, writtenBy).runBefore(() -> standby.snapshot(attempt, present, before.pinning(present)))
+    WrittenBy writtenBy =
+        before.stage() == StandbyProgress.Stage.DIVERGED ? WrittenBy.USERS : WrittenBy.MIRROR;
+    return new UnsealableFileRemoval(attempt, site, writtenBy)
+        .runBefore(() -> standby.snapshot(attempt, present, before.pinning(present)))
         .thenCompose(_ -> standby.save(progress.pinning(present)))
         .thenCompose(_ -> finish(progress));
   }

@@ -65,7 +65,8 @@ final class UnsealableFileRemoval {
   private CompletableFuture<Void> moveAside(FilePath file) {
     FilePath aside = FilePath.PUT_ASIDE.child(uniqueName(file));
     return apply(FilePath.PUT_ASIDE, PathChange.Mkdir.withParents(0700))
-        .thenCompose(_ -> apply(file, new PathChange.Rename(aside, PathChange.Rename.Mode.NO_REPLACE)))
+        .thenCompose(
+            _ -> apply(file, new PathChange.Rename(aside, PathChange.Rename.Mode.NO_REPLACE)))
         .thenRun(() ->
             attempt.notice(
                 site + ": " + file + " was open when its data was lost; moved it to " + aside));

@@ -5,18 +5,15 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.AdminApi.Severity;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -45,7 +42,8 @@ final class UnsealableFiles {
    * would then pause the directory's writers in vain.
    */
   CompletableFuture<Void> requireNoneLost() {
-    return forEachLost(file -> Futures.ignoreErrors(refuseIfOpenChunkIsLost(file), ErrorCode.NOT_FOUND));
+    return forEachLost(
+        file -> Futures.ignoreErrors(refuseIfOpenChunkIsLost(file), ErrorCode.NOT_FOUND));
   }
 
   /** Runs a task for each file that has an open chunk and cannot be read at present. */

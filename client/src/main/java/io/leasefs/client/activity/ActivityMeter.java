@@ -114,7 +114,16 @@ public final class ActivityMeter {
   }
 
   /** Runs and counts a call that moves no data, even if it fails. */
-  public <T> T call(String path, boolean isDirectory, Supplier<T> work) {
+  public <T> T call(String path, Supplier<T> work) {
+    return call(path, /* isDirectory= */ false, work);
+  }
+
+  /** Like {@link #call(String, Supplier)}, but counts it in this directory, not in its parent. */
+  public <T> T callInDirectory(String directory, Supplier<T> work) {
+    return call(directory, /* isDirectory= */ true, work);
+  }
+
+  private <T> T call(String path, boolean isDirectory, Supplier<T> work) {
     long startNanos = beginCall();
     try {
       return work.get();

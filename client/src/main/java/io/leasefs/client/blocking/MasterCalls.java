@@ -134,6 +134,6 @@ public final class MasterCalls {
 
   /** Counts a call as one operation in the directory that holds this path. */
   public <T> T counted(FilePath path, Supplier<T> call) {
-    return router.activity().call(path.text(), false, call);
+    return router.activity().call(path.text(), call);
   }
 }

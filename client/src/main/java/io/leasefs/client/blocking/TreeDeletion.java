@@ -77,7 +77,7 @@ public final class TreeDeletion {
 
   private List<SmallFiles.Outcome> send(List<FilePath> paths) {
     var changes = paths.stream().<SmallFiles.Change>map(delete::at).toList();
-    var batch = new SmallFiles.Batch(changes, List.of(), false);
+    var batch = SmallFiles.Batch.of(changes);
     return Waits.change(masters.router().writeFiles("delete " + paths.get(0), batch)).outcomes();
   }
 }

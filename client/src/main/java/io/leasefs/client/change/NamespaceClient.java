@@ -238,7 +238,7 @@ public final class NamespaceClient {
   public CompletableFuture<Void> setAllHeld(List<FileId> ids, boolean held) {
     PathChange change = held ? new PathChange.HoldOpen() : new PathChange.Hold(false);
     var changes = ids.stream().<SmallFiles.Change>map(id -> change.at(FilePath.ofId(id))).toList();
-    var batch = new SmallFiles.Batch(changes, List.of(), false);
+    var batch = SmallFiles.Batch.of(changes);
     SmallFiles.verify(batch);
     return router.writeFiles("hold files", batch).thenAccept(done -> session.seen(done.session()));
   }

@@ -41,7 +41,7 @@ public final class SingleChangeRpcs {
           PathChange.CreateSymlink.class,
           PathChange.Hold.class);
 
-  private static final PathChange EXPENDABLE = new PathChange.Delete(false, false, true);
+  private static final PathChange EXPENDABLE = PathChange.Delete.entryAsExpendable();
 
   private final MasterRouter router;
   private final ClientSession session;

@@ -26,7 +26,7 @@ public final class Moves {
   private static final int GROUP_AND_OTHERS = 0077;
 
   /** Removes a file or an empty directory as a mount does, so that a full trash cannot stop it. */
-  private static final PathChange REMOVE = new PathChange.Delete(false, true, true);
+  private static final PathChange REMOVE = PathChange.Delete.entryAsMount();
 
   private static final String HALFWAY = "the move has stopped halfway";
 

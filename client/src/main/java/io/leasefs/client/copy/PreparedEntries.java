@@ -38,7 +38,7 @@ public final class PreparedEntries {
     if (settings.isEmpty()) {
       return client.mkdir(path.text(), parents, mode);
     }
-    PathChange mkdir = new PathChange.Mkdir(false, mode);
+    PathChange mkdir = PathChange.Mkdir.withoutParents(mode);
     if (!parents) {
       return create(path, mkdir);
     }

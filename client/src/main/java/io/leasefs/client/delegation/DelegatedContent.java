@@ -127,7 +127,7 @@ final class DelegatedContent implements DelegatedFiles {
       if (session == null || node == null) {
         return holder.flushing.copy();
       }
-      session.contents.commit(node, false);
+      session.contents.commit(node);
       boolean waits = !holder.settings.writeBack() || session.journal.isFull();
       return session.journal.flush(waits ? node.sequence : 0).exceptionally(reported -> null);
     });
@@ -140,7 +140,7 @@ final class DelegatedContent implements DelegatedFiles {
           DelegationSession session = sessions.current();
           Node node = session == null ? null : session.trees.known(file);
           if (session != null && node != null) {
-            session.contents.commit(node, true);
+            session.contents.commitSynced(node);
           }
           boolean synced = session != null && node != null && session.contents.isSynced(node);
           return allSent().thenApply(sent -> synced);
@@ -163,7 +163,7 @@ final class DelegatedContent implements DelegatedFiles {
                 : CompletableFuture.allOf(holder.flushing, session.journal.flushRemoval(file));
         return sent.handle((done, reported) -> false);
       }
-      session.contents.commit(node, false);
+      session.contents.commit(node);
       return session.journal.flush(node.sequence).handle((sent, failure) -> failure == null);
     });
   }

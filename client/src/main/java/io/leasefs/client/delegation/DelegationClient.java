@@ -191,7 +191,7 @@ public final class DelegationClient {
    * entry there.
    */
   public static PathChange removing(boolean skipTrash) {
-    return new PathChange.Delete(false, /* skipTrash= */ true, /* expendable= */ !skipTrash);
+    return skipTrash ? PathChange.Delete.entryPermanently() : PathChange.Delete.entryAsMount();
   }
 
   /** Removes a file or an empty directory, and returns its last status. */
@@ -340,7 +340,7 @@ public final class DelegationClient {
             session.contents.dirtyFiles().stream()
                 .filter(session.contents::isUnsent)
                 .filter(file -> Objects.requireNonNull(file.parent).id.equals(id))
-                .forEach(file -> session.contents.commit(file, false));
+                .forEach(file -> session.contents.commit(file));
           }
           return content.allSent();
         })
@@ -436,7 +436,7 @@ public final class DelegationClient {
         .call(() -> {
           DelegationSession session = sessions.current();
           if (session != null) {
-            session.contents.dirtyFiles().forEach(file -> session.contents.commit(file, false));
+            session.contents.dirtyFiles().forEach(file -> session.contents.commit(file));
           }
           return content.allSent();
         })

@@ -87,7 +87,7 @@ final class FileContents {
 
   void create(Node file) {
     if (dirty.size() >= MAX_DIRTY_FILES) {
-      commit(dirty.keySet().iterator().next(), false);
+      commit(dirty.keySet().iterator().next());
     }
     Content content = new Content(file);
     contents.put(file, content);
@@ -193,7 +193,7 @@ final class FileContents {
   boolean tick(int maxTicks) {
     for (Content content : List.copyOf(dirty.values())) {
       if (++content.ticks >= maxTicks) {
-        commit(content.node, false);
+        commit(content.node);
       }
     }
     return !dirty.isEmpty();
@@ -207,18 +207,27 @@ final class FileContents {
     }
     boolean excessive = dirtyBytes > journal.freeBytes() + MAX_EXCESS_BYTES;
     if (excessive) {
-      dirtyFiles().forEach(file -> commit(file, false));
+      dirtyFiles().forEach(this::commit);
     }
     return excessive;
   }
 
   /** Commits the dirty files at or below a node. */
   void commitWithin(Node top) {
-    dirtyFiles().stream().filter(file -> file.isWithin(top)).forEach(file -> commit(file, false));
+    dirtyFiles().stream().filter(file -> file.isWithin(top)).forEach(this::commit);
   }
 
   /** Adds the file's current version to the journal, unless it is there. */
-  void commit(Node file, boolean sync) {
+  void commit(Node file) {
+    commit(file, /* sync= */ false);
+  }
+
+  /** Like {@link #commit(Node)}, and has the chunkservers force the content to disk. */
+  void commitSynced(Node file) {
+    commit(file, /* sync= */ true);
+  }
+
+  private void commit(Node file, boolean sync) {
     Content content = dirty.remove(file);
     if (content == null) {
       return;
@@ -249,7 +258,7 @@ final class FileContents {
 
   /** Commits the file, and leaves its content to the cluster. */
   void release(Node file) {
-    commit(file, false);
+    commit(file);
     discard(file);
   }
 

@@ -48,7 +48,7 @@ public record NewEntry(
     List<PathChange> settings = new ArrayList<>();
     for (String name : xattrs.names()) {
       Xattrs one = xattrs.filter(name::equals);
-      settings.add(new PathChange.SetXattr(one, true, true));
+      settings.add(PathChange.SetXattr.createOrReplace(one));
     }
     assignment.ifPresent(settings::add);
     return settings;

@@ -98,7 +98,7 @@ final class TreeChanges {
     } else {
       contents.create(node);
       if (!entry.open()) {
-        contents.commit(node, false);
+        contents.commit(node);
       }
     }
     return node.status();
@@ -173,7 +173,7 @@ final class TreeChanges {
       throw new Miss(Miss.Need.MASTER, directory);
     }
     spend(directory, file.length);
-    contents.commit(file, false);
+    contents.commit(file);
     add(
         file,
         new PathChange.CreateLink(FilePath.ofId(file.id)).at(directory.addressOf(name)),
@@ -216,13 +216,14 @@ final class TreeChanges {
         || (replaced != null && replaced.isDirectory() != moved.isDirectory())) {
       throw new Miss(Miss.Need.MASTER, moved);
     }
-    PathChange change = new PathChange.Rename(to.addressOf(newName), false);
+    PathChange change =
+        new PathChange.Rename(to.addressOf(newName), PathChange.Rename.Mode.NO_REPLACE);
     if (replaced != null) {
       checkRemovable(replaced);
       beforeRemoval(replaced);
       change = DelegationClient.replacing(to.addressOf(newName), moved.isDirectory());
     }
-    contents.commit(moved, false);
+    contents.commit(moved);
     add(moved, change.at(from.addressOf(name)), now, withAncestors(to));
     if (moved.isDirectory()
         && Utf8.encodedLength(target.text()) > Utf8.encodedLength(moved.path().text())) {
@@ -259,7 +260,7 @@ final class TreeChanges {
     boolean merges =
         contents.isUnsent(node) && xattrs.equals(node.xattrs) && isInheritable(node, permissions);
     if (!merges) {
-      contents.commit(node, false);
+      contents.commit(node);
       changes.forEach(change -> add(node, change.at(FilePath.ofId(node.id)), now, List.of()));
     }
     node.xattrs = xattrs;
@@ -409,7 +410,7 @@ final class TreeChanges {
     if (node.otherNames.isEmpty()) {
       contents.release(node);
     } else {
-      contents.commit(node, false);
+      contents.commit(node);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.leasefs.client.file;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.file.WriterOpener.Permission;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.frame.FileSync;
@@ -120,13 +121,14 @@ final class ExtentSender {
 
   /** Opens a writer now, so that the master checks the permissions. */
   CompletableFuture<Void> open(boolean appends) {
-    return CompletableFuture.allOf(appends ? appender(false) : editor(false));
+    return CompletableFuture.allOf(
+        appends ? appender(Permission.UNCHECKED) : editor(Permission.UNCHECKED));
   }
 
-  /** Opens an editor, which no stream replaces. See {@link WriterOpener#editor}. */
-  CompletableFuture<Void> openWithoutGaps(boolean checked) {
+  /** Opens an editor, which no stream replaces. */
+  CompletableFuture<Void> openWithoutGaps(Permission permission) {
     withoutGaps = true;
-    return CompletableFuture.allOf(editor(checked));
+    return CompletableFuture.allOf(editor(permission));
   }
 
   /** Completes when the next extent may follow. A failure is reported only by the extent. */
@@ -144,7 +146,7 @@ final class ExtentSender {
   private CompletableFuture<Void> append(Extent extent) {
     return overwrites
         .settle()
-        .thenCompose(settled -> appender(true))
+        .thenCompose(settled -> appender(Permission.GRANTED))
         .thenCompose(pipeline -> sendThrough(pipeline, extent));
   }
 
@@ -165,7 +167,7 @@ final class ExtentSender {
           AppendPipeline started = streams ? stream.get() : null;
           return started != null && started.continuesWith(extent)
               ? sendThrough(started, extent)
-              : editor(true).thenCompose(open -> overwrites.send(open, extent));
+              : editor(Permission.GRANTED).thenCompose(open -> overwrites.send(open, extent));
         });
   }
 
@@ -241,7 +243,7 @@ final class ExtentSender {
   /** The appender is closed first, because its next record could fail in a chunk that is gone. */
   private CompletableFuture<Void> shrink(long wanted, Resize direction) {
     othersUnsynced = true;
-    return editor(true)
+    return editor(Permission.GRANTED)
         .thenCompose(open ->
             (users.keepsOpen() ? Futures.done() : closeAppender())
                 .thenCompose(closed -> open.shorten(wanted)))
@@ -256,18 +258,18 @@ final class ExtentSender {
 
   /** Makes the file at least this long. */
   private CompletableFuture<Void> grow(long wanted) {
-    return editor(true).thenCompose(open -> Growth.extend(context, open, wanted));
+    return editor(Permission.GRANTED).thenCompose(open -> Growth.extend(context, open, wanted));
   }
 
   private CompletableFuture<Void> growFrom(long length, long wanted) {
-    return editor(true).thenCompose(open -> open.extend(length, wanted));
+    return editor(Permission.GRANTED).thenCompose(open -> open.extend(length, wanted));
   }
 
   /** Frees the chunks within a range. The caller overwrites what is left of it. */
   CompletableFuture<Void> freeChunks(HoleChange.Punch range, long nowMillis) {
     return endStream(null)
         .thenCompose(ended -> settle())
-        .thenCompose(settled -> editor(true))
+        .thenCompose(settled -> editor(Permission.GRANTED))
         .thenCompose(this::afterWriteGate)
         .thenCompose(open -> {
           users.checkMayWrite();
@@ -355,7 +357,7 @@ final class ExtentSender {
         .thenCompose(ended -> settle())
         .thenCompose(settled ->
             streamed && !isOpen() && users.keepsOpen()
-                ? Futures.whenOver(appender(true))
+                ? Futures.whenOver(appender(Permission.GRANTED))
                 : Futures.done());
   }
 
@@ -453,12 +455,12 @@ final class ExtentSender {
     return closing.close(null, editor == null ? takeWrittenMillis() : Optional.empty());
   }
 
-  private CompletableFuture<AsyncEditor> editor(boolean checked) {
+  private CompletableFuture<AsyncEditor> editor(Permission permission) {
     if (editor != null) {
       return CompletableFuture.completedFuture(editor);
     }
     return opener
-        .editor(checked)
+        .editor(permission)
         .thenApply(opened -> {
           opened.useTenures(users::tenure);
           opened.resumeOnlyAfter(() -> users.writeGate().thenRun(users::checkMayWrite));
@@ -467,12 +469,12 @@ final class ExtentSender {
         });
   }
 
-  private CompletableFuture<AppendPipeline> appender(boolean checked) {
+  private CompletableFuture<AppendPipeline> appender(Permission permission) {
     if (appender != null && !appender.hasFailed()) {
       return CompletableFuture.completedFuture(appender);
     }
     return closeAppender()
-        .thenCompose(closed -> opener.appender(checked))
+        .thenCompose(closed -> opener.appender(permission))
         .thenApply(opened -> appender = new AppendPipeline(context, opened, 0, users::lost));
   }
 }

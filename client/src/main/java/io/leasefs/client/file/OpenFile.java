@@ -1,6 +1,7 @@
 package io.leasefs.client.file;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.file.WriterOpener.Permission;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
@@ -511,7 +512,9 @@ public final class OpenFile {
 
   /** Follows {@link #keepOpen}. */
   CompletableFuture<Void> avoidGaps(boolean created) {
-    return after(() -> inOrder(() -> writers.openWithoutGaps(created)));
+    return after(() ->
+        inOrder(
+            () -> writers.openWithoutGaps(created ? Permission.GRANTED : Permission.UNCHECKED)));
   }
 
   synchronized void letClose() {

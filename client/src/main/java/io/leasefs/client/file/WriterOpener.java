@@ -45,15 +45,18 @@ final class WriterOpener {
     this.endOwnStream = endOwnStream;
   }
 
-  /**
-   * @param checked whether the application has already been allowed to open the file for writing
-   */
-  CompletableFuture<AsyncEditor> editor(boolean checked) {
-    return open(() -> context.openEditor(address, 0), checked);
+  /** Whether the application has already been allowed to open the file for writing. */
+  enum Permission {
+    UNCHECKED,
+    GRANTED
   }
 
-  CompletableFuture<AsyncAppender> appender(boolean checked) {
-    return open(() -> context.openings().openForWrite(address, 0), checked);
+  CompletableFuture<AsyncEditor> editor(Permission permission) {
+    return open(() -> context.openEditor(address, 0), permission);
+  }
+
+  CompletableFuture<AsyncAppender> appender(Permission permission) {
+    return open(() -> context.openings().openForWrite(address, 0), permission);
   }
 
   CompletableFuture<FileStatus> status() {
@@ -64,7 +67,9 @@ final class WriterOpener {
         .thenApply(FileLayout::status);
   }
 
-  private <T> CompletableFuture<T> open(Supplier<CompletableFuture<T>> opening, boolean checked) {
+  private <T> CompletableFuture<T> open(
+      Supplier<CompletableFuture<T>> opening, Permission permission) {
+    boolean checked = permission == Permission.GRANTED;
     CompletableFuture<T> result = new CompletableFuture<>();
     long waitNanos = checked ? MAX_WAIT_NANOS : context.timeoutNanos();
     attempt(checked ? () -> asOwner(opening) : opening, context.now(), waitNanos, result);

@@ -91,7 +91,10 @@ public final class Lookups {
   public List<FileStatus> list(String path, String after, int limit) {
     FilePath parsed = FilePath.parse(path);
     List<FileStatus> page =
-        masters.router().activity().call(path, true, () -> loggedEntries(parsed, after, limit));
+        masters
+            .router()
+            .activity()
+            .callInDirectory(path, () -> loggedEntries(parsed, after, limit));
     return lengths.completeAll(page, IfUnavailable.SKIP);
   }
 

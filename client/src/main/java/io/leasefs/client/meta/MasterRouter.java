@@ -431,7 +431,7 @@ public final class MasterRouter {
       QueueTime queueTime,
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    enqueue(what, false, queueTime, change, result, true);
+    enqueue(what, /* urgent= */ false, queueTime, change, result, /* greetAnew= */ true);
     return result;
   }
 
@@ -450,7 +450,7 @@ public final class MasterRouter {
       QueueTime queueTime,
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    enqueue(what, true, queueTime, change, result, true);
+    enqueue(what, /* urgent= */ true, queueTime, change, result, /* greetAnew= */ true);
     return result;
   }
 
@@ -534,7 +534,7 @@ public final class MasterRouter {
               && request.failures == 1
               && failure.code() == ErrorCode.UNKNOWN_SESSION) {
             forget(greeted);
-            enqueue(what, urgent, queueTime, change, result, false);
+            enqueue(what, urgent, queueTime, change, result, /* greetAnew= */ false);
           } else {
             result.completeExceptionally(failure.ofRequest(id.toString()));
           }

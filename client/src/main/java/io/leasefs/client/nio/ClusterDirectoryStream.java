@@ -30,7 +30,7 @@ final class ClusterDirectoryStream implements DirectoryStream<Path> {
   static DirectoryStream<Path> open(ClusterPath directory, Filter<? super Path> filter)
       throws IOException {
     Objects.requireNonNull(filter);
-    FileStatus status = Lookup.existing(directory, true);
+    FileStatus status = Lookup.followingLink(directory);
     if (!status.isDirectory()) {
       throw new NotDirectoryException(directory.toString());
     }

@@ -244,7 +244,9 @@ final class ClusterFileChannel extends FileChannel {
 
   private void deleteIfRequested() {
     if (flags.deleteOnClose()) {
-      Tolerated.run(() -> path.client().delete(nameToDelete(), false, true), ErrorCode.NOT_FOUND);
+      Tolerated.run(
+          () -> path.client().delete(nameToDelete(), /* recursive= */ false, /* skipTrash= */ true),
+          ErrorCode.NOT_FOUND);
     }
   }
 

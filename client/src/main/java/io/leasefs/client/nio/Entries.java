@@ -35,12 +35,12 @@ final class Entries {
     if (link.getFileSystem() != existing.getFileSystem()) {
       throw Failures.of(link, "a hard link cannot lead to another file system");
     }
-    String file = Lookup.existing(existing, false).path().text();
+    String file = Lookup.notFollowingLink(existing).path().text();
     Lookup.withoutFollowing(link, text -> link.client().createLink(text, file));
   }
 
   static Path readLink(ClusterPath link) throws IOException {
-    Optional<String> target = Lookup.existing(link, false).details().linkTarget();
+    Optional<String> target = Lookup.notFollowingLink(link).details().linkTarget();
     return link.getFileSystem()
         .getPath(target.orElseThrow(() -> new NotLinkException(link.toString())));
   }
@@ -57,7 +57,7 @@ final class Entries {
 
   static void checkAccess(ClusterPath path, AccessMode... modes) throws IOException {
     int bits = Stream.of(modes).distinct().mapToInt(Entries::bit).sum();
-    FileStatus status = Lookup.existing(path, true);
+    FileStatus status = Lookup.followingLink(path);
     if (bits != 0) {
       Failures.run(path, () -> path.client().checkAccess(status.path().text(), bits));
     }
@@ -74,8 +74,7 @@ final class Entries {
   static boolean isSameFile(ClusterPath path, Path other) throws IOException {
     return path.equals(other)
         || (Objects.requireNonNull(other) instanceof ClusterPath second
-            && isSameFile(
-                path, Lookup.existing(path, true), second, Lookup.existing(second, true)));
+            && isSameFile(path, Lookup.followingLink(path), second, Lookup.followingLink(second)));
   }
 
   /** Two file systems can be the same cluster, under different addresses or identities. */

@@ -40,8 +40,16 @@ final class FileOpener {
 
   /** A file that is ready to be opened, whether it is new, and whether it is open already. */
   private record Prepared(FileHandle handle, boolean created, boolean open) {
-    Prepared(FileHandle handle, boolean created) {
-      this(handle, created, false);
+    static Prepared existingFile(FileHandle handle) {
+      return new Prepared(handle, /* created= */ false, /* open= */ false);
+    }
+
+    static Prepared newFile(FileHandle handle) {
+      return new Prepared(handle, /* created= */ true, /* open= */ false);
+    }
+
+    static Prepared openNewFile(FileHandle handle) {
+      return new Prepared(handle, /* created= */ true, /* open= */ true);
     }
   }
 
@@ -100,7 +108,7 @@ final class FileOpener {
       if (!flags.followLinks() || !Failures.hasReason(failure, ErrorReason.IS_A_SYMLINK)) {
         throw failure;
       }
-      return open.call(Lookup.existing(path, true).path().text());
+      return open.call(Lookup.followingLink(path).path().text());
     }
   }
 
@@ -210,20 +218,20 @@ final class FileOpener {
     if (status.isSymlink()) {
       throw Failures.of(path, "is a symbolic link");
     }
-    return new Prepared(client.handles().open(status), false);
+    return Prepared.existingFile(client.handles().open(status));
   }
 
   private Prepared create(String text, int mode, boolean streams) {
     CreateOptions options = path.getFileSystem().newFiles().withMode(mode);
     if (streams) {
-      return new Prepared(client.handles().create(text, options), true);
+      return Prepared.newFile(client.handles().create(text, options));
     }
     if ((mode & OWNER_WRITE) == 0) {
       return createReadOnly(text, options);
     }
     FileWriter creator = client.create(text, options);
     creator.close();
-    return new Prepared(client.handles().open(creator.closedAs().orElse(creator.status())), true);
+    return Prepared.newFile(client.handles().open(creator.closedAs().orElse(creator.status())));
   }
 
   /** A channel opens a new file a second time, which its mode allows only while it is hidden. */
@@ -238,7 +246,7 @@ final class FileOpener {
         handle.close();
         throw failure;
       }
-      return new Prepared(handle, true, true);
+      return Prepared.openNewFile(handle);
     }
   }
 }

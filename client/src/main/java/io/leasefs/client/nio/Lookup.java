@@ -41,6 +41,16 @@ final class Lookup {
     return !List.of(options).contains(LinkOption.NOFOLLOW_LINKS);
   }
 
+  /** Like {@link #existing}, for the target if the path is a symbolic link. */
+  static FileStatus followingLink(ClusterPath path) throws IOException {
+    return existing(path, /* followLast= */ true);
+  }
+
+  /** Like {@link #existing}, for the link itself if the path is one. */
+  static FileStatus notFollowingLink(ClusterPath path) throws IOException {
+    return existing(path, /* followLast= */ false);
+  }
+
   /** Returns the status, or throws {@link NoSuchFileException}. */
   static FileStatus existing(ClusterPath path, boolean followLast) throws IOException {
     return entry(path, followLast)

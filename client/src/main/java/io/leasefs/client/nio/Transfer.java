@@ -118,7 +118,7 @@ final class Transfer {
     FilePath destination = new FilePath(to.path());
     if (!destination.equals(from.path()) && destination.isWithin(from.path())) {
       // A missing parent is reported first, as on Unix.
-      Lookup.existing(target.getFileSystem().getPath(destination.parent().text()), false);
+      Lookup.notFollowingLink(target.getFileSystem().getPath(destination.parent().text()));
 
       throw new FileSystemException(
           source.toString(), target.toString(), "a directory cannot be moved into itself");

@@ -92,7 +92,29 @@ public final class StreamWriter implements AutoCloseable {
 
   private int buffersUnderWay;
 
-  private record UnderWay(CompletableFuture<Written> future, int bytes, boolean endsBuffer) {}
+  private record UnderWay(CompletableFuture<Written> future, int bytes, boolean endsBuffer) {
+    static UnderWay withoutData(CompletableFuture<Written> future) {
+      return new UnderWay(future, 0, /* endsBuffer= */ false);
+    }
+  }
+
+  /**
+   * How a buffer is sent.
+   *
+   * @param mayCut whether it may become several frames
+   */
+  private record Framing(boolean endsChunk, boolean needsPermit, boolean mayCut) {
+    static final Framing WHOLE =
+        new Framing(/* endsChunk= */ false, /* needsPermit= */ false, /* mayCut= */ false);
+
+    static Framing ofFullBuffer(boolean needsPermit, boolean mayCut) {
+      return new Framing(/* endsChunk= */ false, needsPermit, mayCut);
+    }
+
+    static Framing sealing(boolean mayCut) {
+      return new Framing(/* endsChunk= */ true, /* needsPermit= */ false, mayCut);
+    }
+  }
 
   StreamWriter(
       AsyncAppender appender,
@@ -233,7 +255,7 @@ public final class StreamWriter implements AutoCloseable {
       if (larger != null) {
         return use(larger);
       }
-      send(loan, false, loan.equals(unpooled), sealsAtClose);
+      send(loan, Framing.ofFullBuffer(loan.equals(unpooled), sealsAtClose));
     }
     while (buffersUnderWay >= maxUnderWay) {
       settleFirst();
@@ -307,20 +329,21 @@ public final class StreamWriter implements AutoCloseable {
 
   /** What an application flushes may be a record, so it stays one frame. */
   private void sendWhole(Loan loan) {
-    send(loan, false, false, false);
+    send(loan, Framing.WHOLE);
   }
 
-  private void send(Loan loan, boolean endsChunk, boolean needsPermit, boolean mayCut) {
+  private void send(Loan loan, Framing framing) {
     mayBeSmall = false;
     current = null;
     ByteBuffer payload = loan.buffer().flip();
     sentSinceFlush += payload.remaining();
-    List<ByteBuffer> frames = mayCut ? appender.cut(payload) : List.of(payload);
+    List<ByteBuffer> frames = framing.mayCut() ? appender.cut(payload) : List.of(payload);
     CompletableFuture<Boolean> reusable = CompletableFuture.completedFuture(true);
     for (int i = 0; i < frames.size(); i++) {
       boolean last = i == frames.size() - 1;
       int bytes = frames.get(i).remaining();
-      CompletableFuture<Written> frame = append(frames.get(i), endsChunk && last, needsPermit);
+      CompletableFuture<Written> frame =
+          append(frames.get(i), framing.endsChunk() && last, framing.needsPermit());
       // After a resend or a failure, a transport may still be reading the buffer.
       reusable =
           reusable.thenCombine(
@@ -539,12 +562,12 @@ public final class StreamWriter implements AutoCloseable {
       return;
     }
     if (failure == null && current != null) {
-      send(current, sealsAtClose, false, sealsAtClose && status().lengthBytes() == 0);
+      send(current, sealsAtClose ? Framing.sealing(status().lengthBytes() == 0) : Framing.WHOLE);
     } else if (failure == null && sealsAtClose && written > 0) {
-      underWay.add(new UnderWay(appender.seal(), 0, false));
+      underWay.add(UnderWay.withoutData(appender.seal()));
     }
     if (failure == null && !sealsAtClose && written > 0 && appender.syncsOnClose()) {
-      underWay.add(new UnderWay(appender.finish(), 0, false));
+      underWay.add(UnderWay.withoutData(appender.finish()));
     }
     releaseBuffers();
     while (!underWay.isEmpty()) {

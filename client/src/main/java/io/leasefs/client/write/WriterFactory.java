@@ -26,6 +26,12 @@ public final class WriterFactory {
   /** A put in progress, whose content goes to the hidden file {@code sibling}. */
   public record Put(FilePath target, FilePath sibling, StreamWriter writer) {}
 
+  /** When a new file gets its first chunk. */
+  private enum FirstChunk {
+    AT_ONCE,
+    WHEN_NEEDED
+  }
+
   private final FileContext context;
   private final MasterCalls masters;
   private final Lookups lookups;
@@ -56,7 +62,7 @@ public final class WriterFactory {
   private StreamWriter create(SmallFiles.Create file, boolean endsSession) {
     if (recent.predictLarge()) {
       try {
-        return writer(createAlone(file, true), true, endsSession);
+        return soleWriter(createAlone(file, FirstChunk.AT_ONCE), endsSession);
       } catch (LeaseFsException failure) {
         // A small file may still fit.
         if (failure.code() != ErrorCode.NO_SPACE && failure.code() != ErrorCode.QUOTA_EXCEEDED) {
@@ -64,22 +70,23 @@ public final class WriterFactory {
         }
       }
     }
-    return writer(createInBatch(file), true, endsSession).allowingSmallFile();
+    return soleWriter(createInBatch(file), endsSession).allowingSmallFile();
   }
 
   public StreamWriter createWithChunk(SmallFiles.Create file) {
     masters.checkCluster();
-    return writer(createAlone(file, true), true, shortLived);
+    return soleWriter(createAlone(file, FirstChunk.AT_ONCE), shortLived);
   }
 
   public StreamWriter createExclusive(SmallFiles.Create file, boolean overwrite) {
-    return writer(createInBatch(file.asExclusive(overwrite)), true, shortLived).allowingSmallFile();
+    return soleWriter(createInBatch(file.asExclusive(overwrite)), shortLived).allowingSmallFile();
   }
 
   /** Creates a file and closes it. */
   public FileStatus createEmpty(SmallFiles.Create file) {
     masters.beforeRequest();
-    return Waits.change(createAlone(file, false).close(Optional.empty(), shortLived));
+    return Waits.change(
+        createAlone(file, FirstChunk.WHEN_NEEDED).close(Optional.empty(), shortLived));
   }
 
   public AsyncAppender createInBatch(SmallFiles.Create file) {
@@ -87,7 +94,7 @@ public final class WriterFactory {
     return opened(context.smallFiles().create(file));
   }
 
-  private AsyncAppender createAlone(SmallFiles.Create file, boolean firstChunk) {
+  private AsyncAppender createAlone(SmallFiles.Create file, FirstChunk firstChunk) {
     CreateFile request =
         new CreateFile(
             file.path(),
@@ -96,7 +103,7 @@ public final class WriterFactory {
             file.chunkBytes(),
             file.durability(),
             file.mode(),
-            firstChunk,
+            firstChunk == FirstChunk.AT_ONCE,
             file.choices());
     return opened(context.openings().create(request));
   }
@@ -109,7 +116,7 @@ public final class WriterFactory {
   public StreamWriter appendExclusive(String path) {
     masters.beforeRequest();
     StreamWriter writer =
-        writer(opened(context.openings().openExclusive(FilePath.parse(path))), true, shortLived);
+        soleWriter(opened(context.openings().openExclusive(FilePath.parse(path))), shortLived);
     try {
       writer.setStatus(lookups.withFlushedLength(writer.status()));
       return writer;
@@ -150,7 +157,8 @@ public final class WriterFactory {
     FilePath sibling = HiddenSibling.of(target, context.edges().random().nextLong());
     try {
       SmallFiles.Create file = request.apply(sibling);
-      StreamWriter writer = token == 0 ? create(file, false) : createFenced(file, token);
+      StreamWriter writer =
+          token == 0 ? create(file, /* endsSession= */ false) : createFenced(file, token);
       writer.stage(target, () -> wasDiscarded(writer.status().id(), target));
       return new Put(target, sibling, writer);
     } catch (LeaseFsException failure) {
@@ -172,8 +180,9 @@ public final class WriterFactory {
   }
 
   private StreamWriter createFenced(SmallFiles.Create file, long token) {
-    Waits.change(createAlone(file, false).close(Optional.empty(), false));
-    return writer(opened(context.openings().openForWrite(file.path(), token)), true, false);
+    Waits.change(createAlone(file, FirstChunk.WHEN_NEEDED).closeWithoutSeal());
+    return soleWriter(
+        opened(context.openings().openForWrite(file.path(), token)), /* endsSession= */ false);
   }
 
   /** Call it before opening the file, which can change its time and fencing token. */
@@ -204,6 +213,11 @@ public final class WriterFactory {
     }
   }
 
+  /** Nobody else writes the file, so this writer seals the last chunk when it closes. */
+  private StreamWriter soleWriter(AsyncAppender appender, boolean endsSession) {
+    return writer(appender, /* sealsAtClose= */ true, endsSession);
+  }
+
   private StreamWriter writer(AsyncAppender appender, boolean sealsAtClose, boolean endsSession) {
     StreamWriter writer =
         new StreamWriter(appender, context, openWriters, recent, sealsAtClose, endsSession);
@@ -212,7 +226,7 @@ public final class WriterFactory {
   }
 
   private static AsyncAppender opened(CompletableFuture<AsyncAppender> opening) {
-    return opened(opening, late -> late.close(Optional.empty(), false));
+    return opened(opening, AsyncAppender::closeWithoutSeal);
   }
 
   /**

@@ -77,7 +77,17 @@ public sealed interface PathChange {
   }
 
   /** Creates a directory. With {@code parents}, also its ancestors, and it may exist already. */
-  record Mkdir(boolean parents, int mode) implements PathChange {}
+  record Mkdir(boolean parents, int mode) implements PathChange {
+    @Internal
+    public static Mkdir withParents(int mode) {
+      return new Mkdir(/* parents= */ true, mode);
+    }
+
+    @Internal
+    public static Mkdir withoutParents(int mode) {
+      return new Mkdir(/* parents= */ false, mode);
+    }
+  }
 
   /** Moves a file or directory. */
   record Rename(FilePath target, Mode mode) implements PathChange {
@@ -114,7 +124,35 @@ public sealed interface PathChange {
    *     without {@code recursive}, this is a mount's removal: it succeeds wherever a permanent
    *     deletion would, but from feature level 4 on it leaves an expendable trash entry.
    */
-  record Delete(boolean recursive, boolean skipTrash, boolean expendable) implements PathChange {}
+  record Delete(boolean recursive, boolean skipTrash, boolean expendable) implements PathChange {
+    /** Deletes a file or an empty directory without the trash. */
+    @Internal
+    public static Delete entryPermanently() {
+      return new Delete(/* recursive= */ false, /* skipTrash= */ true, /* expendable= */ false);
+    }
+
+    /** Moves a file or an empty directory to the trash, which may drop it early. */
+    @Internal
+    public static Delete entryAsExpendable() {
+      return new Delete(/* recursive= */ false, /* skipTrash= */ false, /* expendable= */ true);
+    }
+
+    /** Removes a file or an empty directory as a mount does. */
+    @Internal
+    public static Delete entryAsMount() {
+      return new Delete(/* recursive= */ false, /* skipTrash= */ true, /* expendable= */ true);
+    }
+
+    @Internal
+    public static Delete treePermanently() {
+      return new Delete(/* recursive= */ true, /* skipTrash= */ true, /* expendable= */ false);
+    }
+
+    @Internal
+    public static Delete treeToTrash() {
+      return new Delete(/* recursive= */ true, /* skipTrash= */ false, /* expendable= */ false);
+    }
+  }
 
   /** Restores the file or directory that was most recently deleted at the path. */
   record Restore() implements PathChange {}

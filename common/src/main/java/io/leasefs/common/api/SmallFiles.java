@@ -277,6 +277,12 @@ public final class SmallFiles {
       released = List.copyOf(released);
     }
 
+    /** A batch that ends no reservation and no session. */
+    @Internal
+    public static Batch of(List<Change> changes) {
+      return new Batch(changes, List.of(), /* endSession= */ false);
+    }
+
     /** The changes, with each group replaced by its members. */
     public List<Change> members() {
       return changes.size() == 1

@@ -109,7 +109,7 @@ final class Attributes {
     }
     for (String name : wanted.names()) {
       if (!only(name, present).equals(only(name, wanted))) {
-        changes.add(new PathChange.SetXattr(only(name, wanted), true, true));
+        changes.add(PathChange.SetXattr.createOrReplace(only(name, wanted)));
       }
     }
     return changes;

@@ -29,7 +29,11 @@ final class BuildPhase {
   private final boolean mayLeaveOut;
 
   BuildPhase(
-      Transfer transfer, ChangeListing changes, TreeWalk walk, FilePlacer files, boolean mayLeaveOut) {
+      Transfer transfer,
+      ChangeListing changes,
+      TreeWalk walk,
+      FilePlacer files,
+      boolean mayLeaveOut) {
     this.changes = changes;
     this.transfer = transfer;
     this.target = transfer.target();
@@ -39,7 +43,7 @@ final class BuildPhase {
   }
 
   CompletableFuture<Void> run() {
-    return buildBelow(changes.inNewRoot(), transfer.job().target(), false)
+    return buildBelow(changes.inNewRoot(), transfer.job().target(), /* created= */ false)
         .thenCompose(_ -> files.finish());
   }
 
@@ -112,7 +116,7 @@ final class BuildPhase {
   /** Completes with whether it has created the directory. */
   private CompletableFuture<Boolean> placeDirectory(Side entry, FilePath path) {
     if (entry.counterpart().isEmpty()) {
-      var mkdir = new PathChange.Mkdir(false, Staging.PRIVATE_MODE);
+      var mkdir = PathChange.Mkdir.withoutParents(Staging.PRIVATE_MODE);
       return tolerate(target.apply(path, mkdir), ErrorCode.ALREADY_EXISTS)
           .thenApply(Optional::isPresent);
     }

@@ -20,7 +20,7 @@ record Change(Optional<Side> entry, boolean sameOrigin) {
   /** An entry of a first copy. */
   static Change created(FileStatus status) {
     var entry = new Side(status, status.id().value(), Optional.empty(), /* sameChunks= */ false);
-    return new Change(Optional.of(entry), false);
+    return new Change(Optional.of(entry), /* sameOrigin= */ false);
   }
 
   /**
@@ -28,12 +28,14 @@ record Change(Optional<Side> entry, boolean sameOrigin) {
    */
   static Change unchanged(FileStatus now, FileStatus old) {
     var entry = new Side(now, now.id().value(), Optional.of(old), /* sameChunks= */ true);
-    return new Change(Optional.of(entry), true);
+    return new Change(Optional.of(entry), /* sameOrigin= */ true);
   }
 
   Change withOtherChunks() {
     return new Change(
-        entry.map(it -> new Side(it.status(), it.origin(), it.counterpart(), false)), sameOrigin);
+        entry.map(
+            it -> new Side(it.status(), it.origin(), it.counterpart(), /* sameChunks= */ false)),
+        sameOrigin);
   }
 
   boolean isDirectory() {

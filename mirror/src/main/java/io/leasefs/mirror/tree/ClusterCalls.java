@@ -1,12 +1,12 @@
 package io.leasefs.mirror.tree;
 
-import io.leasefs.client.edge.Futures;
 import static io.leasefs.client.edge.Futures.done;
 import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Lists;
 import io.leasefs.client.activity.ActivityMeter;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.PathChange;
@@ -89,13 +89,15 @@ final class ClusterCalls {
 
   /** Deletes a file or tree without the trash. Completes with whether it existed. */
   CompletableFuture<Boolean> delete(FilePath path) {
-    var delete = new PathChange.Delete(/* recursive= */ true, /* skipTrash= */ true, false);
+    var delete = PathChange.Delete.treePermanently();
     return tolerate(apply(path, delete), ErrorCode.NOT_FOUND).thenApply(Optional::isPresent);
   }
 
   /** Renames to a free name. Completes with whether the source existed. */
   CompletableFuture<Boolean> move(FilePath from, FilePath to) {
-    return tolerate(apply(from, new PathChange.Rename(to, false)), ErrorCode.NOT_FOUND)
+    return tolerate(
+            apply(from, new PathChange.Rename(to, PathChange.Rename.Mode.NO_REPLACE)),
+            ErrorCode.NOT_FOUND)
         .thenApply(Optional::isPresent);
   }
 

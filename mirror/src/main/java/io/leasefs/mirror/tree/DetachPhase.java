@@ -65,7 +65,7 @@ final class DetachPhase {
             Futures.failureOf(failure).code() == ErrorCode.QUOTA_EXCEEDED
                 ? makeRoom(job.oldRoot(), job.target()).thenCompose(_ -> transfer.createStaging())
                 : failedFuture(failure))
-        .thenCompose(_ -> detachBelow(job.oldRoot(), job.target(), false));
+        .thenCompose(_ -> detachBelow(job.oldRoot(), job.target(), /* toBeDeleted= */ false));
   }
 
   /** A changed file is cloned again, and must not count twice towards a quota meanwhile. */
@@ -91,7 +91,7 @@ final class DetachPhase {
     if (!isUnwanted(entry)) {
       return below;
     }
-    var delete = new PathChange.Delete(/* recursive= */ false, /* skipTrash= */ true, false);
+    var delete = PathChange.Delete.entryPermanently();
     return below
         .thenCompose(
             _ -> tolerate(target.apply(path, delete), ErrorCode.NOT_FOUND, ErrorCode.NOT_EMPTY))
@@ -131,7 +131,8 @@ final class DetachPhase {
   /** It reaches its new parents before its entries are final, so it stays closed until then. */
   private CompletableFuture<Void> stageDirectory(Side entry, FilePath path) {
     PathChange close = Attributes.setMode(Narrowing.closedMode(entry.status()));
-    var move = new PathChange.Rename(transfer.staging().moved(entry), false);
+    var move =
+        new PathChange.Rename(transfer.staging().moved(entry), PathChange.Rename.Mode.NO_REPLACE);
     CompletableFuture<Void> staged = target.applyAll(List.of(close.at(path), move.at(path)));
     return tolerate(staged.thenApply(_ -> true), ErrorCode.NOT_FOUND).thenAccept(_ -> {});
   }

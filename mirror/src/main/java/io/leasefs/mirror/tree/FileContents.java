@@ -356,7 +356,8 @@ final class FileContents {
         return completedFuture(Optional.empty());
       }
       FileStatus copy = present.get();
-      return target.setMode(copy.path(), copy, Narrowing.narrowedMode(copy, entry.status()))
+      return target
+          .setMode(copy.path(), copy, Narrowing.narrowedMode(copy, entry.status()))
           .thenCompose(_ -> sender.patch(now, changed, copy, share))
           .thenApply(verified -> present.filter(_ -> verified));
     }

@@ -78,7 +78,7 @@ public final class FileRepair {
     this.transfer =
         new Transfer(
             job,
-            false,
+            /* sameCluster= */ false,
             steps,
             new TreeWalk(steps),
             backup,
@@ -163,7 +163,7 @@ public final class FileRepair {
     var own =
         new Transfer(
             transfer.job(),
-            false,
+            /* sameCluster= */ false,
             steps,
             transfer.walk(),
             backup,
@@ -171,7 +171,8 @@ public final class FileRepair {
             staging,
             transfer.counters());
     var sender = new FileSender(own, new Throttle(steps, 0), _ -> file.status().replication());
-    Counters.Share share = own.counters().new Share(new Side(copy, 0, Optional.empty(), false));
+    Counters.Share share =
+        own.counters().new Share(new Side(copy, 0, Optional.empty(), /* sameChunks= */ false));
     return own.createStaging().thenCompose(_ -> sender.send(copy, share));
   }
 

@@ -50,7 +50,7 @@ final class Removal {
   /** The place is private, because the directory leaves the parents that have protected it. */
   private CompletableFuture<Boolean> putAside(FilePath directory) {
     return target
-        .apply(FilePath.PUT_ASIDE, new PathChange.Mkdir(true, Staging.PRIVATE_MODE))
+        .apply(FilePath.PUT_ASIDE, PathChange.Mkdir.withParents(Staging.PRIVATE_MODE))
         .thenCompose(_ -> target.stat(directory))
         .thenCompose(found -> target.move(directory, FilePath.PUT_ASIDE.child(uniqueName(found))));
   }

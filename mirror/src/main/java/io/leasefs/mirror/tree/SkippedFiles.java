@@ -88,7 +88,8 @@ final class SkippedFiles {
         .counterpart()
         .map(old -> hasSameAncestors(old.path(), entry.status().path()))
         .orElseGet(() -> completedFuture(false))
-        .thenApply(same -> same ? Narrowing.narrowedMode(copy, entry.status()) : Narrowing.closedMode(copy))
+        .thenApply(same ->
+            same ? Narrowing.narrowedMode(copy, entry.status()) : Narrowing.closedMode(copy))
         .thenCompose(mode -> target.setMode(copy.path(), copy, mode))
         .thenCompose(_ ->
             entry.counterpart().isPresent() && job.base().isPresent()

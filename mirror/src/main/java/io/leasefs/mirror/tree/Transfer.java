@@ -76,7 +76,7 @@ record Transfer(
   }
 
   CompletableFuture<Void> createStaging() {
-    var mkdir = new PathChange.Mkdir(false, Staging.PRIVATE_MODE);
+    var mkdir = PathChange.Mkdir.withoutParents(Staging.PRIVATE_MODE);
     return tolerate(target.apply(staging.directory(), mkdir), ErrorCode.ALREADY_EXISTS)
         .thenAccept(_ -> {});
   }

@@ -120,6 +120,11 @@ public final class AsyncAppender {
     return writes.makeHole(hole);
   }
 
+  /** Like {@link #close(Optional, boolean)}, for a writer that has sealed nothing. */
+  public CompletableFuture<FileStatus> closeWithoutSeal() {
+    return close(Optional.empty(), /* endSession= */ false);
+  }
+
   /**
    * Closes this opening and abandons writes in flight. May be retried after a failure.
    *

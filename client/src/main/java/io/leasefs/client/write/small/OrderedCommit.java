@@ -92,7 +92,7 @@ final class OrderedCommit {
       fail.accept(Objects.requireNonNull(notStored));
       return;
     }
-    Batch batch = new Batch(List.of(new Delegating.Changes(delegations, steps)), List.of(), false);
+    Batch batch = Batch.of(List.of(new Delegating.Changes(delegations, steps)));
     Futures.onDone(
         router.urgentChange("write", new QueueTime(), (master, id) -> master.writeFiles(id, batch)),
         answer -> serial.execute(() -> answered(answer, ranges, notStored)),

@@ -283,7 +283,7 @@ public final class SmallFileClient {
    * its last member. The caller must know that the masters support all of its members.
    */
   public CompletableFuture<FileStatus> applyBatched(FilePath subject, ChangeGroup group) {
-    SmallFiles.verify(new Batch(List.of(group), List.of(), false));
+    SmallFiles.verify(Batch.of(List.of(group)));
     return new Write(subject, Optional.empty(), none -> group, false)
         .start()
         .thenApply(Answer::statusOrThrow);
@@ -294,7 +294,7 @@ public final class SmallFileClient {
    * because a master refuses the whole batch if its feature level does not allow a member.
    */
   public CompletableFuture<List<FileStatus>> apply(String what, ChangeGroup group) {
-    Batch batch = new Batch(List.of(group), List.of(), false);
+    Batch batch = Batch.of(List.of(group));
     SmallFiles.verify(batch);
     return apply(what, batch, 1);
   }
