@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 
 class StallPolicyTest {
   private static final long MINUTE = 60_000_000_000L;
-  private static final LeaseFsException FAILURE = new LeaseFsException(ErrorCode.TIMED_OUT, "slow");
 
+  private final LeaseFsException failure = new LeaseFsException(ErrorCode.TIMED_OUT, "slow");
   private final StallPolicy policy = new StallPolicy();
 
   @Test
@@ -20,7 +20,7 @@ class StallPolicyTest {
     assertThat(policy.stall("round")).isEmpty();
 
     fail("round", 100);
-    assertThat(policy.stall("round")).contains(FAILURE);
+    assertThat(policy.stall("round")).contains(failure);
     assertThat(policy.stall("another")).isEmpty();
   }
 
@@ -46,14 +46,14 @@ class StallPolicyTest {
 
   @Test
   void roundThatHasWorkedLongWaitsTwentyTimesAsLong() {
-    policy.failed("round", FAILURE, totals(100), 0, 10 * MINUTE);
+    policy.failed("round", failure, totals(100), 0, 10 * MINUTE);
 
     assertThat(policy.isOverdue(209 * MINUTE)).isFalse();
     assertThat(policy.isOverdue(210 * MINUTE)).isTrue();
   }
 
   private void fail(String snapshot, long bytesLeft) {
-    policy.failed(snapshot, FAILURE, totals(bytesLeft), 0, 0);
+    policy.failed(snapshot, failure, totals(bytesLeft), 0, 0);
   }
 
   private static Totals totals(long bytesLeft) {
