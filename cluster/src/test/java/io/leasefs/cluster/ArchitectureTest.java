@@ -21,6 +21,8 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
@@ -109,6 +111,20 @@ class ArchitectureTest {
       return !location.contains(TESTS)
           && !location.contains("/io/leasefs/hadoop/")
           && !location.contains("/io/leasefs/proto/");
+    }
+  }
+
+  /** Like the pattern "io.leasefs.(**)", which ArchUnit would compile again for each dependency. */
+  private static final class ByPackage implements SliceAssignment {
+    @Override
+    public SliceIdentifier getIdentifierOf(JavaClass type) {
+      String name = type.getPackageName();
+      return name.startsWith("io.leasefs.") ? SliceIdentifier.of(name) : SliceIdentifier.ignore();
+    }
+
+    @Override
+    public String getDescription() {
+      return "packages";
     }
   }
 
@@ -212,7 +228,7 @@ class ArchitectureTest {
   /** Rule 6. */
   @ArchTest
   static final ArchRule packagesHaveNoCycles =
-      slices().matching("io.leasefs.(**)").should().beFreeOfCycles();
+      slices().assignedFrom(new ByPackage()).should().beFreeOfCycles();
 
   /** Rule 7: a main is where the object graph is built, and nothing else. */
   @ArchTest
