@@ -12,10 +12,10 @@ import java.nio.charset.CharacterCodingException;
 
 /** Percent-encodes UTF-8 text as Signature Version 4 requires, and decodes it strictly. */
 public final class PercentEncoding {
-  private static final Escaper COMPONENT = new PercentEscaper("-._~", false);
-  private static final Escaper PATH = new PercentEscaper("-._~/", false);
+  private static final Escaper COMPONENT = new PercentEscaper("-._~", /* plusForSpace= */ false);
+  private static final Escaper PATH = new PercentEscaper("-._~/", /* plusForSpace= */ false);
   private static final Escaper PRINTABLE =
-      new PercentEscaper(" !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~", false);
+      new PercentEscaper(" !\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~", /* plusForSpace= */ false);
 
   private PercentEncoding() {}
 
