@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.common.collect.Sets;
 import com.google.common.primitives.Bytes;
-import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
 import io.leasefs.cluster.cli.StoppedMasterBackup;
+import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.MastersApi.MasterState;
+import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.edge.Disk;
@@ -58,6 +60,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
@@ -72,7 +75,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Starts real servers on cluster directories written by the released versions. Each cluster has a
- * checkpoint and a log tail, and was killed. The archives also hold the expected contents.
+ * checkpoint and a log tail, and was killed. The archives also hold the expected contents. The
+ * cluster rises to feature level 4 as it starts.
  *
  * <p>The cluster of d52ed6d has a file in the trash and an open file. The two clusters of c0b36ec
  * have packed, overwritten and truncated files, a quota, an owner and a lock. Its backup was taken
@@ -104,18 +108,29 @@ class UpgradeTest {
   private static final Map<Integer, String> WRITTEN_AT =
       Map.of(2, "20270101T", 3, "20270104T13", 4, "20270109T03");
 
+  private static final List<String> ROOTS = List.of("/checkpoint", "/log");
+
+  private interface Check {
+    void run(ReleasedCluster cluster, LeaseFs files) throws Exception;
+  }
+
   @TempDir Path directory;
   private final Map<String, byte[]> expected = new TreeMap<>();
   private final Map<String, String> expectedLinks = new TreeMap<>();
 
+  /** These servers are processes, so that they can be killed. */
   @Test
   void releasedDataIsReadableAndWritableAcrossACrash() throws IOException {
     unpackD52ed6d();
-    try (MiniCluster cluster = MiniCluster.start(config("data"))) {
+    MiniConfig config =
+        MiniConfig.in(directory.resolve("data"), 3, List.of("--trash-expiry", "36500d"), List.of())
+            .withJvmFlags("-XX:TieredStopAtLevel=1");
+    try (MiniCluster cluster = MiniCluster.start(config)) {
       assertContents(cluster);
       killDuringMigration(cluster);
       assertContents(cluster);
       try (LeaseFs files = cluster.connect()) {
+        assertLevel(files, FeatureLevel.OLDEST);
         assertThat(files.restore("/trashed").lengthBytes()).isEqualTo(21);
         for (String path : List.of("/tree/a/b/f1", "/tree/empty", "/tree/three-chunks", "/open")) {
           byte[] more = "appended after the upgrade\n".getBytes(UTF_8);
@@ -124,6 +139,7 @@ class UpgradeTest {
           }
           expected.merge(path, more, Bytes::concat);
         }
+        finalizeUpgrade(files);
       }
       cluster.servers().forEach(ServerChild::kill);
       cluster.restartAll();
@@ -132,158 +148,150 @@ class UpgradeTest {
   }
 
   @Test
-  void releasedMasterGrowsToThreeAndCanBeReplaced() throws IOException {
+  void releasedMasterGrowsToThreeAndCanBeReplaced() throws Exception {
     unpackD52ed6d();
-    try (MiniCluster cluster = MiniCluster.start(config("data").withMasters(3));
-        LeaseFs files = cluster.connect()) {
-      MastersApi masters = files.admin().masters();
-      LeaseFs.join(masters.remove(new ServerId("master1")));
-      cluster.master().kill();
-      assertContents(cluster);
-      files.mkdir("/without-the-first");
-      assertThat(LeaseFs.join(masters.list()))
-          .extracting(master -> master.id().name())
-          .containsExactly("master2", "master3");
+    try (ReleasedCluster cluster = new ReleasedCluster(directory.resolve("data"), 3, 3)) {
+      cluster.start();
+      try (LeaseFs files = cluster.connect()) {
+        MastersApi masters = files.admin().masters();
+        addJoiningMasters(masters);
+        LeaseFs.join(masters.remove(new ServerId("master1")));
+        cluster.stopMaster(1);
+        awaitHealthy(files, cluster);
+        assertContents(files);
+        files.mkdir("/without-the-first");
+        assertThat(LeaseFs.join(masters.list()))
+            .extracting(master -> master.id().name())
+            .containsExactly("master2", "master3");
+      }
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void releasedClusterKeepsContentsAttributesAndLockTokens(int masters) throws IOException {
-    unpackC0b36ec();
-    try (MiniCluster cluster = MiniCluster.start(config("masters" + masters).withMasters(masters));
-        LeaseFs files = cluster.connect()) {
-      assertContents(cluster);
-      assertMetadata(files, "token" + masters);
-    }
+  void releasedClusterKeepsContentsAttributesAndLockTokens(int masters) throws Exception {
+    unpackC0b36ec("masters" + masters);
+    upgrade(
+        masters,
+        3,
+        (_, files) -> {
+          assertContents(files);
+          assertMetadata(files, "token" + masters);
+        },
+        (_, files) -> assertContents(files));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void releasedClusterKeepsSnapshotsLinksAndBuckets(int masters) throws Exception {
-    unpackXz("786f821c");
+    unpackXz("786f821c", "masters" + masters);
     assertThat(expected).hasSize(8);
-    try (MiniCluster cluster = MiniCluster.start(config("masters" + masters).withMasters(masters));
-        LeaseFs files = cluster.connect()) {
-      cluster.awaitHealthy(LIMIT);
-      for (String root : List.of("/checkpoint", "/log")) {
-        assertSnapshotsAndLinks(files, root);
-        assertBucket(cluster, root + "-bucket", "a/object");
-      }
-      assertNextLockToken(files, "token" + masters);
-    }
+    upgrade(
+        masters,
+        3,
+        (cluster, files) -> {
+          for (String root : ROOTS) {
+            assertSnapshotsAndLinks(files, root);
+            assertBucket(cluster, root + "-bucket", "a/object");
+          }
+          assertNextLockToken(files, "token" + masters);
+        },
+        (_, files) -> assertFirstSnapshots(files));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void releasedClusterKeepsHolesHardLinksStripesAndBucketSettings(int masters) throws Exception {
-    unpackXz("790188f3");
+    unpackXz("790188f3", "masters" + masters);
     assertThat(expected).hasSize(10);
-    try (MiniCluster cluster =
-            MiniCluster.start(config("masters" + masters, 4).withMasters(masters));
-        LeaseFs files = cluster.connect()) {
-      cluster.awaitHealthy(LIMIT);
-      for (String root : List.of("/checkpoint", "/log")) {
-        assertContentsOf790188f3(cluster, files, root);
+    upgrade(
+        masters,
+        4,
+        (cluster, files) -> {
+          for (String root : ROOTS) {
+            assertContentsOf790188f3(cluster, files, root);
+          }
+          assertNextLockToken(files, "token" + masters);
+        },
+        this::assertSnapshotsAndDegradedStripes);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void levelTwoClusterKeepsSchedulesQuotasAndPrivateBuckets(int masters) throws Exception {
+    unpack4a161c83("masters" + masters);
+    if (masters == 3) {
+      // Without its last checkpoint, the first master replays the log as the other two do.
+      try (Stream<Path> stored = Files.walk(directory.resolve("masters3/master"))) {
+        Files.delete(
+            stored.filter(file -> file.endsWith("snapshot.5_285")).findAny().orElseThrow());
       }
-      assertNextLockToken(files, "token" + masters);
-      assertCodedFilesSurviveTwoFailures(cluster, files);
     }
-  }
-
-  @Test
-  void levelTwoCheckpointKeepsSchedulesQuotasAndPrivateBuckets() throws Exception {
-    unpack4a161c83();
-    try (MiniCluster cluster = MiniCluster.start(config("masters1", 4));
-        LeaseFs files = cluster.connect()) {
-      assertLevelTwoContents(cluster, files, 2, "token1");
-      assertCodedFilesSurviveTwoFailures(cluster, files);
-    }
-  }
-
-  @Test
-  void levelTwoLogReplaysOnThreeMasters() throws Exception {
-    unpack4a161c83();
-    // Without its last checkpoint, the first master replays the log as the other two do.
-    try (Stream<Path> stored = Files.walk(directory.resolve("masters3/master"))) {
-      Files.delete(stored.filter(file -> file.endsWith("snapshot.5_285")).findAny().orElseThrow());
-    }
-    try (MiniCluster cluster = MiniCluster.start(config("masters3", 4).withMasters(3));
-        LeaseFs files = cluster.connect()) {
-      assertLevelTwoContents(cluster, files, 2, "token3");
-
-      assertThat(LeaseFs.join(files.admin().finalizeUpgrade())).isEqualTo(FeatureLevel.NEWEST);
-      assertCodedFilesSurviveTwoFailures(cluster, files);
-    }
-  }
-
-  @Test
-  void levelTwoBackupCanBeRestored() throws Exception {
-    unpack4a161c83();
-    Files.move(directory.resolve("masters1/master"), directory.resolve("lost"));
-    List<String> restore = List.of("--restore", directory.resolve("masters1.backup").toString());
-    try (MiniCluster cluster =
-            MiniCluster.start(config("masters1", 4).withOwnFlags(Map.of("master", restore)));
-        LeaseFs files = cluster.connect()) {
-      raiseGeneration(files);
-      assertLevelTwoContents(cluster, files, 2, "token1");
-      assertCodedFilesSurviveTwoFailures(cluster, files);
-    }
+    upgrade(
+        masters,
+        4,
+        (cluster, files) -> assertLevelTwoContents(cluster, files, 2, "token" + masters),
+        this::assertSnapshotsAndDegradedStripes);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void levelThreeClusterKeepsSharedAndLockedSnapshotsAndMirrors(int masters) throws Exception {
-    unpackXz("35440dbd");
+    unpackXz("35440dbd", "masters" + masters);
     assertThat(expected).hasSize(10);
-    try (MiniCluster cluster =
-            MiniCluster.start(config("masters" + masters, 4).withMasters(masters));
-        LeaseFs files = cluster.connect()) {
-      assertLevelTwoContents(cluster, files, 3, "token" + masters);
-      for (String root : List.of("/checkpoint", "/log")) {
-        assertSharedSnapshots(files, root + "-shared");
-        assertMirrorContinues(cluster, files, root + "-shared", root + "-standby");
-      }
-      assertCodedFilesSurviveTwoFailures(cluster, files);
-    }
+    upgrade(
+        masters,
+        4,
+        (cluster, files) -> {
+          assertLevelTwoContents(cluster, files, 3, "token" + masters);
+          assertSharedSnapshotsAndMirrors(cluster, files);
+        },
+        this::assertSnapshotsAndDegradedStripes);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void levelFourClusterKeepsVersionsAclsAndFileDefaults(int masters) throws Exception {
-    unpackXz("bf904ef61");
+    unpackXz("bf904ef61", "masters" + masters);
     assertThat(expected).hasSize(10);
-    try (MiniCluster cluster =
-            MiniCluster.start(config("masters" + masters, 4).withMasters(masters));
-        LeaseFs files = cluster.connect()) {
-      assertLevelTwoContents(cluster, files, 4, "token" + masters);
-      assertThat(LeaseFs.join(files.admin().finalizeUpgrade())).isEqualTo(FeatureLevel.NEWEST);
-      for (String root : List.of("/checkpoint", "/log")) {
-        assertSharedSnapshots(files, root + "-shared");
-        assertMirrorContinues(cluster, files, root + "-shared", root + "-standby");
-        assertLockedVersions(files, root + "-vault");
-        assertAclsAndFileDefaults(files, root + "-team");
-      }
-      assertCodedFilesSurviveTwoFailures(cluster, files);
-    }
+    upgrade(
+        masters,
+        4,
+        (cluster, files) -> assertLevelTwoContents(cluster, files, 4, "token" + masters),
+        (cluster, files) -> {
+          assertSharedSnapshotsAndMirrors(cluster, files);
+          for (String root : ROOTS) {
+            assertLockedVersions(files, root + "-vault");
+            assertAclsAndFileDefaults(files, root + "-team");
+          }
+          assertSnapshotsAndDegradedStripes(cluster, files);
+        });
   }
 
   @Test
-  void releasedBackupCanBeRestored() throws IOException {
-    unpackC0b36ec();
-    Files.move(directory.resolve("masters1/master"), directory.resolve("lost"));
-    List<String> restore = List.of("--restore", directory.resolve("master.backup").toString());
-    try (MiniCluster cluster =
-            MiniCluster.start(config("masters1").withOwnFlags(Map.of("master", restore)));
-        LeaseFs files = cluster.connect()) {
-      raiseGeneration(files);
-      expected.remove("/late");
-      assertThat(LeaseFs.join(files.admin().status()).featureLevel())
-          .contains(FeatureLevel.INITIAL);
-      assertContents(cluster);
-      assertThat(files.exists("/late")).isFalse();
-      assertMetadata(files, "token1");
-    }
+  void releasedBackupCanBeRestored() throws Exception {
+    unpackC0b36ec("masters1");
+    expected.remove("/late");
+    restore(
+        "master.backup",
+        3,
+        (_, files) -> {
+          assertContents(files);
+          assertThat(files.exists("/late")).isFalse();
+          assertMetadata(files, "token1");
+        });
+  }
+
+  @Test
+  void levelTwoBackupCanBeRestored() throws Exception {
+    unpack4a161c83("masters1");
+    restore(
+        "masters1.backup",
+        4,
+        (cluster, files) -> {
+          assertLevelTwoContents(cluster, files, 2, "token1");
+          assertSnapshotsAndDegradedStripes(cluster, files);
+        });
   }
 
   @ParameterizedTest
@@ -301,7 +309,7 @@ class UpgradeTest {
     if (commit.equals("d52ed6d")) {
       unpackD52ed6d();
     } else {
-      unpackXz(commit);
+      unpackXz(commit, master);
     }
     Path file = directory.resolve("survivor.backup");
     new StoppedMasterBackup().write(directory.resolve(master), file, false);
@@ -313,31 +321,112 @@ class UpgradeTest {
     }
   }
 
+  /** Checks a cluster at level 4, and again after a write, a restart and finalizing. */
+  private void upgrade(int masters, int chunkServers, Check raised, Check finalized)
+      throws Exception {
+    Path data = directory.resolve("masters" + masters);
+    byte[] written = "written after the upgrade\n".getBytes(UTF_8);
+    try (ReleasedCluster cluster = new ReleasedCluster(data, masters, chunkServers)) {
+      cluster.start();
+      try (LeaseFs files = cluster.connect()) {
+        awaitHealthy(files, cluster);
+        assertLevel(files, FeatureLevel.OLDEST);
+        raised.run(cluster, files);
+        try (FileWriter writer = files.create("/written")) {
+          writer.write(written, 0, written.length);
+        }
+      }
+      cluster.stop();
+      cluster.start();
+      try (LeaseFs files = cluster.connect()) {
+        awaitHealthy(files, cluster);
+        finalizeUpgrade(files);
+        try (InputStream content = files.newInputStream("/written")) {
+          assertThat(content).hasBinaryContent(written);
+        }
+        finalized.run(cluster, files);
+      }
+    }
+  }
+
+  /** Replaces the single master with one that starts from a backup in the archive. */
+  private void restore(String backup, int chunkServers, Check restored) throws Exception {
+    Path data = directory.resolve("masters1");
+    Files.move(data.resolve("master"), directory.resolve("lost"));
+    try (ReleasedCluster cluster = new ReleasedCluster(data, 1, chunkServers)) {
+      // The generation can be raised only after one lease TTL.
+      cluster.start("--restore", directory.resolve(backup).toString(), "--lease-ttl", "5s");
+      try (LeaseFs files = cluster.connect()) {
+        raiseGeneration(files);
+        awaitHealthy(files, cluster);
+        assertLevel(files, FeatureLevel.OLDEST);
+        restored.run(cluster, files);
+      }
+    }
+  }
+
+  /** Waits until all chunkservers have reported, and every chunk is fully replicated. */
+  private static void awaitHealthy(LeaseFs files, ReleasedCluster cluster) {
+    await(() -> {
+      ClusterStatus status = LeaseFs.join(files.admin().status());
+      return status.reportsIn()
+          && status.nodesLive() == cluster.chunkServerCount()
+          && status.nodesSilent() == 0
+          && status.underReplicated() + status.damaged() + status.unavailable() == 0;
+    });
+  }
+
+  private static void addJoiningMasters(MastersApi masters) {
+    await(() -> {
+      List<MasterStatus> group = LeaseFs.join(masters.list());
+      for (MasterStatus master : group) {
+        if (master.state() == MasterState.JOINING && master.address().isPresent()) {
+          LeaseFs.join(masters.add(master.id(), master.raftAddress()));
+        }
+      }
+      return group.stream().filter(MasterStatus::isUp).count() == 3;
+    });
+  }
+
+  /** The leader must first have heard from every server. */
+  private static void finalizeUpgrade(LeaseFs files) {
+    await(() -> LeaseFs.join(files.admin().status()).canFinalize());
+    assertThat(LeaseFs.join(files.admin().finalizeUpgrade())).isEqualTo(FeatureLevel.NEWEST);
+    assertLevel(files, FeatureLevel.NEWEST);
+  }
+
+  private static void assertLevel(LeaseFs files, FeatureLevel level) {
+    assertThat(LeaseFs.join(files.admin().status()).featureLevel()).contains(level);
+  }
+
   private void unpackD52ed6d() throws IOException {
-    unpack(new GZIPInputStream(getClass().getResourceAsStream("/released/d52ed6d-cluster.tar.gz")));
+    unpack(
+        new GZIPInputStream(getClass().getResourceAsStream("/released/d52ed6d-cluster.tar.gz")),
+        "data");
     assertThat(expected).hasSize(26);
   }
 
-  private void unpackC0b36ec() throws IOException {
-    unpackXz("c0b36ec");
+  private void unpackC0b36ec(String wanted) throws IOException {
+    unpackXz("c0b36ec", wanted);
     assertThat(expected).hasSize(47);
   }
 
-  private void unpack4a161c83() throws IOException {
-    unpackXz("4a161c83");
+  private void unpack4a161c83(String wanted) throws IOException {
+    unpackXz("4a161c83", wanted);
     assertThat(expected).hasSize(10);
   }
 
-  private void unpackXz(String commit) throws IOException {
+  private void unpackXz(String commit, String wanted) throws IOException {
     Path archive = directory.resolve("archive.xz");
     try (InputStream resource =
         getClass().getResourceAsStream("/released/" + commit + "-cluster.tar.xz")) {
       Files.copy(resource, archive);
     }
-    unpack(new ProcessBuilder("xz", "-dc", archive.toString()).start().getInputStream());
+    unpack(new ProcessBuilder("xz", "-dc", archive.toString()).start().getInputStream(), wanted);
   }
 
-  private void unpack(InputStream tar) throws IOException {
+  /** Unpacks one directory and the files at the top, and reads the expected contents. */
+  private void unpack(InputStream tar, String wanted) throws IOException {
     try (var archive = new TarArchiveInputStream(tar, UTF_8.name())) {
       for (TarArchiveEntry entry; (entry = archive.getNextEntry()) != null; ) {
         String name = entry.getName();
@@ -347,10 +436,12 @@ class UpgradeTest {
           } else if (entry.isFile()) {
             expected.put(name.substring("expect".length()), archive.readAllBytes());
           }
-        } else if (entry.isDirectory()) {
-          Files.createDirectories(directory.resolve(name));
-        } else {
-          Files.copy(archive, directory.resolve(name));
+        } else if (name.startsWith(wanted + "/") || !name.contains("/")) {
+          if (entry.isDirectory()) {
+            Files.createDirectories(directory.resolve(name));
+          } else {
+            Files.copy(archive, directory.resolve(name));
+          }
         }
       }
     }
@@ -370,7 +461,7 @@ class UpgradeTest {
     }
   }
 
-  private void assertContentsOf790188f3(MiniCluster cluster, LeaseFs files, String root)
+  private void assertContentsOf790188f3(ReleasedCluster cluster, LeaseFs files, String root)
       throws Exception {
     assertSnapshotsAndLinks(files, root);
     assertHolesAndHardLinks(files, root + "-more");
@@ -380,13 +471,10 @@ class UpgradeTest {
   }
 
   private void assertLevelTwoContents(
-      MiniCluster cluster, LeaseFs files, int level, String tokenFile) throws Exception {
-    cluster.awaitHealthy(LIMIT);
-    assertThat(LeaseFs.join(files.admin().status()).featureLevel())
-        .contains(new FeatureLevel(level));
-    for (String root : List.of("/checkpoint", "/log")) {
+      ReleasedCluster cluster, LeaseFs files, int writtenLevel, String tokenFile) throws Exception {
+    for (String root : ROOTS) {
       assertContentsOf790188f3(cluster, files, root);
-      assertSchedule(files, root + "-scheduled", WRITTEN_AT.get(level));
+      assertSchedule(files, root + "-scheduled", WRITTEN_AT.get(writtenLevel));
       assertWrittenUnderQuota(files, root + "-quota");
       assertThat(files.stat(root + "-private").mode()).isEqualTo(0700);
     }
@@ -394,6 +482,20 @@ class UpgradeTest {
     assertThat(LeaseFs.join(files.admin().nodes()))
         .hasSize(4)
         .allSatisfy(node -> assertThat(node.maintenanceLeftNanos()).isZero());
+  }
+
+  private void assertSharedSnapshotsAndMirrors(ReleasedCluster cluster, LeaseFs files)
+      throws IOException {
+    for (String root : ROOTS) {
+      assertSharedSnapshots(files, root + "-shared");
+      assertMirrorContinues(cluster, files, root + "-shared", root + "-standby");
+    }
+  }
+
+  private void assertFirstSnapshots(LeaseFs files) throws IOException {
+    for (String root : ROOTS) {
+      assertTree(files, root + "/.snapshot/first", "/old");
+    }
   }
 
   private void assertSharedSnapshots(LeaseFs files, String root) throws IOException {
@@ -433,7 +535,7 @@ class UpgradeTest {
   }
 
   private void assertMirrorContinues(
-      MiniCluster cluster, LeaseFs files, String source, String standby) throws IOException {
+      ReleasedCluster cluster, LeaseFs files, String source, String standby) throws IOException {
     assertTree(files, standby, "/old");
     assertThatThrownBy(() -> files.mkdir(standby + "/refused"))
         .isInstanceOf(LeaseFsException.class)
@@ -449,9 +551,11 @@ class UpgradeTest {
     assertTree(files, standby, "/new");
   }
 
-  private void assertCodedFilesSurviveTwoFailures(MiniCluster cluster, LeaseFs files)
+  private void assertSnapshotsAndDegradedStripes(ReleasedCluster cluster, LeaseFs files)
       throws IOException {
-    cluster.chunkServers().subList(0, 2).forEach(ServerChild::kill);
+    assertFirstSnapshots(files);
+    cluster.stopChunkServer(1);
+    cluster.stopChunkServer(2);
     assertFile(files, "/checkpoint-coded/f", "/coded");
     assertFile(files, "/log-coded/f", "/coded");
   }
@@ -557,7 +661,8 @@ class UpgradeTest {
   }
 
   /** Reads the object, then completes the upload. Both have the same content. */
-  private void assertBucket(MiniCluster cluster, String bucket, String... keys) throws Exception {
+  private void assertBucket(ReleasedCluster cluster, String bucket, String... keys)
+      throws Exception {
     byte[] part = expected.get("/part");
     String md5 = HexFormat.of().formatHex(MessageDigest.getInstance("MD5").digest(part));
     AccessKey key = AccessKey.random();
@@ -584,7 +689,8 @@ class UpgradeTest {
     }
   }
 
-  private static void assertBucketSettings(MiniCluster cluster, String bucket) throws Exception {
+  private static void assertBucketSettings(ReleasedCluster cluster, String bucket)
+      throws Exception {
     AccessKey key = AccessKey.random();
     try (S3Gateway gateway = startGateway(cluster, key)) {
       SigningClient s3 = new SigningClient(gateway.endpoint(), key);
@@ -598,7 +704,7 @@ class UpgradeTest {
     }
   }
 
-  private static S3Gateway startGateway(MiniCluster cluster, AccessKey key) throws IOException {
+  private static S3Gateway startGateway(ReleasedCluster cluster, AccessKey key) throws IOException {
     ServerAddress free = new ServerAddress("127.0.0.1", 0);
     GatewayConfig config =
         new GatewayConfig(
@@ -655,24 +761,23 @@ class UpgradeTest {
     LockSupport.parkNanos(millis * 1_000_000);
   }
 
-  private MiniConfig config(String cluster) {
-    return config(cluster, 3);
-  }
-
-  private MiniConfig config(String cluster, int nodes) {
-    return MiniConfig.in(
-            directory.resolve(cluster), nodes, List.of("--trash-expiry", "36500d"), List.of())
-        .withJvmFlags("-XX:TieredStopAtLevel=1");
+  private static void await(BooleanSupplier done) {
+    long deadline = System.nanoTime() + LIMIT.toNanos();
+    while (!done.getAsBoolean()) {
+      pause(deadline, 20);
+    }
   }
 
   private void assertContents(MiniCluster cluster) throws IOException {
     cluster.awaitHealthy(LIMIT);
     try (LeaseFs files = cluster.connect()) {
-      for (Map.Entry<String, byte[]> file : expected.entrySet()) {
-        try (FileReader reader = files.open(file.getKey())) {
-          assertThat(reader.stream().readAllBytes()).as(file.getKey()).isEqualTo(file.getValue());
-        }
-      }
+      assertContents(files);
+    }
+  }
+
+  private void assertContents(LeaseFs files) throws IOException {
+    for (String path : expected.keySet()) {
+      assertFile(files, path, path);
     }
   }
 }
