@@ -164,8 +164,6 @@ final class FakeMaster implements ClusterApi {
             List.copyOf(link.revocations),
             List.copyOf(link.commands),
             0,
-            List.of(),
-            0,
             link.reportedIn.equals(link.session)
                 ? Optional.empty()
                 : Optional.of(new PageRequest(ReportPage.START, 10_000)),

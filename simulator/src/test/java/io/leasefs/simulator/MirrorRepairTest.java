@@ -2,7 +2,6 @@ package io.leasefs.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -117,7 +116,10 @@ class MirrorRepairTest extends MirrorFixture {
   }
 
   private List<String> trash() {
-    return script.await(mainUser.stack.router.ask("trash", MasterApi::trash)).stream()
+    return script
+        .await(mainUser.stack.router.ask("trash", master -> master.listTrash(0)))
+        .entries()
+        .stream()
         .map(entry -> entry.path().text())
         .toList();
   }

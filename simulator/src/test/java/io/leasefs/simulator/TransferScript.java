@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
 import io.leasefs.client.meta.MasterRouter;
-import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.mirror.tree.ClusterFiles;
 import io.leasefs.mirror.tree.TreeComparison;
@@ -73,7 +72,7 @@ final class TransferScript implements AutoCloseable {
   void assertEqual() {
     assertThat(standby.describe()).containsExactlyElementsOf(source.describe());
     assertThat(mismatches(false)).isEmpty();
-    assertThat(standby.ask(MasterApi::trash)).isEmpty();
+    assertThat(standby.ask(master -> master.listTrash(0)).entries()).isEmpty();
   }
 
   List<String> mismatches(boolean readData) {

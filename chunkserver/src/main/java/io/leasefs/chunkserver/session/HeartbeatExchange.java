@@ -167,7 +167,6 @@ final class HeartbeatExchange {
         select(update, HeartbeatUpdate.Sealed.class, HeartbeatUpdate.Sealed::answer),
         select(update, HeartbeatUpdate.Started.class, HeartbeatUpdate.Started::started),
         select(update, HeartbeatUpdate.Failed.class, HeartbeatUpdate.Failed::failed),
-        false,
         batch.changed(),
         batch.gone(),
         disks,
@@ -181,8 +180,7 @@ final class HeartbeatExchange {
         Release.CURRENT,
         stopping,
         select(update, HeartbeatUpdate.Verified.class, HeartbeatUpdate.Verified::answer),
-        Heartbeat.Observations.NONE,
-        true);
+        Heartbeat.Observations.NONE);
   }
 
   private static <N, T> List<T> select(
@@ -201,7 +199,6 @@ final class HeartbeatExchange {
     } else if (!listDue) {
       listLeases();
     }
-    sessions.replace(response.deadWatermark(), response.deadExceptions());
     response.sessionChanges().ifPresent(sessions::apply);
     long leftNanos = leases.endNanos() - now;
     for (HeldLeases.Granted granted : outcome.granted()) {

@@ -32,13 +32,6 @@ final class LiveSessions {
     return needsWholeList ? 0 : watermark;
   }
 
-  /** Takes a whole list from an older master, if it is newer than this one. */
-  void replace(long newWatermark, List<SessionId> all) {
-    if (newWatermark > watermark) {
-      take(newWatermark, all, digestOf(all));
-    }
-  }
-
   void apply(SessionChanges changes) {
     if (changes.watermark() <= watermark) {
       return;

@@ -15,8 +15,10 @@ class LiveSessionsTest {
   private final LiveSessions sessions = new LiveSessions(actions::add);
 
   @BeforeEach
-  void takeTheListOfAnOlderMaster() {
-    sessions.replace(10, ids(2, 4, 6, 10));
+  void takeAWholeList() {
+    List<SessionId> all = ids(2, 4, 6, 10);
+    long digest = all.stream().mapToLong(SessionChanges::digestOf).sum();
+    sessions.apply(new SessionChanges(0, 10, all, List.of(), digest));
   }
 
   @Test

@@ -48,8 +48,6 @@ class ReplicaReporterTest {
             List.of(),
             List.of(),
             0,
-            List.of(),
-            0,
             page,
             List.of(),
             /* usesErasureCoding= */ false,

@@ -10,6 +10,7 @@ import io.leasefs.common.api.Heartbeat.LeaseName;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.Status;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SessionChanges;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
@@ -130,8 +131,6 @@ class SessionCoreTest {
                 TERMS.ttlNanos(),
                 grants,
                 List.of(),
-                List.of(),
-                0,
                 List.of(),
                 appliedOrdinal,
                 Optional.empty(),
@@ -282,8 +281,6 @@ class SessionCoreTest {
                 List.of(),
                 List.of(),
                 List.of(),
-                0,
-                List.of(),
                 appliedOrdinal,
                 Optional.empty(),
                 List.of(),
@@ -381,8 +378,6 @@ class SessionCoreTest {
                 List.of(grant(version)),
                 List.of(new LeaseName(CHUNK, version - 1)),
                 List.of(command),
-                77,
-                List.of(),
                 0,
                 Optional.empty(),
                 List.of(),
@@ -390,7 +385,7 @@ class SessionCoreTest {
                 Copies.Rate.DEFAULT,
                 FeatureLevel.INITIAL,
                 List.of(),
-                Optional.empty(),
+                Optional.of(new SessionChanges(0, 77, List.of(), List.of(), 0)),
                 Optional.empty())));
   }
 

@@ -292,7 +292,6 @@ class ThreeMastersTest {
                   List.of(),
                   List.of(),
                   List.of(),
-                  true,
                   List.of(),
                   List.of(),
                   List.of(),
@@ -306,8 +305,7 @@ class ThreeMastersTest {
                   Release.CURRENT,
                   /* stopping= */ false,
                   List.of(),
-                  Heartbeat.Observations.NONE,
-                  /* acceptsSessionChanges= */ false));
+                  Heartbeat.Observations.NONE));
           LockSupport.parkNanos(200_000_000);
         }
         stream.close();

@@ -82,18 +82,13 @@ class IdentitiesTest {
   }
 
   @Test
-  void evictionIsAuditedAndTakesTheLocksThatAReleasedClientDoesNotAttribute() throws Exception {
+  void evictionIsAuditedAndTakesTheClientsLocks() throws Exception {
     ClientId client = new ClientId(0xe71c7, 1);
     ClientKey key = ClientKey.of(client);
-    try (Channels released =
-        new Channels("old", 1).secure(Tls.load(cluster.authority().issue(ETL)))) {
+    try (Channels evicted =
+        new Channels("evicted", 1).secure(Tls.load(cluster.authority().issue(ETL)))) {
       SessionId locks =
-          ask(
-              released,
-              m ->
-                  m.greet(client, Locality.UNKNOWN, ClientDescription.UNKNOWN)
-                      .thenCompose(_ ->
-                          m.openLockSession("job", SECONDS.toNanos(2), false, Optional.empty())));
+          ask(evicted, m -> m.openLockSession("job", SECONDS.toNanos(2), false, Optional.of(key)));
 
       Optional<Eviction.Stage> stage = Optional.empty();
       while (!stage.equals(Optional.of(Eviction.Stage.DONE))) {
@@ -102,9 +97,7 @@ class IdentitiesTest {
       }
 
       assertRefused(
-          () -> ask(released, m -> m.renewLockSession(locks, Optional.empty())),
-          ErrorCode.UNKNOWN_SESSION,
-          "evicted");
+          () -> ask(evicted, m -> m.renewLockSession(locks, Optional.empty())), ErrorCode.UNKNOWN_SESSION, "evicted");
     }
     AuditLines.await(cluster, "admin", "EvictClient", "OK", key.toString());
   }

@@ -90,7 +90,7 @@ class OwnershipTest {
       """
       ListMirrors OfferCalls CountSpace GetChecksums ListKeyVersions
       Announce ReportActivity GetActivity ListClients GetClient FileHolders
-      Greet Stat List Usage Trash ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
+      Greet Stat List Usage ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots
       DiffSnapshots CompareDirectories ListSnapshotSchedules ListSchedules
       """;

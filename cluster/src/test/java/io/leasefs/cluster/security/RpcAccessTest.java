@@ -59,7 +59,7 @@ class RpcAccessTest {
       ua-m MasterService ReportDamaged Renew Stat List Mkdir Rename Delete Restore SetAttributes
       ua-m MasterService AllocateSpare AttachSpare RequestAllowance
       ua-m MasterService ListVersions ListKeyVersions GetChecksums
-      ua-m MasterService LocateWrite Truncate MakeHole Trash ListTrash EmptyTrash Usage ReserveChunks
+      ua-m MasterService LocateWrite Truncate MakeHole ListTrash EmptyTrash Usage ReserveChunks
       ua-m MasterService WriteFiles OpenCacheSession RenewCacheSession CloseCacheSession CacheLookup
       ua-m MasterService CacheList CacheWriteFiles OpenDelegationSession Delegate
       ua-m MasterService OpenExclusive GetOpening RecoverLease IsFileClosed Concat Move

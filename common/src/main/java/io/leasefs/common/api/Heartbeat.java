@@ -24,12 +24,10 @@ public final class Heartbeat {
    * Sent by a chunkserver at every heartbeat interval, and immediately for urgent reports.
    *
    * @param highestOrdinal the highest position in the masters' log that the server has seen
-   * @param inventoryEpoch raised when the server needs to send a new full report; 0 from a server
-   *     that sends its full report in one request ({@code fullReport})
+   * @param inventoryEpoch raised when the server needs to send a new full report
    * @param knownDeadWatermark the watermark of its list of live sessions; 0 if it needs a whole
    *     list
    * @param stopping whether the server is shutting down in order
-   * @param acceptsSessionChanges whether it understands {@link Response#sessionChanges}
    */
   public record Request(
       String clusterId,
@@ -45,7 +43,6 @@ public final class Heartbeat {
       List<SealAnswer> sealAnswers,
       List<VersionStarted> versionStarts,
       List<FailedMember> failedMembers,
-      boolean fullReport,
       List<ReplicaReport> replicas,
       List<ChunkHandle> replicasGone,
       List<DiskReport> disks,
@@ -59,8 +56,7 @@ public final class Heartbeat {
       Release release,
       boolean stopping,
       List<VerifyAnswer> verifyAnswers,
-      Observations observations,
-      boolean acceptsSessionChanges) {
+      Observations observations) {
 
     public Request withCopies(Copies.Report report) {
       return with(report, observations);
@@ -85,7 +81,6 @@ public final class Heartbeat {
           sealAnswers,
           versionStarts,
           failedMembers,
-          fullReport,
           replicas,
           replicasGone,
           disks,
@@ -99,15 +94,14 @@ public final class Heartbeat {
           release,
           stopping,
           verifyAnswers,
-          observed,
-          acceptsSessionChanges);
+          observed);
     }
   }
 
   /**
    * A server's wall clock, and the results of its probes since its last request.
    *
-   * @param wallMillis Unix time; 0 from an older server, which probes nothing
+   * @param wallMillis Unix time; 0 if it is not reported
    * @param notReached only peers whose probes have all failed for {@link #SUSTAINED_NANOS}. The
    *     server keeps that time, so that a new leader need not wait again
    */
@@ -292,8 +286,7 @@ public final class Heartbeat {
    * The master's reply, which delivers lease grants to the server.
    *
    * @param appliedOrdinal the position of the last applied log entry; 0 if not reported
-   * @param sessionChanges replaces {@code deadWatermark} and {@code deadExceptions} if the server
-   *     accepts it
+   * @param sessionChanges the sessions that have begun and ended since the watermark of the request
    * @param permitNanos how long the site leases let the server acknowledge writes to all files,
    *     counted like {@code ttlNanos}; empty if there is no limit
    */
@@ -309,8 +302,6 @@ public final class Heartbeat {
       List<LeaseGrant> grants,
       List<LeaseName> revocations,
       List<Command> commands,
-      long deadWatermark,
-      List<SessionId> deadExceptions,
       long appliedOrdinal,
       Optional<PageRequest> pageRequest,
       List<ChunkTokens.SigningKey> tokenKeys,
@@ -334,8 +325,6 @@ public final class Heartbeat {
           grants,
           revocations,
           commands,
-          deadWatermark,
-          deadExceptions,
           appliedOrdinal,
           pageRequest,
           keys,

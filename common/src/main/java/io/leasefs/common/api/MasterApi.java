@@ -249,9 +249,6 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   record Attributes(
       Optional<Integer> replication, Optional<Integer> mode, Optional<Long> modifiedMillis) {}
 
-  /** Lists the trash, newest first. */
-  CompletableFuture<List<Trashed>> trash();
-
   /**
    * One page of the trash, newest first.
    *

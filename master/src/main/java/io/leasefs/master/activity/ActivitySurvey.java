@@ -111,10 +111,7 @@ public final class ActivitySurvey {
   private int add(ClientActivity client, long now) {
     ClientActivity.Shown shown = client.shown(now);
     Load requests = client.requests(now);
-    boolean isActive =
-        !requests.isEmpty()
-            || client.mayBeWriting(now)
-            || (shown != null && !shown.report().isEmpty());
+    boolean isActive = !requests.isEmpty() || (shown != null && !shown.report().isEmpty());
     if (!isActive && !single) {
       return 1;
     }

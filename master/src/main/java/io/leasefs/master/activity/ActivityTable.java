@@ -70,14 +70,6 @@ public final class ActivityTable {
     }
   }
 
-  /** Lists a client that sends no reports as active, because it has a file open for writing. */
-  public void writes(String user, ClientId client) {
-    ClientActivity entry = findOrAdd(user, ClientKey.of(client));
-    if (entry != null) {
-      entry.writes(clock.nanos());
-    }
-  }
-
   /** Stores a report. Without room for its details, it keeps the totals and two directories. */
   public synchronized void report(String user, ClientId client, ActivityReport report) {
     forgetExpired();

@@ -58,7 +58,6 @@ final class ClientActivity {
   private volatile long heardNanos;
   private @Nullable Shown latest;
   private @Nullable Shown beforeClosing;
-  private long writingUntilNanos = Long.MIN_VALUE;
   private Bucket newer;
   private @Nullable Bucket older;
 
@@ -86,16 +85,6 @@ final class ClientActivity {
     heardNanos = now;
     requests++;
     requestNanos += now - startNanos;
-  }
-
-  /** Notes that it has a file open for writing, which may be all that the master sees of it. */
-  synchronized void writes(long now) {
-    heardNanos = now;
-    writingUntilNanos = now + STALE_NANOS;
-  }
-
-  synchronized boolean mayBeWriting(long now) {
-    return latest == null && now < writingUntilNanos;
   }
 
   /** False for a report that is repeated, or has been overtaken. */

@@ -77,8 +77,6 @@ public final class ClientRegistry {
   private final SequencedSet<ClientKey> lasting = new LinkedHashSet<>();
   private final SequencedSet<ClientKey> brief = new LinkedHashSet<>();
 
-  private final OlderMounts olderMounts = new OlderMounts();
-
   /** Records a greeting. */
   public synchronized void greeted(
       ClientKey client, ClientDescription description, Origin origin, long now) {
@@ -95,7 +93,7 @@ public final class ClientRegistry {
     return interval;
   }
 
-  /** Records the renewal of a session, which is all that an older client sends regularly. */
+  /** Records the renewal of a session, which may reach a new leader before an announcement. */
   public synchronized void renewed(ClientKey client, Origin origin, long intervalNanos, long now) {
     long due = now + MISSED * intervalNanos;
     record(client, new Entry(ClientDescription.UNKNOWN, "", origin, now, due, true, false));
@@ -108,15 +106,6 @@ public final class ClientRegistry {
     }
     record(
         client, new Entry(ClientDescription.UNKNOWN, sessionName, origin, now, now, false, false));
-    find(client, now)
-        .filter(entry -> entry.origin().equals(origin))
-        .ifPresent(
-            entry -> olderMounts.named(client, sessionName, entry.description().host(), origin));
-  }
-
-  /** The mount from before release 0.7 that gives its locks this owner, if only one does. */
-  public synchronized Optional<ClientKey> ofLockOwner(String owner, Origin origin) {
-    return olderMounts.ofLockOwner(owner, origin);
   }
 
   public synchronized Optional<Entry> find(ClientKey client, long now) {

@@ -130,14 +130,6 @@ public final class FullReports {
     return listed;
   }
 
-  /** Handles the unpaged full report of an older server: removes the replicas that it omits. */
-  public void unpaged(ServerId server, List<ReplicaReport> all) {
-    removeUnlisted(
-        server,
-        replicas.at(server, ReportPage.START, Integer.MAX_VALUE),
-        new ReportPage(ReportPage.START, ReportPage.END, all));
-  }
-
   private void removeUnlisted(ServerId server, List<ChunkHandle> known, ReportPage page) {
     if (known.isEmpty()) {
       return;

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.Request;
 import io.leasefs.common.api.Heartbeat.Response;
 import io.leasefs.common.api.Heartbeat.Status;
+import io.leasefs.common.api.SessionChanges;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.LeaseGrant;
@@ -294,8 +295,6 @@ public final class HeartbeatService {
         List.of(),
         List.of(),
         0,
-        List.of(),
-        0,
         Optional.empty(),
         List.of(),
         /* usesErasureCoding= */ false,
@@ -415,13 +414,11 @@ public final class HeartbeatService {
       return;
     }
     Answer answer = leaseTable.answer(session, request.heldDigest(), request.heldInFull());
-    boolean needFull =
-        answer.needFull() || (!server.reportedInFull() && !ReportProcessor.isPaged(request));
     long now = clock.nanos();
     List<LeaseGrant> grants = grants(answer);
-    EndedSessions.Notice ended =
+    Optional<SessionChanges> ended =
         !grants.isEmpty() && !knowsEvictions(request)
-            ? endedSessions.complete()
+            ? Optional.of(endedSessions.complete())
             : notice(stream, request, now);
     List<Command> commands = outbox.take(request.server(), now);
     if (hasOutstanding(request)) {
@@ -434,14 +431,12 @@ public final class HeartbeatService {
             settings.self(),
             ++connections.responseNumber,
             backed.sequence(),
-            needFull ? Status.NEED_FULL_REPORT : Status.OK,
+            answer.needFull() ? Status.NEED_FULL_REPORT : Status.OK,
             Optional.empty(),
             answer.ttlNanos(),
             grants,
             answer.revocations(),
             commands,
-            ended.watermark(),
-            ended.living(),
             metadata.read(StateView::lastApplied),
             reports.pageRequest(request.server()),
             List.of(),
@@ -449,7 +444,7 @@ public final class HeartbeatService {
             copyPolicy.rate(),
             metadata.read(StateView::featureLevel),
             probes.targets(server.id(), now),
-            ended.changes(),
+            ended,
             fence.permitNanos()));
   }
 
@@ -467,13 +462,12 @@ public final class HeartbeatService {
   }
 
   /** A server passes each notice to all its primaries, so it gets at most two per interval. */
-  private EndedSessions.Notice notice(Stream stream, Request request, long now) {
+  private Optional<SessionChanges> notice(Stream stream, Request request, long now) {
     if (now < stream.nextNoticeNanos) {
-      return EndedSessions.Notice.NONE;
+      return Optional.empty();
     }
-    EndedSessions.Notice notice =
-        endedSessions.since(request.knownDeadWatermark(), request.acceptsSessionChanges(), now);
-    if (!notice.equals(EndedSessions.Notice.NONE)) {
+    Optional<SessionChanges> notice = endedSessions.since(request.knownDeadWatermark(), now);
+    if (notice.isPresent()) {
       stream.nextNoticeNanos = now + settings.terms().heartbeatNanos() / 2;
     }
     return notice;

@@ -124,31 +124,22 @@ public final class ReportProcessor {
     record(server, request.replicas());
     request.replicasGone().forEach(chunk -> replicas.remove(server, chunk));
     List<ReplicaReport> applied = new ArrayList<>(request.replicas());
-    if (isPaged(request)) {
-      // The page is newer than the changes that travel with it.
-      Optional<ReportPage> page = request.page().filter(any -> isOfThisTerm(request));
-      List<ReplicaReport> listed =
-          fullReports.heartbeat(server, request.session(), request.inventoryEpoch(), page);
-      record(server, listed);
-      applied.addAll(listed);
-      if (request.session().value() > term.startOrdinal()) {
-        failures.listedAfterRegistration(listed);
-      }
-      registry.reportedInFull(server, fullReports.isComplete(server));
-    } else if (request.fullReport() && isOfThisTerm(request)) {
-      fullReports.unpaged(server, request.replicas());
-      registry.reportedInFull(server, true);
+
+    // The page is newer than the changes that travel with it.
+    Optional<ReportPage> page = request.page().filter(any -> isOfThisTerm(request));
+    List<ReplicaReport> listed =
+        fullReports.heartbeat(server, request.session(), request.inventoryEpoch(), page);
+    record(server, listed);
+    applied.addAll(listed);
+    if (request.session().value() > term.startOrdinal()) {
+      failures.listedAfterRegistration(listed);
     }
+    registry.reportedInFull(server, fullReports.isComplete(server));
     return applied;
   }
 
   Optional<PageRequest> pageRequest(ServerId server) {
     return fullReports.request(server);
-  }
-
-  /** False for an older server, which sends its full report when told NEED_FULL_REPORT. */
-  static boolean isPaged(Request request) {
-    return request.inventoryEpoch() != 0;
   }
 
   /** Changes that followed a report of an earlier term may have gone only to that term's leader. */

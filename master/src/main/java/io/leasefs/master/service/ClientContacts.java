@@ -5,13 +5,11 @@ import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Locality;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.CallerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.clients.ClientRegistry;
 import io.leasefs.master.leader.ControlLoop;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,13 +23,9 @@ final class ClientContacts {
     this.loop = loop;
   }
 
-  void greeted(ClientId client, Locality locality, ClientDescription description) {
+  void greeted(ClientId client, ClientDescription description) {
     if (isLeader()) {
-      ClientDescription known =
-          description.equals(ClientDescription.UNKNOWN)
-              ? new ClientDescription(locality.hostName(), 0, "", "", "", "", 0)
-              : description;
-      loop.clients().greeted(ClientKey.of(client), known, origin(), loop.nanos());
+      loop.clients().greeted(ClientKey.of(client), description, origin(), loop.nanos());
     }
   }
 
@@ -61,10 +55,6 @@ final class ClientContacts {
         .isPresent();
   }
 
-  Optional<ClientKey> ofLockOwner(String owner) {
-    return loop.clients().ofLockOwner(owner, origin());
-  }
-
   /** Returns false if this master does not lead, and so has no use for the report. */
   boolean reported(ClientId client, ActivityReport report) {
     boolean leads = isLeader();
@@ -72,18 +62,6 @@ final class ClientContacts {
       loop.activity().report(Caller.current().map(Identity::name).orElse(""), client, report);
     }
     return leads;
-  }
-
-  /** An older client's writes show only in that it renews a session with an open file. */
-  void renewedWithOpenFile(ClientId client) {
-    boolean older =
-        loop.clients()
-            .find(ClientKey.of(client), loop.nanos())
-            .filter(entry -> entry.description().release().isEmpty())
-            .isPresent();
-    if (older && isLeader()) {
-      loop.activity().writes(Caller.current().map(Identity::name).orElse(""), client);
-    }
   }
 
   private boolean isLeader() {

@@ -45,7 +45,6 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.state.ClientReads;
 import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.access.FileAccess;
@@ -129,7 +128,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Greeting> greet(
       ClientId client, Locality locality, ClientDescription description) {
-    contacts.greeted(client, locality, description);
+    contacts.greeted(client, description);
     return requests.lookUp(view -> {
       String cluster =
           view.clusterId()
@@ -380,9 +379,6 @@ public final class ClientService implements MasterApi {
       ClientId client, SessionId session, Optional<ActivityReport> activity) {
     CompletableFuture<Long> renewal = renewSession(client, session);
     activity.ifPresent(report -> contacts.reported(client, report));
-    if (state.read(view -> !new ClientReads(view).openFiles(session).isEmpty())) {
-      contacts.renewedWithOpenFile(client);
-    }
     return renewal;
   }
 
@@ -578,12 +574,6 @@ public final class ClientService implements MasterApi {
             new PathChange.SetAttributes(
                 attributes.replication(), attributes.mode(), attributes.modifiedMillis())),
         path);
-  }
-
-  @Override
-  public CompletableFuture<List<Trashed>> trash() {
-    Optional<Identity> caller = Caller.current();
-    return requests.lookUp(EVERYTHING, view -> view.trash(caller));
   }
 
   @Override
@@ -809,9 +799,8 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached, Optional<ClientKey> client) {
     Optional<Identity> caller = Caller.current();
-    Optional<ClientKey> known = client.or(() -> contacts.ofLockOwner(owner));
     return loop.later((leader, reply) ->
-        leader.locks.openSession(owner, ttlNanos, detached, known, caller, reply));
+        leader.locks.openSession(owner, ttlNanos, detached, client, caller, reply));
   }
 
   @Override

@@ -31,9 +31,4 @@ public final class SessionReads {
         watermark == 0 ? List.of() : view.sessions.recentEnds().liveAt(watermark),
         view.sessions.digest());
   }
-
-  /** The live sessions with the lowest ids, ascending. */
-  public List<SessionId> oldest(int limit) {
-    return view.sessions.sessions().keySet().stream().limit(limit).toList();
-  }
 }

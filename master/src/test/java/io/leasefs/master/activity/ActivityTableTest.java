@@ -175,15 +175,6 @@ class ActivityTableTest {
     assertThat(time.master()).isEqualTo(new Wait(20, SECOND * 2 / 10));
   }
 
-  @Test
-  void anOlderWriterIsListedAsUnknownWhileItRenews() {
-    table.writes("", id(1));
-    assertThat(sample(Activity.Query.busiest(5), Optional.empty()).unreportedClients()).isOne();
-
-    now += ClientActivity.STALE_NANOS;
-    assertThat(sample(Activity.Query.busiest(5), Optional.empty()).clients()).isEmpty();
-  }
-
   private Activity.Sample sampleOf(long client) {
     Optional<ClientKey> key = Optional.of(new ClientKey(client));
     return sample(

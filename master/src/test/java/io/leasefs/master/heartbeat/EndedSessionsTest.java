@@ -65,46 +65,45 @@ class EndedSessionsTest {
     beginSession();
 
     endOldest();
-    EndedSessions.Notice notice = ended.since(0, false, 0);
+    SessionChanges notice = ended.since(0, 0).orElseThrow();
 
     assertThat(entries).isGreaterThan(1);
     List<SessionId> alive =
         state.read(view -> view.sessions()).stream().map(SessionEntry::session).toList();
     assertThat(notice.watermark()).isPositive();
     for (SessionId session : alive) {
-      assertThat(session.value() > notice.watermark() || notice.living().contains(session))
+      assertThat(session.value() > notice.watermark() || notice.begun().contains(session))
           .as("%s is told to live", session)
           .isTrue();
     }
   }
 
   @Test
-  void wholeListIsSentOnlyAfterASessionHasEnded() {
+  void changesAreSentOnlyAfterASessionHasEnded() {
     beginSession();
     endOldest();
-    long known = ended.since(0, false, 0).watermark();
-    assertThat(ended.since(known, false, 0)).isEqualTo(EndedSessions.Notice.NONE);
+    long known = ended.since(0, 0).orElseThrow().watermark();
+    assertThat(ended.since(known, 0)).isEmpty();
     endOldest();
-    assertThat(ended.since(known, false, 0).watermark()).isGreaterThan(known);
+    assertThat(ended.since(known, 0).orElseThrow().watermark()).isGreaterThan(known);
   }
 
   @Test
   void newLeaderSendsOnlyWhatHasChangedAmongManySessions() {
     beginSessions(20_001);
     endOldest();
-    SessionChanges whole = ended.since(0, true, 0).changes().orElseThrow();
+    SessionChanges whole = ended.since(0, 0).orElseThrow();
     assertThat(whole.begun()).hasSize(20_000);
     SessionId gone = endOldest();
 
-    SessionChanges next =
-        new EndedSessions(reads).since(whole.watermark(), true, 0).changes().orElseThrow();
+    SessionChanges next = new EndedSessions(reads).since(whole.watermark(), 0).orElseThrow();
 
     assertThat(next.ended()).containsExactly(gone);
     assertThat(next.begun()).hasSize(1);
     assertThat(next.digest() - whole.digest())
         .isEqualTo(
             SessionChanges.digestOf(next.begun().getFirst()) - SessionChanges.digestOf(gone));
-    assertThat(ended.since(next.watermark(), true, 0)).isEqualTo(EndedSessions.Notice.NONE);
+    assertThat(ended.since(next.watermark(), 0)).isEmpty();
   }
 
   @Test
@@ -112,24 +111,9 @@ class EndedSessionsTest {
     beginSessions(1_000);
     endOldest();
     for (int server = 0; server < 200; server++) {
-      var _ = ended.since(0, true, 0);
+      var _ = ended.since(0, 0);
     }
-    assertThat(ended.since(0, true, 0).changes()).isEmpty();
-    assertThat(ended.since(0, true, 10_000_000).changes()).isPresent();
-  }
-
-  @Test
-  void watermarkStopsAtTheFirstLiveSessionThatDoesNotFit() {
-    while (entries < EndedSessions.MAX_LIVE_SESSIONS + 5) {
-      beginSession();
-    }
-    endOldest();
-    EndedSessions.Notice notice = ended.since(0, false, 0);
-    List<SessionId> below =
-        state.read(StateView::sessions).stream()
-            .map(SessionEntry::session)
-            .filter(session -> session.value() < notice.watermark())
-            .toList();
-    assertThat(notice.living()).hasSize(EndedSessions.MAX_LIVE_SESSIONS).isEqualTo(below);
+    assertThat(ended.since(0, 0)).isEmpty();
+    assertThat(ended.since(0, 10_000_000)).isPresent();
   }
 }

@@ -4,7 +4,6 @@ import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Caching;
-import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Eviction;
@@ -22,14 +21,12 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.common.security.CallerAddress;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -87,39 +84,6 @@ class ClientEvictorTest {
     SessionId locks = openLocks(Optional.empty());
     world.get(world.client.renewLockSession(locks, Optional.of(KEY)));
     assertThat(world.state.locks().sessionsOf(KEY)).containsExactly(locks);
-  }
-
-  @Test
-  void olderMountGetsNoLockOnANewConnection() {
-    world.get(
-        world.client.greet(
-            world.clientId, new Locality(List.of("old1"), ""), ClientDescription.UNKNOWN));
-    world.get(world.client.openCacheSession(world.clientId, "mount 42", 10));
-    evict();
-    world.pass(700 * SECOND);
-
-    assertThat(world.refusal(openUnnamedLocks("42@old1.example"))).isEqualTo(ErrorCode.FENCED);
-    world.get(openUnnamedLocks("43@old1"));
-    world.get(openUnnamedLocks("42@another-container"));
-    CallerAddress.runFrom("10.0.0.5", () -> world.get(openUnnamedLocks("42@old1")));
-
-    world.get(world.client.openCacheSession(new ClientId(8, 1), "mount 42", 10));
-    world.get(openUnnamedLocks("42@old1"));
-  }
-
-  @Test
-  void nextLeaderRecognizesAnOlderMountByItsRefusedSession() {
-    evict();
-    world.log.lead();
-    world.pass(20 * SECOND);
-    assertThat(world.refusal(world.client.openCacheSession(world.clientId, "mount 42", 10)))
-        .isEqualTo(ErrorCode.FENCED);
-
-    assertThat(world.refusal(openUnnamedLocks("42@old1"))).isEqualTo(ErrorCode.FENCED);
-  }
-
-  private CompletableFuture<SessionId> openUnnamedLocks(String owner) {
-    return world.client.openLockSession(owner, 10 * SECOND, false, Optional.empty());
   }
 
   @Test

@@ -142,15 +142,9 @@ class ClientListTest {
   }
 
   @Test
-  void aReleasedClientHasItsHostAndTheNameOfItsSession() {
-    world.get(
-        world.client.greet(
-            world.clientId,
-            new Locality(List.of("localhost", "old1"), ""),
-            ClientDescription.UNKNOWN));
+  void aClientWithoutADescriptionHasTheNameOfItsSession() {
     world.get(world.client.openCacheSession(world.clientId, "mount 42", 10));
     Status status = list(false).getFirst();
-    assertThat(status.description().host()).isEqualTo("old1");
     assertThat(status.description().release()).isEmpty();
     assertThat(status.sessionName()).isEqualTo("mount 42");
 

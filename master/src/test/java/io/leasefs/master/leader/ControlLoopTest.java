@@ -1312,6 +1312,7 @@ class ControlLoopTest {
     primary.blame(chunk, 1, stranger);
     world.pass(SECOND);
     assertThat(world.chunk(chunk).active().members()).hasSize(2);
+    behind.makesCopies = false;
     loseRecords(behind, chunk);
     primary.blame(chunk, 2, behind);
     world.pass(SECOND);
@@ -1323,6 +1324,7 @@ class ControlLoopTest {
 
     assertThat(stranger.commands).anyMatch(command -> command instanceof DeleteCommand);
     assertThat(world.chunk(chunk).pending()).isEmpty();
+    behind.makesCopies = true;
     world.pass(10 * SECOND);
     assertThat(world.chunk(chunk).active().members())
         .extracting(Member::server)
@@ -1641,6 +1643,7 @@ class ControlLoopTest {
     stranger.kill();
     primary.blame(chunk, 1, stranger);
     world.pass(SECOND);
+    behind.makesCopies = false;
     loseRecords(behind, chunk);
     primary.blame(chunk, 2, behind);
     world.pass(SECOND);

@@ -20,6 +20,7 @@ import io.leasefs.common.api.Heartbeat.LeaseName;
 import io.leasefs.common.api.Heartbeat.MemberFailure;
 import io.leasefs.common.api.Heartbeat.RecoverCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.api.Heartbeat.Response;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.api.Heartbeat.SealCommand;
@@ -644,6 +645,11 @@ final class World {
     private final List<ChunkHandle> gone = new ArrayList<>();
     private final Set<ChunkHandle> copied = new HashSet<>();
     private boolean sendFull;
+    private long inventoryEpoch;
+
+    /** Where the page begins that its next request carries. */
+    private Optional<ChunkHandle> pageAfter = Optional.empty();
+
     boolean acknowledges = true;
 
     /** If false, its full report never ends. */
@@ -661,7 +667,7 @@ final class World {
       held.clear();
       sentAt.clear();
       running = true;
-      sendFull = true;
+      reportInFull();
       session = Optional.empty();
       register(incarnation);
     }
@@ -738,9 +744,28 @@ final class World {
       return sum;
     }
 
-    /** Sends all its leases. */
-    void sendInFull() {
+    private void reportInFull() {
       sendFull = true;
+      inventoryEpoch++;
+      pageAfter = Optional.of(ReportPage.START);
+    }
+
+    private Optional<ReportPage> takePage() {
+      Optional<ChunkHandle> after = pageAfter.filter(_ -> completesReport);
+      pageAfter = Optional.empty();
+      return after.map(first ->
+          new ReportPage(
+              first,
+              ReportPage.END,
+              copies.values().stream()
+                  .filter(copy -> copy.spec.handle().value() > first.value())
+                  .map(copy -> copy.report(disk))
+                  .toList()));
+    }
+
+    /** Sends all its leases and replicas. */
+    void sendInFull() {
+      reportInFull();
       send();
       settle();
     }
@@ -780,7 +805,6 @@ final class World {
               List.copyOf(sealAnswers),
               List.copyOf(starts),
               List.copyOf(failed),
-              sendFull && completesReport,
               reports,
               List.copyOf(gone),
               diskReports.orElse(
@@ -790,15 +814,14 @@ final class World {
               copies.size(),
               0,
               highestOrdinal,
-              0,
-              Optional.empty(),
+              inventoryEpoch,
+              takePage(),
               0,
               new Copies.Report(progressing(), false, Copies.Rate.DEFAULT, List.of()),
               release,
               false,
               List.copyOf(verifyAnswers),
-              observations(),
-              /* acceptsSessionChanges= */ false);
+              observations());
       sendFull = false;
       released.clear();
       acknowledged.clear();
@@ -853,6 +876,10 @@ final class World {
       }
       if (response.status() == Status.NEED_FULL_REPORT && completesReport) {
         sendFull = true;
+        urgent = true;
+      }
+      if (response.pageRequest().isPresent() && completesReport) {
+        pageAfter = response.pageRequest().map(Heartbeat.PageRequest::after);
         urgent = true;
       }
       for (LeaseName revoked : response.revocations()) {

@@ -35,16 +35,7 @@ import java.util.stream.Stream;
 public final class MasterGroupServer extends RpcService {
 
   private static final Set<String> FOLLOWER_READS =
-      Set.of(
-          "Greet",
-          "Stat",
-          "List",
-          "Usage",
-          "GetQuota",
-          "Layout",
-          "Trash",
-          "ListTrash",
-          "ListVersions");
+      Set.of("Greet", "Stat", "List", "Usage", "GetQuota", "Layout", "ListTrash", "ListVersions");
 
   private final MasterServer master;
   private final MastersApi group;
@@ -52,7 +43,6 @@ public final class MasterGroupServer extends RpcService {
   private final ServerServiceDefinition staleReads;
   private final Supplier<LeaseFsException> notLeader;
   private final Supplier<List<ServerAddress>> members;
-  private final LockClientInterceptor lockClients = new LockClientInterceptor();
 
   /**
    * Wraps the services of one listener.
@@ -89,7 +79,7 @@ public final class MasterGroupServer extends RpcService {
             master.services().stream(),
             Stream.of(
                 MastersRpcs.TABLE.bind(group).build(), IdentityRpcs.TABLE.bind(identities).build()))
-        .map(service -> ServerInterceptors.intercept(service, lockClients, routing))
+        .map(service -> ServerInterceptors.intercept(service, routing))
         .toList();
   }
 

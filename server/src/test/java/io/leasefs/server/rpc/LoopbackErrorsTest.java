@@ -24,7 +24,10 @@ import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CallHeaders;
 import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.table.ChunkRpcs;
+import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.proto.v1.GreetRequest;
+import io.leasefs.proto.v1.LayoutRequest;
 import io.leasefs.proto.v1.SyncRequest;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -46,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class LoopbackErrorsTest {
   private static final ServerAddress ANY = new ServerAddress("127.0.0.1", 0);
+  private static final MasterApi.TrashPage EMPTY_TRASH = new MasterApi.TrashPage(List.of(), 0);
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
   private final Servers servers = new Servers("test-server", 1);
@@ -123,7 +127,7 @@ class LoopbackErrorsTest {
         master(() -> {
           throw new LeaseFsException(ErrorCode.NOT_FOUND, "/a\nb: not there");
         });
-    LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).trash());
+    LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).listTrash(0));
     assertThat(e).hasMessage("/a\nb: not there");
   }
 
@@ -133,7 +137,7 @@ class LoopbackErrorsTest {
         master(() -> {
           throw new LeaseFsException(ErrorCode.NOT_LEADER, "m1 does not lead", "m2:7000");
         });
-    LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).trash());
+    LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).listTrash(0));
     assertThat(e.code()).isEqualTo(ErrorCode.NOT_LEADER);
     assertThat(e.hint()).isEqualTo("m2:7000");
   }
@@ -155,11 +159,27 @@ class LoopbackErrorsTest {
     }
   }
 
+  @Test
+  void aClientBeforeTheLastReleaseIsRefusedInOneLine() throws Exception {
+    RemoteCalls calls =
+        new RemoteMaster(channels, master(CompletableFuture::new), 10 * SECOND).calls();
+    var withoutHoles = LayoutRequest.newBuilder().setPath("/f").setLimit(1).build();
+
+    for (LeaseFsException refusal :
+        List.of(
+            failure(MasterRpcs.GREET.call(calls, GreetRequest.getDefaultInstance())),
+            failure(MasterRpcs.LAYOUT.call(calls, withoutHoles)))) {
+      assertThat(refusal).hasMessageContaining("LeaseFS 0.6 or older");
+      assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+      assertThat(refusal.hint()).isEqualTo("upgrade it to 0.7 or later");
+    }
+  }
+
   private void startMasterWithEmptyTrash(ServerAddress at) {
     servers.listen(
         at,
         new MasterServer(
-            api(MasterApi.class, () -> CompletableFuture.completedFuture(List.of())),
+            api(MasterApi.class, () -> CompletableFuture.completedFuture(EMPTY_TRASH)),
             api(AdminApi.class, CompletableFuture::new),
             api(ClusterApi.class, CompletableFuture::new)));
   }
@@ -177,9 +197,9 @@ class LoopbackErrorsTest {
   void aServerThatComesUpLaterIsReachedAtTheNextCall() throws Exception {
     ServerAddress at = unusedAddress();
     RemoteMaster remote = new RemoteMaster(channels, at, 10 * SECOND);
-    assertThat(failure(remote.trash()).code()).isEqualTo(ErrorCode.UNREACHABLE);
+    assertThat(failure(remote.listTrash(0)).code()).isEqualTo(ErrorCode.UNREACHABLE);
     startMasterWithEmptyTrash(at);
-    assertThat(remote.trash().get(5, TimeUnit.SECONDS)).isEmpty();
+    assertThat(remote.listTrash(0).get(5, TimeUnit.SECONDS)).isEqualTo(EMPTY_TRASH);
   }
 
   /** gRPC fails the calls that wait for a connection before it reports the channel as failed. */
@@ -194,14 +214,14 @@ class LoopbackErrorsTest {
         .execute(() -> {
           var _ =
               remote
-                  .trash()
+                  .listTrash(0)
                   .exceptionallyCompose(refused -> {
                     startMasterWithEmptyTrash(at);
-                    return remote.trash();
+                    return remote.listTrash(0);
                   })
                   .whenComplete((trash, e) -> second.complete(e == null ? trash : e));
         });
-    assertThat(second.get(30, TimeUnit.SECONDS)).isEqualTo(List.of());
+    assertThat(second.get(30, TimeUnit.SECONDS)).isEqualTo(EMPTY_TRASH);
   }
 
   @Test

@@ -163,7 +163,6 @@ public final class ClusterCodec {
             .addAllSealAnswers(each(value.sealAnswers(), ClusterCodec::toProto))
             .addAllVersionStarts(each(value.versionStarts(), ClusterCodec::toProto))
             .addAllFailedMembers(each(value.failedMembers(), ClusterCodec::toProto))
-            .setFullReport(value.fullReport())
             .addAllReplicas(each(value.replicas(), ClusterCodec::toProto))
             .addAllReplicasGone(each(value.replicasGone(), ChunkHandle::value))
             .addAllDisks(each(value.disks(), ClusterCodec::toProto))
@@ -172,7 +171,7 @@ public final class ClusterCodec {
             .setHighestOrdinal(value.highestOrdinal())
             .setInventoryEpoch(value.inventoryEpoch())
             .setKnownDeadWatermark(value.knownDeadWatermark())
-            .setAcceptsSessionChanges(value.acceptsSessionChanges())
+            .setAcceptsSessionChanges(true) // A master of release 0.7 needs it.
             .setCopies(CopiesCodec.toProto(value.copies()))
             .setStopping(value.stopping())
             .setWallMillis(value.observations().wallMillis())
@@ -206,7 +205,6 @@ public final class ClusterCodec {
         each(value.getSealAnswersList(), ClusterCodec::toModel),
         each(value.getVersionStartsList(), ClusterCodec::toModel),
         each(value.getFailedMembersList(), ClusterCodec::toModel),
-        value.getFullReport(),
         each(value.getReplicasList(), ClusterCodec::toModel),
         each(value.getReplicasGoneList(), ChunkHandle::new),
         each(value.getDisksList(), ClusterCodec::toModel),
@@ -223,8 +221,7 @@ public final class ClusterCodec {
         new Heartbeat.Observations(
             value.getWallMillis(),
             each(value.getPeersReachedList(), ServerId::new),
-            each(value.getPeersNotReachedList(), ServerId::new)),
-        value.getAcceptsSessionChanges());
+            each(value.getPeersNotReachedList(), ServerId::new)));
   }
 
   public static HeldLeaseProto toProto(Heartbeat.HeldLease value) {
@@ -452,13 +449,11 @@ public final class ClusterCodec {
             .addAllGrants(each(value.grants(), ProtoCodec::toProto))
             .addAllRevocations(each(value.revocations(), ClusterCodec::toProto))
             .addAllCommands(each(value.commands(), ClusterCodec::toProto))
-            .setDeadWatermark(value.deadWatermark())
             .setUsesErasureCoding(value.usesErasureCoding())
             .addAllProbeTargets(each(value.probeTargets(), ClusterCodec::toProto))
             .setCopyRate(CopiesCodec.toProto(value.copyRate()))
             .setFeatureLevel(value.featureLevel().number())
             .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
-            .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
     value.permitNanos().ifPresent(builder::setPermitNanos);
     value.sessionChanges().ifPresent(changes -> builder.setSessionChanges(toProto(changes)));
@@ -482,8 +477,6 @@ public final class ClusterCodec {
         each(value.getGrantsList(), ProtoCodec::toModel),
         each(value.getRevocationsList(), ClusterCodec::toModel),
         each(value.getCommandsList(), ClusterCodec::toModel),
-        value.getDeadWatermark(),
-        each(value.getDeadExceptionsList(), SessionId::new),
         value.getAppliedOrdinal(),
         value.hasPageRequest()
             ? Optional.of(ReportPageCodec.toModel(value.getPageRequest()))

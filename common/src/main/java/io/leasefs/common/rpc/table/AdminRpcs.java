@@ -18,7 +18,6 @@ import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
-import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
@@ -318,13 +317,14 @@ public interface AdminRpcs extends AdminApi {
           AdminServiceGrpc.getEventsMethod(),
           Access.ADMINS,
           (admin, request) ->
-              knownEvents(admin, request, request.getAfter(), request.getWaitNanos()),
+              admin.events(request.getAfter(), request.getLimit(), request.getWaitNanos()),
           events ->
               EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
           response -> each(response.getEventsList(), ProtoCodec::toModel));
 
   @Override
   default CompletableFuture<List<ClusterEvent>> events(long after, int limit, long waitNanos) {
+    // Without these flags, a master of release 0.7 leaves out those kinds of events.
     return EVENTS.call(
         calls(),
         EventsRequest.newBuilder()
@@ -337,45 +337,6 @@ public interface AdminRpcs extends AdminApi {
             .setEvictionEvents(true)
             .build(),
         waitNanos);
-  }
-
-  /**
-   * Skips pages of unknown kinds, past which an older caller could not advance. Each further wait
-   * is shorter, so that the caller neither spins nor misses its deadline.
-   */
-  private static CompletableFuture<List<ClusterEvent>> knownEvents(
-      AdminApi admin, EventsRequest request, long after, long waitNanos) {
-    return admin
-        .events(after, request.getLimit(), waitNanos)
-        .thenCompose(events -> {
-          List<ClusterEvent> known =
-              events.stream().filter(event -> knows(request, event.kind())).toList();
-          return known.isEmpty() && !events.isEmpty()
-              ? skip(admin, request, events.get(events.size() - 1).number(), waitNanos / 8)
-              : CompletableFuture.completedFuture(known);
-        });
-  }
-
-  /** Continues in large pages, so that a small limit cannot make the recursion deep. */
-  private static CompletableFuture<List<ClusterEvent>> skip(
-      AdminApi admin, EventsRequest request, long after, long waitNanos) {
-    EventsRequest large = request.toBuilder().setLimit(Integer.MAX_VALUE).build();
-    return knownEvents(admin, large, after, waitNanos)
-        .thenApply(known -> known.stream().limit(Math.max(1, request.getLimit())).toList());
-  }
-
-  /** Whether the caller can decode this kind of event. */
-  static boolean knows(EventsRequest request, EventKind kind) {
-    if (kind == EventKind.REMOVAL_REFUSED) {
-      return request.getRemovalEvents();
-    }
-    if (kind.concernsEviction()) {
-      return request.getEvictionEvents();
-    }
-    if (kind.concernsClientLease()) {
-      return request.getClientLeaseEvents();
-    }
-    return request.getSnapshotEvents() || kind.compareTo(EventKind.SNAPSHOT_BEGUN) < 0;
   }
 
   Rpc<CheckRequest, List<Finding>> CHECK =

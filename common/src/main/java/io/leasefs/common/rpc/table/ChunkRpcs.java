@@ -122,25 +122,10 @@ public interface ChunkRpcs extends ChunkApi {
       TABLE.add(
           ChunkServiceGrpc.getServerEventsMethod(),
           Access.ADMINS,
-          ChunkRpcs::knownEvents,
+          (chunks, request) -> chunks.events(request.getAfter(), request.getLimit()),
           events ->
               EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
           response -> each(response.getEventsList(), ProtoCodec::toModel));
-
-  /** An older caller takes a short page for the end, so its page is filled from a larger one. */
-  private static CompletableFuture<List<ClusterEvent>> knownEvents(
-      ChunkApi chunks, EventsRequest request) {
-    if (request.getRemovalEvents()) {
-      return chunks.events(request.getAfter(), request.getLimit());
-    }
-    return chunks
-        .events(request.getAfter(), Integer.MAX_VALUE)
-        .thenApply(events ->
-            events.stream()
-                .filter(event -> AdminRpcs.knows(request, event.kind()))
-                .limit(Math.max(0, request.getLimit()))
-                .toList());
-  }
 
   @Override
   default CompletableFuture<List<ClusterEvent>> events(long after, int limit) {

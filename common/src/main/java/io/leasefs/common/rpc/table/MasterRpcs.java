@@ -15,7 +15,6 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Versions;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -103,8 +102,6 @@ import io.leasefs.proto.v1.SetAttributesRequest;
 import io.leasefs.proto.v1.SetOwnerRequest;
 import io.leasefs.proto.v1.SetQuotaRequest;
 import io.leasefs.proto.v1.StatRequest;
-import io.leasefs.proto.v1.TrashRequest;
-import io.leasefs.proto.v1.TrashResponse;
 import io.leasefs.proto.v1.TruncateRequest;
 import io.leasefs.proto.v1.UsageRequest;
 import io.leasefs.proto.v1.WriteFilesRequest;
@@ -123,13 +120,26 @@ public interface MasterRpcs extends MasterApi {
       TABLE.add(
           MasterServiceGrpc.getGreetMethod(),
           Access.CLIENTS,
-          (master, request) ->
-              master.greet(
-                  ProtoCodec.toModel(request.getClient()),
-                  ProtoCodec.toModel(request.getLocality()),
-                  ClientsCodec.toModel(request.getDescription())),
+          MasterRpcs::serveGreet,
           MasterCodec::toProto,
           MasterCodec::toModel);
+
+  private static CompletableFuture<Greeting> serveGreet(MasterApi master, GreetRequest request) {
+    if (!request.hasDescription()) {
+      throw clientTooOld();
+    }
+    return master.greet(
+        ProtoCodec.toModel(request.getClient()),
+        ProtoCodec.toModel(request.getLocality()),
+        ClientsCodec.toModel(request.getDescription()));
+  }
+
+  /** Every release knows this code, does not retry it, and shows the message with its hint. */
+  private static LeaseFsException clientTooOld() {
+    return LeaseFsException.invalid(
+        "this client is of LeaseFS 0.6 or older, which the cluster no longer serves",
+        "upgrade it to 0.7 or later");
+  }
 
   @Override
   default CompletableFuture<Greeting> greet(
@@ -449,33 +459,13 @@ public interface MasterRpcs extends MasterApi {
 
   private static CompletableFuture<FileLayout> serveLayout(
       MasterApi master, LayoutRequest request) {
-    CompletableFuture<FileLayout> layout =
-        request.hasPath()
-            ? master.layout(
-                new FilePath(request.getPath()), request.getFromIndex(), request.getLimit())
-            : master.layout(
-                new FileId(request.getFile()), request.getFromIndex(), request.getLimit());
-    if (request.getReadsHoles()) {
-      return layout;
+    // A lookup needs no greeting, and a client before 0.4 would misread a hole.
+    if (!request.getReadsHoles()) {
+      throw clientTooOld();
     }
-    // Released readers ask for whole pages. A released writer asks for one chunk when it closes,
-    // which must not fail after its writes have been applied.
-    return layout.thenApply(
-        request.getLimit() > 1 ? MasterRpcs::refuseHoles : MasterRpcs::withoutHoles);
-  }
-
-  private static FileLayout withoutHoles(FileLayout layout) {
-    return new FileLayout(layout.file(), layout.status(), layout.storedChunks(), layout.complete());
-  }
-
-  private static FileLayout refuseHoles(FileLayout layout) {
-    if (layout.status().details().holeBytes().orElse(0) > 0) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          layout.status().path() + ": has holes, which this client cannot read",
-          "upgrade the client");
-    }
-    return layout;
+    return request.hasPath()
+        ? master.layout(new FilePath(request.getPath()), request.getFromIndex(), request.getLimit())
+        : master.layout(new FileId(request.getFile()), request.getFromIndex(), request.getLimit());
   }
 
   Rpc<ChunkLayoutRequest, ChunkLayout> CHUNK_LAYOUT =
@@ -973,20 +963,6 @@ public interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<Checksums.Page> checksums(Checksums.Request request) {
     return GET_CHECKSUMS.call(calls(), ChecksumsCodec.toProto(request));
-  }
-
-  Rpc<TrashRequest, List<Trashed>> TRASH =
-      TABLE.add(
-          MasterServiceGrpc.getTrashMethod(),
-          Access.CLIENTS,
-          (master, request) -> master.trash(),
-          entries ->
-              TrashResponse.newBuilder().addAllEntries(each(entries, MasterCodec::toProto)).build(),
-          response -> each(response.getEntriesList(), MasterCodec::toModel));
-
-  @Override
-  default CompletableFuture<List<Trashed>> trash() {
-    return TRASH.call(calls(), TrashRequest.getDefaultInstance());
   }
 
   Rpc<EmptyTrashRequest, Integer> EMPTY_TRASH =
