@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Caching;
-import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
@@ -97,7 +96,9 @@ class IdentitiesTest {
       }
 
       assertRefused(
-          () -> ask(evicted, m -> m.renewLockSession(locks, Optional.empty())), ErrorCode.UNKNOWN_SESSION, "evicted");
+          () -> ask(evicted, m -> m.renewLockSession(locks, Optional.empty())),
+          ErrorCode.UNKNOWN_SESSION,
+          "evicted");
     }
     AuditLines.await(cluster, "admin", "EvictClient", "OK", key.toString());
   }

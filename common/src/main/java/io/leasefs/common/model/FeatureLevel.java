@@ -14,9 +14,6 @@ public record FeatureLevel(int number) {
   /** The level of a log that has never raised it. */
   public static final FeatureLevel INITIAL = new FeatureLevel(0);
 
-  /** The level that a client's call raised in the logs of releases 0.4 to 0.7. */
-  public static final FeatureLevel AUTOMATIC = new FeatureLevel(1);
-
   /** The lowest level at which a cluster serves. Older data is raised to it at the start. */
   public static final FeatureLevel OLDEST = new FeatureLevel(4);
 

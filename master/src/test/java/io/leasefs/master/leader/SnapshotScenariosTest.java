@@ -488,7 +488,7 @@ class SnapshotScenariosTest {
 
   @Test
   void finalizingRestartsACopyOnWriteThatHasNoOrigin() {
-    world = World.at(FeatureLevel.AUTOMATIC, "cs1", "cs2", "cs3");
+    world = World.at(new FeatureLevel(1), "cs1", "cs2", "cs3");
     OpenFile open = open("/d/f");
     snapshot();
     replicas(handle(open)).stream().skip(1).forEach(server -> server.makesCopies = false);

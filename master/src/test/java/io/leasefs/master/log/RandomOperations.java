@@ -259,7 +259,7 @@ public final class RandomOperations {
 
   /** Any level above the automatic one. */
   private FeatureLevel finalizedLevel() {
-    int levels = FeatureLevel.NEWEST.number() - FeatureLevel.AUTOMATIC.number();
+    int levels = FeatureLevel.NEWEST.number() - 1;
     return new FeatureLevel(FeatureLevel.NEWEST.number() - Math.floorMod(wall / 3, levels));
   }
 

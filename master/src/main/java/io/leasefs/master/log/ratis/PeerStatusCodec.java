@@ -1,7 +1,5 @@
 package io.leasefs.master.log.ratis;
 
-import io.leasefs.common.model.FeatureLevel;
-import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.codec.ProtoCodec;
@@ -28,7 +26,6 @@ final class PeerStatusCodec {
             .setWallMillis(status.wallMillis())
             .setReceivedBytes(status.receivedBytes())
             .setBackups(ProtoCodec.toProto(status.backups()))
-            .setKnowsCurrentRules(status.release().supports(FeatureLevel.AUTOMATIC))
             .setRelease(ProtoCodec.toProto(status.release()))
             .setAppliedIndex(status.appliedIndex());
     status
@@ -71,9 +68,7 @@ final class PeerStatusCodec {
             from.hasAdminAddress()
                 ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
                 : Optional.empty()),
-        !from.hasRelease() && from.getKnowsCurrentRules()
-            ? new Release("", FeatureLevel.AUTOMATIC)
-            : ProtoCodec.toModel(from.getRelease()),
+        ProtoCodec.toModel(from.getRelease()),
         ProtoCodec.toModel(from.getBackups()),
         from.getReceivedBytes(),
         ProtoCodec.toModel(from.getVitals()),
