@@ -54,6 +54,10 @@ import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import io.leasefs.server.linux.NativeFunction;
+import io.leasefs.proto.v1.CountSpaceResponse;
+import io.leasefs.proto.v1.DescribeHostResponse;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.ListClientsResponse;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -129,6 +133,10 @@ class ArchitectureTest {
   }
 
   /** Rule 1: what speaks gRPC or protobuf lives in packages named rpc, or is a codec. */
+  /**
+   * Rule 1: what speaks gRPC or protobuf lives in packages named rpc, or is a codec. Only the
+   * messages of the reports, which have no Java model, are used elsewhere.
+   */
   @ArchTest
   static final ArchRule onlyRpcPackagesAndCodecsSeeGrpc =
       noClasses()
@@ -137,9 +145,23 @@ class ArchitectureTest {
           .and()
           .haveNameNotMatching(".*Codec(\\$.*)?")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "io.grpc..", "com.google.protobuf..", "io.leasefs.proto..", "io.netty..");
+          .dependOnClassesThat(
+              JavaClass.Predicates.resideInAnyPackage(
+                      "io.grpc..", "com.google.protobuf..", "io.leasefs.proto..", "io.netty..")
+                  .and(describe("are no message of a report", type -> !isReportMessage(type))));
+
+  private static boolean isReportMessage(JavaClass type) {
+    String outermost = type.getName().replaceFirst("\\$.*", "");
+    String name = outermost.replaceFirst("^io\\.leasefs\\.proto\\.v1\\.", "");
+    return Stream.of(
+            GetActivityResponse.getDescriptor(),
+            ListClientsResponse.getDescriptor(),
+            DescribeHostResponse.getDescriptor(),
+            CountSpaceResponse.getDescriptor())
+        .map(message -> message.getFile())
+        .anyMatch(file ->
+            file.findMessageTypeByName(name) != null || file.findEnumTypeByName(name) != null);
+  }
 
   /** Rule 2: Ratis is known in one package of the master. */
   @ArchTest

@@ -5,8 +5,14 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Wait;
+import io.leasefs.common.rpc.codec.ActivityCodec;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.GetClientResponse;
+import io.leasefs.proto.v1.HoldingProto;
+import io.leasefs.proto.v1.ListClientsRequest;
 import io.leasefs.server.admin.AdminRequest;
 import java.util.List;
 import java.util.Optional;
@@ -19,12 +25,12 @@ final class ClientPages {
   private static final int BUSIEST_ROWS = 10;
 
   /**
-   * @param masterWait see {@link Activity.TimeSpent#master}
+   * @param masterWait see {@link Activity#masterWait}
    */
   record View(
-      Clients.Status status,
-      List<Clients.Holding> holdings,
-      Activity.Sample activity,
+      ClientStatusProto status,
+      List<HoldingProto> holdings,
+      GetActivityResponse activity,
       Optional<Wait> masterWait) {}
 
   private ClientPages() {}
@@ -34,7 +40,11 @@ final class ClientPages {
     boolean all = request.number("all", 0, 1) == 1;
     ClientScan scan =
         new ClientScan(
-            from -> LeaseFs.join(viewer.admin().listClients(new Clients.Query("", all, from))),
+            from -> {
+              var query = ListClientsRequest.newBuilder().setAll(all);
+              from.ifPresent(key -> query.setFrom(key.value()));
+              return LeaseFs.join(viewer.admin().listClients(query.build()));
+            },
             request.parameter("filter").orElse(""));
     return scan.from(request.parameter("cursor").map(ClientPages::key));
   }
@@ -42,20 +52,20 @@ final class ClientPages {
   /** Parameter: the client's {@code id}. */
   static View one(LeaseFs viewer, AdminRequest request) {
     ClientKey client = key(request.required("id"));
-    Clients.Details details = LeaseFs.join(viewer.admin().getClient(client));
-    // Another user may have sent reports under the same id.
-    Optional<String> user = Optional.of(details.status().identity()).filter(id -> !id.isEmpty());
-    var query = new Activity.Query(Activity.Order.LOAD, BUSIEST_ROWS, user, Optional.of(client));
-    Activity.Sample sample = LeaseFs.join(viewer.admin().activity(query));
+    GetClientResponse details = LeaseFs.join(viewer.admin().getClient(client));
+    var query = Activity.about(details.getStatus(), BUSIEST_ROWS);
+    GetActivityResponse sample = LeaseFs.join(viewer.admin().activity(query));
     return new View(
-        details.status(),
-        details.holdings(),
+        details.getStatus(),
+        details.getHoldingsList(),
         sample,
-        sample.timeSpent().map(Activity.TimeSpent::master));
+        sample.hasTimeSpent()
+            ? Optional.of(Activity.masterWait(sample.getTimeSpent()))
+            : Optional.empty());
   }
 
   /** The busiest clients, users, directories and access keys. Parameter: {@code sort}. */
-  static Activity.Sample activity(LeaseFs viewer, AdminRequest request) {
+  static GetActivityResponse activity(LeaseFs viewer, AdminRequest request) {
     Activity.Order order =
         switch (request.parameter("sort").orElse("load")) {
           case "load" -> Activity.Order.LOAD;
@@ -65,7 +75,11 @@ final class ClientPages {
           default ->
               throw new IllegalArgumentException("sort must be load, operations, bytes or latency");
         };
-    var query = new Activity.Query(order, BUSIEST_ROWS, Optional.empty(), Optional.empty());
+    var query =
+        GetActivityRequest.newBuilder()
+            .setOrder(ActivityCodec.toProto(order))
+            .setLimit(BUSIEST_ROWS)
+            .build();
     return LeaseFs.join(viewer.admin().activity(query));
   }
 

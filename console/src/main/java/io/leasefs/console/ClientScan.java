@@ -1,8 +1,11 @@
 package io.leasefs.console;
 
-import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
+import io.leasefs.common.rpc.codec.ProtoEnums;
+import io.leasefs.proto.v1.ClientDescriptionProto;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.ListClientsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -16,7 +19,7 @@ import java.util.function.Function;
  * @param list returns the master's page that begins at a key
  * @param filter text that a client's id, identity, address or description must contain, in any case
  */
-record ClientScan(Function<Optional<ClientKey>, Clients.Page> list, String filter) {
+record ClientScan(Function<Optional<ClientKey>, ListClientsResponse> list, String filter) {
   static final int PAGE = 50;
   static final int MAX_REQUESTS = 100;
 
@@ -24,20 +27,19 @@ record ClientScan(Function<Optional<ClientKey>, Clients.Page> list, String filte
    * @param next where the following page begins, if there may be one
    * @param partial whether the search stopped after {@link #MAX_REQUESTS}
    */
-  record Result(List<Clients.Status> entries, Optional<ClientKey> next, boolean partial) {}
+  record Result(List<ClientStatusProto> entries, Optional<ClientKey> next, boolean partial) {}
 
   Result from(Optional<ClientKey> first) {
     String wanted = filter.strip().toLowerCase(Locale.ROOT);
-    List<Clients.Status> found = new ArrayList<>();
+    List<ClientStatusProto> found = new ArrayList<>();
     Optional<ClientKey> next = first;
     for (int i = 0; i < MAX_REQUESTS; i++) {
-      Clients.Page page = list.apply(next);
-      page.clients().stream().filter(one -> text(one).contains(wanted)).forEach(found::add);
+      ListClientsResponse page = list.apply(next);
+      page.getClientsList().stream().filter(one -> text(one).contains(wanted)).forEach(found::add);
       if (found.size() > PAGE) {
-        return new Result(
-            found.subList(0, PAGE), Optional.of(found.get(PAGE).client()), /* partial= */ false);
+        return new Result(found.subList(0, PAGE), Optional.of(Clients.key(found.get(PAGE))), /* partial= */ false);
       }
-      next = page.next();
+      next = page.hasNext() ? Optional.of(new ClientKey(page.getNext())) : Optional.empty();
       if (next.isEmpty()) {
         break;
       }
@@ -45,20 +47,20 @@ record ClientScan(Function<Optional<ClientKey>, Clients.Page> list, String filte
     return new Result(found, next, next.isPresent());
   }
 
-  private static String text(Clients.Status status) {
-    ClientDescription said = status.description();
+  private static String text(ClientStatusProto status) {
+    ClientDescriptionProto said = status.getDescription();
     return String.join(
             "\n",
-            status.client().toString(),
-            status.state().name(),
-            status.identity(),
-            status.address(),
-            status.sessionName(),
-            said.host(),
-            Long.toString(said.pid()),
-            said.user(),
-            said.release(),
-            said.program() + " " + said.detail())
+            Clients.key(status).toString(),
+            ProtoEnums.name(status.getState()),
+            status.getIdentity(),
+            status.getAddress(),
+            status.getSessionName(),
+            said.getHost(),
+            Long.toString(said.getPid()),
+            said.getUser(),
+            said.getRelease(),
+            said.getProgram() + " " + said.getDetail())
         .toLowerCase(Locale.ROOT);
   }
 }

@@ -54,6 +54,8 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
     JsonSerializer<Long> exact =
         (value, _, _) ->
             value < (1L << 53) ? new JsonPrimitive(value) : new JsonPrimitive(value.toString());
-    return JsonText.builder().registerTypeAdapter(long.class, exact).create();
+    return MessageJsonCodec.addTo(JsonText.builder())
+        .registerTypeAdapter(long.class, exact)
+        .create();
   }
 }

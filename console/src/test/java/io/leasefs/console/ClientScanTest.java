@@ -1,10 +1,13 @@
 package io.leasefs.console;
 
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_ACTIVE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
+import io.leasefs.common.rpc.codec.ClientsCodec;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.ListClientsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +35,7 @@ class ClientScanTest {
     do {
       ClientScan.Result page = scan(20_000, "77.EXAMPLE").from(next);
       assertThat(page.partial()).isFalse();
-      page.entries().forEach(status -> found.add(status.client().value()));
+      page.entries().forEach(status -> found.add(status.getClient()));
       next = page.next();
     } while (next.isPresent());
 
@@ -56,16 +59,19 @@ class ClientScanTest {
           requests++;
           long first = from.map(ClientKey::value).orElse(0L);
           long end = Math.min(clients, first + MASTER_PAGE);
-          return new Clients.Page(
-              LongStream.range(first, end).mapToObj(ClientScanTest::status).toList(),
-              end < clients ? Optional.of(new ClientKey(end)) : Optional.empty());
+          var page = ListClientsResponse.newBuilder();
+          LongStream.range(first, end).forEach(key -> page.addClients(status(key)));
+          return (end < clients ? page.setNext(end) : page).build();
         },
         filter);
   }
 
-  private static Clients.Status status(long key) {
+  private static ClientStatusProto status(long key) {
     var said = new ClientDescription("host" + key + ".example", 1, "ann", "mount", "", "0.7.0", 0);
-    return new Clients.Status(
-        new ClientKey(key), Clients.State.ACTIVE, said, "", "", "", 0, 0, 0, 0, 0, 0);
+    return ClientStatusProto.newBuilder()
+        .setClient(key)
+        .setState(CLIENT_STATE_ACTIVE)
+        .setDescription(ClientsCodec.toProto(said))
+        .build();
   }
 }

@@ -4,15 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.api.Clients.Query;
 import io.leasefs.common.model.Quota;
+import io.leasefs.proto.v1.ListClientsRequest;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.zip.CRC32C;
 import org.apache.hadoop.HadoopIllegalArgumentException;
@@ -88,9 +87,9 @@ class LeaseFileSystemTest {
   void theListOfClientsNamesTheConnector() throws IOException {
     files.mkdirs(directory);
     try (LeaseFs fs = SharedCluster.connect()) {
-      var all = new Query("", true, Optional.empty());
-      assertThat(fs.admin().listClients(all).join().clients())
-          .extracting(client -> client.description().program())
+      var all = ListClientsRequest.newBuilder().setAll(true).build();
+      assertThat(fs.admin().listClients(all).join().getClientsList())
+          .extracting(client -> client.getDescription().getProgram())
           .contains("hadoop");
     }
   }

@@ -5,12 +5,11 @@ import static io.leasefs.simulator.Script.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Eviction;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.world.ChunkNode;
-import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +26,7 @@ class EvictionScenariosTest {
   }
 
   private void evict() {
-    script.admin(admin -> admin.evictClient(new Eviction.Request(KEY, Optional.empty(), 0)));
+    script.admin(admin -> admin.evictClient(Clients.eviction(KEY).build()));
     script.until(
         20 * SECOND,
         "the eviction",

@@ -2,19 +2,18 @@ package io.leasefs.chunkserver.store;
 
 import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
-import io.leasefs.common.api.SpaceUsage.DiskCursor;
-import io.leasefs.common.api.SpaceUsage.DiskPage;
-import io.leasefs.common.api.SpaceUsage.Extent;
 import io.leasefs.common.api.SpaceUsage.Overhead;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.proto.v1.DiskCursorProto;
+import io.leasefs.proto.v1.DiskExtentProto;
+import io.leasefs.proto.v1.ExtentsProto;
+import io.leasefs.proto.v1.MeasureDisksResponse;
 import io.leasefs.server.disk.DirectorySizes;
 import java.io.IOException;
 import java.util.Comparator;
-import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -39,49 +38,46 @@ public final class DiskMeter {
               IntStream.range(0, 256).mapToObj(ChunkNames::folder))
           .toList();
 
-  private final Map<Overhead, Long> overhead = new EnumMap<>(Overhead.class);
-  private final Map<ChunkHandle, Long> replicaBytes = new HashMap<>();
-  private final Map<ChunkHandle, List<Extent>> sharedExtents = new HashMap<>();
+  private final MeasureDisksResponse.Builder page = MeasureDisksResponse.newBuilder();
   private final DirectorySizes sizes;
   private int extents;
-  private long storedBytes;
 
   private DiskMeter(DirectorySizes sizes) {
     this.sizes = sizes;
   }
 
   /** Blocks for about a second at most. It leaves out the disks that have failed. */
-  public static DiskPage measure(
-      Map<ChunkStore, DirectorySizes> disks, DiskCursor from, Clock clock) {
-    if (from.disk() < 0 || from.folder() < 0) {
-      throw LeaseFsException.invalid("not a position on the disks: " + from);
+  public static MeasureDisksResponse measure(
+      Map<ChunkStore, DirectorySizes> disks, DiskCursorProto from, Clock clock) {
+    if (from.getDisk() < 0 || from.getFolder() < 0) {
+      throw LeaseFsException.invalid(
+          "not a position on the disks: disk " + from.getDisk() + ", folder " + from.getFolder());
     }
     List<ChunkStore> stores =
         disks.keySet().stream()
             .sorted(Comparator.comparing(store -> store.diskId().toString()))
             .toList();
-    Optional<DiskCursor> nextDisk =
-        from.disk() < stores.size() - 1
-            ? Optional.of(new DiskCursor(from.disk() + 1, 0, ""))
+    Optional<DiskCursorProto> nextDisk =
+        from.getDisk() < stores.size() - 1
+            ? Optional.of(DiskCursorProto.newBuilder().setDisk(from.getDisk() + 1).build())
             : Optional.empty();
-    ChunkStore store = from.disk() < stores.size() ? stores.get(from.disk()) : null;
+    ChunkStore store = from.getDisk() < stores.size() ? stores.get(from.getDisk()) : null;
     if (store == null || store.health().failure().isPresent()) {
-      return new DiskPage("", 0, 0, Map.of(), Map.of(), Map.of(), nextDisk);
+      MeasureDisksResponse.Builder empty = MeasureDisksResponse.newBuilder();
+      nextDisk.ifPresent(empty::setNext);
+      return empty.build();
     }
     DiskMeter meter = new DiskMeter(Objects.requireNonNull(disks.get(store)));
-    if (from.folder() == 0 && from.after().isEmpty()) {
+    if (from.getFolder() == 0 && from.getAfter().isEmpty()) {
       meter.addPackRecords(store.packTotals());
     }
     try {
-      Optional<DiskCursor> next = meter.walk(from, clock).or(() -> nextDisk);
-      return new DiskPage(
-          meter.sizes.fileSystem(),
-          meter.sizes.fileSystemUsedBytes(),
-          meter.storedBytes,
-          meter.overhead,
-          meter.replicaBytes,
-          meter.sharedExtents,
-          next);
+      meter.walk(from, clock).or(() -> nextDisk).ifPresent(meter.page::setNext);
+      return meter
+          .page
+          .setFileSystem(meter.sizes.fileSystem())
+          .setFileSystemUsedBytes(meter.sizes.fileSystemUsedBytes())
+          .build();
     } catch (IOException e) {
       throw new LeaseFsException(
           ErrorCode.INTERNAL,
@@ -98,18 +94,18 @@ public final class DiskMeter {
   }
 
   /** Returns where to continue, unless the directory is finished. */
-  private Optional<DiskCursor> walk(DiskCursor from, Clock clock) throws IOException {
+  private Optional<DiskCursorProto> walk(DiskCursorProto from, Clock clock) throws IOException {
     long startNanos = clock.nanos();
     int files = 0;
-    for (int index = from.folder(); index < FOLDERS.size(); index++) {
+    for (int index = from.getFolder(); index < FOLDERS.size(); index++) {
       String folder = FOLDERS.get(index);
       NavigableSet<String> names = sizes.list(folder);
-      for (String name : names.tailSet(index == from.folder() ? from.after() : "", false)) {
+      for (String name : names.tailSet(index == from.getFolder() ? from.getAfter() : "", false)) {
         sizes.size(folder, name).ifPresent(size -> addFile(folder, name, size, names));
         if (++files == PAGE_FILES
             || extents >= PAGE_EXTENTS
             || clock.nanos() - startNanos > PAGE_NANOS) {
-          return Optional.of(new DiskCursor(from.disk(), index, name));
+          return Optional.of(from.toBuilder().setFolder(index).setAfter(name).build());
         }
       }
     }
@@ -117,14 +113,15 @@ public final class DiskMeter {
   }
 
   private void addFile(String folder, String name, DirectorySizes.Size size, Set<String> siblings) {
-    storedBytes += size.allocatedBytes();
+    page.setStoredBytes(page.getStoredBytes() + size.allocatedBytes());
     long content = Math.min(size.lengthBytes(), size.allocatedBytes());
     Optional<ChunkHandle> chunk =
         name.endsWith(ChunkNames.DATA) ? ChunkNames.ofPath(name) : Optional.empty();
     if (chunk.isPresent()) {
-      List<Extent> shared = sizes.sharedExtents(folder, name, PAGE_EXTENTS);
+      List<DiskExtentProto> shared = sizes.sharedExtents(folder, name, PAGE_EXTENTS);
       if (!shared.isEmpty()) {
-        sharedExtents.put(chunk.get(), shared);
+        page.putSharedExtents(
+            chunk.get().value(), ExtentsProto.newBuilder().addAllExtents(shared).build());
         extents += shared.size();
       }
       // The master counts the content. It lacks the length of an open chunk, and knows neither
@@ -132,7 +129,7 @@ public final class DiskMeter {
       if (content < size.lengthBytes()
           || !shared.isEmpty()
           || siblings.contains(name.replace(ChunkNames.DATA, ChunkNames.JOURNAL))) {
-        replicaBytes.put(chunk.get(), content);
+        page.putReplicaBytes(chunk.get().value(), content);
       }
     } else {
       add(purpose(folder, name), content);
@@ -154,6 +151,6 @@ public final class DiskMeter {
   }
 
   private void add(Overhead part, long bytes) {
-    overhead.merge(part, bytes, Long::sum);
+    page.putOverhead(part.text(), page.getOverheadOrDefault(part.text(), 0) + bytes);
   }
 }

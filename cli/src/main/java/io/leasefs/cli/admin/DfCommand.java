@@ -8,9 +8,9 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceSurvey;
 import io.leasefs.common.api.AdminApi;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -68,7 +68,7 @@ final class DfCommand extends BaseCommand {
       SpaceReport result =
           new SpaceSurvey(
                   directory,
-                  node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())))
+                  node -> servers.diagnostics(Links.chunkserver(node.server(), node.address())))
               .run(client());
       new SpaceTables(out(), human).print(result);
       out().flush();

@@ -10,8 +10,6 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
-import io.leasefs.common.api.DiagnosticsApi.Mount;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.DiskDetails;
 import io.leasefs.common.api.Heartbeat.DiskReport;
@@ -21,7 +19,9 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
 import io.leasefs.common.text.Printable;
+import io.leasefs.proto.v1.DataMountProto;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -276,24 +276,24 @@ final class DiskCommand extends CommandGroup {
 
     private void warnIfShared() {
       NodeStatus node = NodeCommand.find(this, name);
-      List<Mount> mounts;
+      List<DataMountProto> mounts;
       try (var servers = DiagnosticsClient.open(settings().clientConfig().credentials())) {
         mounts =
             await(
                     servers
-                        .diagnostics(Target.chunkserver(node.server(), node.address()))
+                        .diagnostics(Links.chunkserver(node.server(), node.address()))
                         .describeHost())
-                .mounts();
+                .getMountsList();
       }
       List<String> ids =
           mounts.stream()
-              .filter(mount -> mount.path().equals(disk()) && mount.failure().isEmpty())
-              .map(Mount::id)
+              .filter(mount -> mount.getPath().equals(disk()) && mount.getFailure().isEmpty())
+              .map(DataMountProto::getId)
               .toList();
       List<String> others =
           mounts.stream()
-              .filter(mount -> !mount.path().equals(disk()) && ids.contains(mount.id()))
-              .map(Mount::path)
+              .filter(mount -> !mount.getPath().equals(disk()) && ids.contains(mount.getId()))
+              .map(DataMountProto::getPath)
               .toList();
       if (!others.isEmpty()) {
         warn(

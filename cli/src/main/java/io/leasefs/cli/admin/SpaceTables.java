@@ -7,8 +7,8 @@ import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceReport.Row;
-import io.leasefs.common.api.SpaceUsage.Freed;
-import io.leasefs.common.api.SpaceUsage.Stored;
+import io.leasefs.proto.v1.FreedBytesProto;
+import io.leasefs.proto.v1.StoredBytesProto;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ record SpaceTables(Output out, boolean human) {
     printShares("DIRECTORY", directories);
     out.line("");
     printShares("OWNER", report.owners());
-    report.disks().ifPresent(disks -> printDisks(report.total().stored(), disks));
+    report.disks().ifPresent(disks -> printDisks(report.total().getStored(), disks));
   }
 
   private void printShares(String title, List<Row> rows) {
@@ -45,31 +45,31 @@ record SpaceTables(Output out, boolean human) {
             ">RM-ALL",
             title);
     for (Row row : rows) {
-      Stored stored = row.share().stored();
-      Freed freed = row.share().freed();
+      StoredBytesProto stored = row.share().getStored();
+      FreedBytesProto freed = row.share().getFreed();
       listing.add(
           row.name(),
           Map.of(),
-          size(stored.files()),
-          size(stored.snapshots()),
-          size(stored.trash()),
-          size(stored.open()),
-          size(freed.files()),
-          size(freed.snapshots()),
-          size(freed.trash()),
-          size(freed.all()),
+          size(stored.getFiles()),
+          size(stored.getSnapshots()),
+          size(stored.getTrash()),
+          size(stored.getOpen()),
+          size(freed.getFiles()),
+          size(freed.getSnapshots()),
+          size(freed.getTrash()),
+          size(freed.getAll()),
           row.name());
     }
     listing.finish();
   }
 
-  private void printDisks(Stored stored, SpaceReport.Disks disks) {
+  private void printDisks(StoredBytesProto stored, SpaceReport.Disks disks) {
     out.line("");
     Listing listing = out.listing(">STORED", "USE");
-    add(listing, stored.files(), "files");
-    add(listing, stored.snapshots(), "snapshots");
-    add(listing, stored.trash(), "trash");
-    add(listing, stored.open(), "deleted files that are still open");
+    add(listing, stored.getFiles(), "files");
+    add(listing, stored.getSnapshots(), "snapshots");
+    add(listing, stored.getTrash(), "trash");
+    add(listing, stored.getOpen(), "deleted files that are still open");
     disks.overhead().forEach(part -> add(listing, part.bytes(), "overhead: " + part.description()));
     add(listing, disks.accountedBytes(), "total");
     add(listing, disks.measuredBytes(), "measured in the data directories");
@@ -107,24 +107,24 @@ record SpaceTables(Output out, boolean human) {
   }
 
   private static Map<String, Object> json(String key, Row row) {
-    Stored stored = row.share().stored();
-    Freed freed = row.share().freed();
+    StoredBytesProto stored = row.share().getStored();
+    FreedBytesProto freed = row.share().getFreed();
     return Json.object(
         key,
         row.name(),
         "fileBytes",
-        stored.files(),
+        stored.getFiles(),
         "snapshotBytes",
-        stored.snapshots(),
+        stored.getSnapshots(),
         "trashBytes",
-        stored.trash(),
+        stored.getTrash(),
         "openBytes",
-        stored.open(),
+        stored.getOpen(),
         "freed",
         Json.object(
-            "fileBytes", freed.files(),
-            "snapshotBytes", freed.snapshots(),
-            "trashBytes", freed.trash(),
-            "allBytes", freed.all()));
+            "fileBytes", freed.getFiles(),
+            "snapshotBytes", freed.getSnapshots(),
+            "trashBytes", freed.getTrash(),
+            "allBytes", freed.getAll()));
   }
 }

@@ -1,5 +1,9 @@
 package io.leasefs.cli.chunk;
 
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_DELEGATION;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_EXCLUSIVE_WRITER;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_FILE_LOCK;
+
 import com.google.common.collect.Multiset;
 import com.google.common.collect.TreeMultiset;
 import io.leasefs.cli.clients.HolderLines;
@@ -22,6 +26,9 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.text.Printable;
+import io.leasefs.proto.v1.FileHolderProto;
+import io.leasefs.proto.v1.FileHoldersResponse;
+import io.leasefs.proto.v1.HoldingKindProto;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,8 +52,8 @@ final class WhyCommand extends BaseCommand {
    * Holdings for which a program may be waiting although the master lists no wait. File locks have
    * no queue, and a mount grants them itself in a delegated directory.
    */
-  private static final Set<Clients.Kind> EXCLUDING =
-      Set.of(Clients.Kind.FILE_LOCK, Clients.Kind.EXCLUSIVE_WRITER, Clients.Kind.DELEGATION);
+  private static final Set<HoldingKindProto> EXCLUDING =
+      Set.of(HOLDING_KIND_FILE_LOCK, HOLDING_KIND_EXCLUSIVE_WRITER, HOLDING_KIND_DELEGATION);
 
   @Parameters(paramLabel = "CHUNK", description = "Handle, PATH#INDEX, or PATH for all its chunks.")
   private String chunk = "";
@@ -93,7 +100,7 @@ final class WhyCommand extends BaseCommand {
   }
 
   private void describe(List<Caching.Holder> holders, List<ChunkHandle> handles, boolean blocked) {
-    Clients.Holders found = new Clients.Holders(List.of(), 0);
+    FileHoldersResponse found = FileHoldersResponse.getDefaultInstance();
     List<String> locks = List.of();
     if (chunk.startsWith("/")) {
       FilePath file = FilePath.parse(chunk);
@@ -104,7 +111,8 @@ final class WhyCommand extends BaseCommand {
     if (!blocked) {
       boolean held =
           !locks.isEmpty()
-              || found.holders().stream().anyMatch(one -> EXCLUDING.contains(one.held().kind()));
+              || found.getHoldersList().stream()
+                  .anyMatch(one -> EXCLUDING.contains(one.getHeld().getKind()));
       out().line(summary(handles, held));
     }
     holders.stream().filter(holder -> !blocks(holder)).forEach(this::describe);
@@ -159,7 +167,7 @@ final class WhyCommand extends BaseCommand {
     return " [client " + client + "]";
   }
 
-  private List<String> describeLocks(FilePath file, Clients.Holders found) {
+  private List<String> describeLocks(FilePath file, FileHoldersResponse found) {
     List<String> lines = new ArrayList<>();
     for (ClientLease lock : ClientLeaseRows.fetch(this, ClientLease.Kind.RANGE_LOCK)) {
       if (lock.path().filter(file::equals).isPresent()) {
@@ -170,11 +178,11 @@ final class WhyCommand extends BaseCommand {
                 + " of this file, for which other programs may be waiting (expires in "
                 + DurationText.approximate(lock.remainingNanos())
                 + " unless renewed)"
-                + found.holders().stream()
-                    .filter(holder -> holder.session().equals(lock.session()))
-                    .flatMap(holder -> holder.client().stream())
+                + found.getHoldersList().stream()
+                    .filter(holder -> holder.getSession() == lock.session().value())
+                    .filter(FileHolderProto::hasClient)
                     .findFirst()
-                    .map(client -> idOf(client.client()))
+                    .map(holder -> idOf(Clients.key(holder.getClient())))
                     .orElse(""));
       }
     }

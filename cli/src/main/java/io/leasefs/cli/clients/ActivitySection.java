@@ -11,9 +11,14 @@ import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ClientWaits;
-import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Load;
 import io.leasefs.common.api.Wait;
+import io.leasefs.common.rpc.codec.ActivityCodec;
+import io.leasefs.proto.v1.ClientActivityProto;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.LoadProto;
+import io.leasefs.proto.v1.ReportedActivityProto;
+import io.leasefs.proto.v1.TimeSpentProto;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,33 +34,30 @@ final class ActivitySection {
   /** One thing that calls wait for. */
   private record Cause(String kind, @Nullable String server, boolean reported, Wait waited) {}
 
-  private final Activity.Sample sample;
-  private final Activity.ClientRow row;
-  private final Activity.TimeSpent time;
+  private final GetActivityResponse sample;
+  private final ClientActivityProto row;
+  private final TimeSpentProto time;
 
-  private ActivitySection(Activity.Sample sample, Activity.TimeSpent time) {
+  private ActivitySection(GetActivityResponse sample) {
     this.sample = sample;
-    this.row = sample.clients().getFirst();
-    this.time = time;
+    this.row = sample.getClientsList().getFirst();
+    this.time = sample.getTimeSpent();
   }
 
   /** Empty if the leader has seen no work of the client in the last minute. */
-  static Optional<ActivitySection> of(BaseCommand command, Clients.Status client) {
-    var query =
-        new Activity.Query(
-            Activity.Order.LOAD,
-            ROWS,
-            Optional.of(client.identity()).filter(name -> !name.isEmpty()),
-            Optional.of(client.client()));
-    Activity.Sample sample = command.await(command.client().admin().activity(query));
-    return sample.timeSpent().map(time -> new ActivitySection(sample, time));
+  static Optional<ActivitySection> of(BaseCommand command, ClientStatusProto client) {
+    var query = Activity.about(client, ROWS);
+    GetActivityResponse sample = command.await(command.client().admin().activity(query));
+    return sample.hasTimeSpent() ? Optional.of(new ActivitySection(sample)) : Optional.empty();
   }
 
   Map<String, Object> json() {
     Map<String, Object> json = ActivityJson.of(row);
-    json.put("directories", sample.directories().stream().map(ActivityJson::of).toList());
-    json.put("accessKeys", sample.accessKeys().stream().map(ActivityJson::of).toList());
-    json.put("waitsSpanMillis", time.spanNanos() / 1_000_000);
+    json.put(
+        "directories", sample.getDirectoriesList().stream().map(ActivityJson::directory).toList());
+    json.put(
+        "accessKeys", sample.getAccessKeysList().stream().map(ActivityJson::accessKey).toList());
+    json.put("waitsSpanMillis", time.getSpanNanos() / 1_000_000);
     json.put("waits", causes().stream().map(ActivitySection::json).toList());
     return json;
   }
@@ -72,8 +74,11 @@ final class ActivitySection {
   String text() {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     Output out = new Output(text, OutputFormat.TABLE, false);
-    out.line("requests  " + ActivityTables.rate(row.requests().operations()) + "/s at the master");
-    row.reported().ifPresent(reported -> printLoad(out, reported));
+    out.line(
+        "requests  " + ActivityTables.rate(row.getRequests().getOperations()) + "/s at the master");
+    if (row.hasReported()) {
+      printLoad(out, row.getReported());
+    }
     ActivityTables tables = new ActivityTables(out, sample);
     for (Table table : List.of(Table.DIRECTORY, Table.KEY)) {
       if (tables.hasRows(table)) {
@@ -85,28 +90,29 @@ final class ActivitySection {
     printWaits(out);
     out.line("");
     out.line(
-        time.reported().isPresent()
+        time.hasReported()
             ? "* As the client reports it."
             : "It has sent no report yet. Its bytes, its directories,\n"
                 + "and its waits for locks and chunkservers are unknown.");
     return text.toString(UTF_8).stripTrailing();
   }
 
-  private static void printLoad(Output out, Activity.Reported reported) {
-    Load total = reported.total();
-    out.line("now*      " + ActivityTables.sentence(reported.load()));
+  private static void printLoad(Output out, ReportedActivityProto reported) {
+    LoadProto total = reported.getTotal();
+    out.line("now*      " + ActivityTables.sentence(reported.getLoad()));
     out.line(
         "in all*   %s, %s read, %s written"
             .formatted(
-                Quantities.count(Math.round(total.operations()), "operation", "operations"),
-                Quantities.human(Math.round(total.readBytes())),
-                Quantities.human(Math.round(total.writtenBytes()))));
+                Quantities.count(Math.round(total.getOperations()), "operation", "operations"),
+                Quantities.human(Math.round(total.getReadBytes())),
+                Quantities.human(Math.round(total.getWrittenBytes()))));
   }
 
   private void printWaits(Output out) {
     List<Cause> causes = causes();
     double all = causes.stream().mapToDouble(cause -> (double) cause.waited().nanos()).sum();
-    String period = "WAITS IN THE LAST " + Math.max(1, Math.round(time.spanNanos() / 1e9)) + " S";
+    String period =
+        "WAITS IN THE LAST " + Math.max(1, Math.round(time.getSpanNanos() / 1e9)) + " S";
     Listing listing = out.listing(period, ">SHARE", ">TIME", ">CALLS", ">MEAN");
     for (Cause cause : causes) {
       Wait waited = cause.waited();
@@ -128,10 +134,10 @@ final class ActivitySection {
   /** The longest first. */
   private List<Cause> causes() {
     List<Cause> causes = new ArrayList<>();
-    causes.add(new Cause("master", null, time.reported().isPresent(), time.master()));
-    causes.add(new Cause("recall", null, false, time.recalls()));
-    if (time.reported().isPresent()) {
-      ClientWaits waits = time.reported().get();
+    causes.add(new Cause("master", null, time.hasReported(), Activity.masterWait(time)));
+    causes.add(new Cause("recall", null, false, ActivityCodec.toModel(time.getRecalls())));
+    if (time.hasReported()) {
+      ClientWaits waits = ActivityCodec.toModel(time.getReported());
       causes.add(new Cause("lock", null, true, waits.locks()));
       waits
           .chunkServers()

@@ -2,13 +2,14 @@ package io.leasefs.cli.clients;
 
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.api.Activity;
-import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Load;
 import io.leasefs.common.config.DurationText;
-import io.leasefs.common.model.FilePath;
+import io.leasefs.common.rpc.codec.ActivityCodec;
+import io.leasefs.proto.v1.ClientActivityProto;
+import io.leasefs.proto.v1.ClientDescriptionProto;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.LoadProto;
+import io.leasefs.proto.v1.NamedLoadProto;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -41,14 +42,14 @@ final class ActivityTables {
   private static final int SHORT_ID_DIGITS = 8;
 
   private final Output out;
-  private final Activity.Sample sample;
+  private final GetActivityResponse sample;
   private final int width;
 
-  ActivityTables(Output out, Activity.Sample sample) {
+  ActivityTables(Output out, GetActivityResponse sample) {
     this(out, sample, Integer.MAX_VALUE);
   }
 
-  ActivityTables(Output out, Activity.Sample sample, int width) {
+  ActivityTables(Output out, GetActivityResponse sample, int width) {
     this.width = width;
     this.out = out;
     this.sample = sample;
@@ -56,14 +57,14 @@ final class ActivityTables {
 
   /** Prints the totals, those of these tables that have rows, and what the marks mean. */
   void printAll(Set<Table> tables) {
-    if (sample.activeClients() == 0) {
+    if (sample.getActiveClients() == 0) {
       out.line("No client is active.");
       return;
     }
     out.line(
-        Quantities.count(sample.activeClients(), "active client", "active clients")
+        Quantities.count(sample.getActiveClients(), "active client", "active clients")
             + ": "
-            + sentence(sample.total()));
+            + sentence(sample.getTotal()));
     for (Table table : tables) {
       if (hasRows(table)) {
         out.line("");
@@ -72,10 +73,10 @@ final class ActivityTables {
     }
     out.line("");
     out.line("* As the clients report it. 'leasefs client get ID' shows a client's waits.");
-    if (sample.unreportedClients() > 0) {
+    if (sample.getUnreportedClients() > 0) {
       out.line(
           "? Unknown: no report from "
-              + Quantities.count(sample.unreportedClients(), "client", "clients")
+              + Quantities.count(sample.getUnreportedClients(), "client", "clients")
               + " (new or short-lived).");
       out.line("  The totals have only REQ/S of those.");
     }
@@ -83,10 +84,10 @@ final class ActivityTables {
 
   boolean hasRows(Table table) {
     return switch (table) {
-      case CLIENT -> !sample.clients().isEmpty();
-      case USER -> !sample.users().isEmpty();
-      case DIRECTORY -> !sample.directories().isEmpty();
-      case KEY -> !sample.accessKeys().isEmpty();
+      case CLIENT -> !sample.getClientsList().isEmpty();
+      case USER -> !sample.getUsersList().isEmpty();
+      case DIRECTORY -> !sample.getDirectoriesList().isEmpty();
+      case KEY -> !sample.getAccessKeysList().isEmpty();
     };
   }
 
@@ -105,48 +106,47 @@ final class ActivityTables {
   private FittedTable clients(boolean brief) {
     FittedTable table =
         table("CLIENT", ">REQ/S", "USER", "HOST*", "+>PID*", "PROGRAM*", "DIRECTORY*");
-    for (Activity.ClientRow row : sample.clients()) {
-      ClientDescription said =
-          row.status().map(Clients.Status::description).orElse(ClientDescription.UNKNOWN);
-      String program = row.status().map(ClientText::program).orElse("");
+    for (ClientActivityProto row : sample.getClientsList()) {
+      ClientDescriptionProto said = row.getStatus().getDescription();
+      String program = ClientText.program(row.getStatus());
       add(
           table,
-          row.client().toString().substring(0, brief ? SHORT_ID_DIGITS : ClientKey.DIGITS),
-          row.reported()
-              .map(reported -> cells(reported.load()))
-              .orElse(List.of(UNKNOWN, UNKNOWN, UNKNOWN, UNKNOWN)),
-          rate(row.requests().operations()),
-          user(row.user(), said.user()),
-          said.host(),
-          said.pid() == 0 ? "" : Long.toString(said.pid()),
+          new ClientKey(row.getClient())
+              .toString()
+              .substring(0, brief ? SHORT_ID_DIGITS : ClientKey.DIGITS),
+          row.hasReported()
+              ? cells(row.getReported().getLoad())
+              : List.of(UNKNOWN, UNKNOWN, UNKNOWN, UNKNOWN),
+          rate(row.getRequests().getOperations()),
+          user(row.getUser(), said.getUser()),
+          said.getHost(),
+          said.getPid() == 0 ? "" : Long.toString(said.getPid()),
           brief ? program.replaceFirst("^leasefs ", "") : program,
-          row.reported()
-              .map(reported -> reported.directory().map(FilePath::text).orElse(""))
-              .orElse(UNKNOWN));
+          row.hasReported() ? row.getReported().getDirectory() : UNKNOWN);
     }
     return table;
   }
 
   private FittedTable users() {
     FittedTable table = table("USER", ">CLIENTS");
-    for (Activity.UserRow row : sample.users()) {
-      String name = user(row.user(), row.account());
-      add(table, name, cells(row.load()), Integer.toString(row.clients()));
+    for (NamedLoadProto row : sample.getUsersList()) {
+      String name = user(row.getName(), row.getAccount());
+      add(table, name, cells(row.getLoad()), Integer.toString(row.getClients()));
     }
     return table;
   }
 
   private FittedTable directories() {
     FittedTable table = table("DIRECTORY*");
-    sample.directories().forEach(row -> add(table, row.directory().text(), cells(row.load())));
+    sample.getDirectoriesList().forEach(row -> add(table, row.getName(), cells(row.getLoad())));
     return table;
   }
 
   private FittedTable accessKeys() {
     FittedTable table = table("S3 ACCESS KEY*", "USER");
-    for (Activity.AccessKeyRow row : sample.accessKeys()) {
-      String name = row.accessKey().isEmpty() ? "(anonymous)" : row.accessKey();
-      add(table, name, cells(row.load()), row.user());
+    for (NamedLoadProto row : sample.getAccessKeysList()) {
+      String name = row.getName().isEmpty() ? "(anonymous)" : row.getName();
+      add(table, name, cells(row.getLoad()), row.getUser());
     }
     return table;
   }
@@ -168,20 +168,20 @@ final class ActivityTables {
     return identity.isEmpty() && !account.isEmpty() ? account + "*" : identity;
   }
 
-  private static List<String> cells(Load load) {
+  private static List<String> cells(LoadProto load) {
     return List.of(
-        rate(load.operations()),
-        Quantities.human(Math.round(load.readBytes())),
-        Quantities.human(Math.round(load.writtenBytes())),
-        load.operations() == 0 ? "" : time(load.latencyNanos()));
+        rate(load.getOperations()),
+        Quantities.human(Math.round(load.getReadBytes())),
+        Quantities.human(Math.round(load.getWrittenBytes())),
+        load.getOperations() == 0 ? "" : time(ActivityCodec.toModel(load).latencyNanos()));
   }
 
-  static String sentence(Load load) {
+  static String sentence(LoadProto load) {
     return "%s operations/s, %s/s read, %s/s written"
         .formatted(
-            rate(load.operations()),
-            Quantities.human(Math.round(load.readBytes())),
-            Quantities.human(Math.round(load.writtenBytes())));
+            rate(load.getOperations()),
+            Quantities.human(Math.round(load.getReadBytes())),
+            Quantities.human(Math.round(load.getWrittenBytes())));
   }
 
   static String rate(double perSecond) {

@@ -1,15 +1,21 @@
 package io.leasefs.cli.clients;
 
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_EVICTED;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DONE;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Eviction;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import java.util.Optional;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.EvictClientRequest;
+import io.leasefs.proto.v1.EvictClientResponse;
+import io.leasefs.proto.v1.GetClientResponse;
+import io.leasefs.proto.v1.HoldingProto;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -41,27 +47,22 @@ final class ClientEvictCommand extends BaseCommand {
     ClientKey client = ClientIds.resolve(this, id);
     describeLoss(client);
     confirm("evict client " + client);
-    Eviction progress = evict(client, Optional.empty());
-    Optional<Eviction.Stage> shown = Optional.empty();
-    while (progress.stage() != Eviction.Stage.DONE) {
-      Optional<Eviction.Stage> stage = Optional.of(progress.stage());
+    EvictClientRequest.Builder request = Clients.eviction(client).setWaitNanos(POLL_NANOS);
+    EvictClientResponse progress = await(client().admin().evictClient(request.build()));
+    while (progress.getStage() != EVICTION_STAGE_DONE) {
       // A lease has a known end, so only the other waits are reported again.
-      if (!stage.equals(shown) || !progress.subject().isEmpty()) {
+      if (progress.getStage() != request.getKnown() || !progress.getSubject().isEmpty()) {
         note("waiting for " + awaited(progress));
       }
-      shown = stage;
-      progress = evict(client, stage);
+      request.setKnown(progress.getStage());
+      progress = await(client().admin().evictClient(request.build()));
     }
     out().answer(Json.object("evicted", client.toString()), "client " + client + " was evicted");
     return ExitCode.DONE;
   }
 
-  private Eviction evict(ClientKey client, Optional<Eviction.Stage> known) {
-    return await(client().admin().evictClient(new Eviction.Request(client, known, POLL_NANOS)));
-  }
-
   private void describeLoss(ClientKey client) {
-    Clients.Details details;
+    GetClientResponse details;
     try {
       details = await(client().admin().getClient(client));
     } catch (LeaseFsException e) {
@@ -74,8 +75,8 @@ final class ClientEvictCommand extends BaseCommand {
               + "; if there is one, it loses its unsynced writes");
       return;
     }
-    Clients.Status status = details.status();
-    if (status.state() == Clients.State.EVICTED) {
+    ClientStatusProto status = details.getStatus();
+    if (status.getState() == CLIENT_STATE_EVICTED) {
       warn("client " + client + " is already evicted");
       return;
     }
@@ -85,11 +86,11 @@ final class ClientEvictCommand extends BaseCommand {
             .formatted(
                 client,
                 program.isEmpty() ? "" : " (" + program + ")",
-                status.address().isEmpty() ? "" : " at " + status.address(),
-                ClientText.word(status.state())));
-    details.holdings().stream().limit(MAX_SHOWN).forEach(held -> warn(lossOf(held)));
-    int shown = Math.min(MAX_SHOWN, details.holdings().size());
-    int more = status.holdingCount() - shown;
+                status.getAddress().isEmpty() ? "" : " at " + status.getAddress(),
+                ClientText.word(status.getState())));
+    details.getHoldingsList().stream().limit(MAX_SHOWN).forEach(held -> warn(lossOf(held)));
+    int shown = Math.min(MAX_SHOWN, details.getHoldingsList().size());
+    int more = Clients.holdingCount(status) - shown;
     if (more > 0) {
       warn("it holds " + more + " more; see 'leasefs client get " + client + "'");
     }
@@ -97,28 +98,33 @@ final class ClientEvictCommand extends BaseCommand {
     warn("any file that it has open may lose unsynced writes, even if it is not named here");
   }
 
-  private static String lossOf(Clients.Holding held) {
-    return switch (held.kind()) {
-      case WRITER, EXCLUSIVE_WRITER -> "its unsynced writes to " + held.name() + " may be lost";
-      case PUT -> "its unfinished put of " + held.name() + " is discarded";
-      case REPORTED_OPEN -> "it says that it has " + held.name() + " open";
-      case DELEGATION -> "its unsent changes in " + held.name() + " may be lost";
-      case FILE_LOCK -> "it loses its lock on " + held.name();
-      case LOCK -> "it loses the lock " + held.name();
+  private static String lossOf(HoldingProto held) {
+    return switch (held.getKind()) {
+      case HOLDING_KIND_WRITER, HOLDING_KIND_EXCLUSIVE_WRITER ->
+          "its unsynced writes to " + held.getName() + " may be lost";
+      case HOLDING_KIND_PUT -> "its unfinished put of " + held.getName() + " is discarded";
+      case HOLDING_KIND_REPORTED_OPEN -> "it says that it has " + held.getName() + " open";
+      case HOLDING_KIND_DELEGATION -> "its unsent changes in " + held.getName() + " may be lost";
+      case HOLDING_KIND_FILE_LOCK -> "it loses its lock on " + held.getName();
+      case HOLDING_KIND_LOCK -> "it loses the lock " + held.getName();
+      case HOLDING_KIND_UNSPECIFIED, UNRECOGNIZED -> throw new AssertionError(held);
     };
   }
 
-  private static String awaited(Eviction progress) {
+  private static String awaited(EvictClientResponse progress) {
     String left =
-        progress.remainingNanos() == 0
+        progress.getRemainingNanos() == 0
             ? ""
-            : " (at most " + DurationText.approximate(progress.remainingNanos()) + ")";
-    return switch (progress.stage()) {
-      case DELEGATIONS -> "its delegations to end" + left;
-      case WRITERS -> "the sessions of its writers to end" + left;
-      case CHUNKSERVERS -> "chunkserver " + progress.subject() + " to learn of the eviction";
-      case CHUNKS -> "chunk " + progress.subject() + " to settle the writes in flight";
-      case LEASES, DONE -> "its locks and cache leases to end" + left;
+            : " (at most " + DurationText.approximate(progress.getRemainingNanos()) + ")";
+    return switch (progress.getStage()) {
+      case EVICTION_STAGE_DELEGATIONS -> "its delegations to end" + left;
+      case EVICTION_STAGE_WRITERS -> "the sessions of its writers to end" + left;
+      case EVICTION_STAGE_CHUNKSERVERS ->
+          "chunkserver " + progress.getSubject() + " to learn of the eviction";
+      case EVICTION_STAGE_CHUNKS ->
+          "chunk " + progress.getSubject() + " to settle the writes in flight";
+      case EVICTION_STAGE_LEASES, EVICTION_STAGE_DONE -> "its locks and cache leases to end" + left;
+      case EVICTION_STAGE_UNSPECIFIED, UNRECOGNIZED -> throw new AssertionError(progress);
     };
   }
 }

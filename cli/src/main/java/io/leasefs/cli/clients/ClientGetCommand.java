@@ -1,11 +1,16 @@
 package io.leasefs.cli.clients;
 
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_REPORTED_OPEN;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.text.Printable;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.GetClientResponse;
+import io.leasefs.proto.v1.HoldingProto;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,14 +35,14 @@ final class ClientGetCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    Clients.Details details = await(client().admin().getClient(ClientIds.resolve(this, id)));
-    Map<String, Object> json = ClientText.json(details.status());
-    json.put("holdings", details.holdings().stream().map(ClientGetCommand::json).toList());
+    GetClientResponse details = await(client().admin().getClient(ClientIds.resolve(this, id)));
+    Map<String, Object> json = ClientText.json(details.getStatus());
+    json.put("holdings", details.getHoldingsList().stream().map(ClientGetCommand::json).toList());
     List<String> sections = new ArrayList<>();
-    sections.add(observed(details.status()));
-    sections.add(reported(details.status()));
+    sections.add(observed(details.getStatus()));
+    sections.add(reported(details.getStatus()));
     sections.addAll(holdings(details));
-    Optional<ActivitySection> activity = ActivitySection.of(this, details.status());
+    Optional<ActivitySection> activity = ActivitySection.of(this, details.getStatus());
     activity.ifPresent(found -> json.put("activity", found.json()));
     sections.add(
         activity
@@ -47,31 +52,31 @@ final class ClientGetCommand extends BaseCommand {
     return ExitCode.DONE;
   }
 
-  private static Map<String, Object> json(Clients.Holding holding) {
-    return Json.object("kind", ClientText.word(holding.kind()), "name", holding.name());
+  private static Map<String, Object> json(HoldingProto holding) {
+    return Json.object("kind", ClientText.word(holding.getKind()), "name", holding.getName());
   }
 
-  private static String observed(Clients.Status status) {
+  private static String observed(ClientStatusProto status) {
     return HumanValues.lines(
         Json.object(
-            "id", status.client(),
-            "state", ClientText.word(status.state()),
-            "last contactMillis", status.silentMillis(),
+            "id", Clients.key(status),
+            "state", ClientText.word(status.getState()),
+            "last contactMillis", status.getSilentMillis(),
             "identity",
-                status.identity().isEmpty()
+                status.getIdentity().isEmpty()
                     ? "none (no certificate)"
-                    : status.identity() + " (proved by its certificate)",
+                    : status.getIdentity() + " (proved by its certificate)",
             "address",
-                status.address().isEmpty()
+                status.getAddress().isEmpty()
                     ? "unknown"
-                    : status.address() + " (as the master sees it)",
-            "open files", status.openFiles(),
-            "locks", status.locks(),
-            "delegations", status.delegations(),
-            "cache leases", status.cacheLeases()));
+                    : status.getAddress() + " (as the master sees it)",
+            "open files", status.getOpenFiles(),
+            "locks", status.getLocks(),
+            "delegations", status.getDelegations(),
+            "cache leases", status.getCacheLeases()));
   }
 
-  private static String reported(Clients.Status status) {
+  private static String reported(ClientStatusProto status) {
     Map<String, Object> said = ClientText.reported(status);
     Optional.ofNullable(said.remove("sessionName")).ifPresent(name -> said.put("name", name));
     return said.isEmpty()
@@ -79,20 +84,20 @@ final class ClientGetCommand extends BaseCommand {
         : section("It says about itself (not verified):", HumanValues.lines(said));
   }
 
-  private static List<String> holdings(Clients.Details details) {
+  private static List<String> holdings(GetClientResponse details) {
     List<String> granted = new ArrayList<>();
     List<String> open = new ArrayList<>();
-    for (Clients.Holding one : details.holdings()) {
-      String name = Printable.of(one.name());
-      if (one.kind() == Clients.Kind.REPORTED_OPEN) {
+    for (HoldingProto one : details.getHoldingsList()) {
+      String name = Printable.of(one.getName());
+      if (one.getKind() == HOLDING_KIND_REPORTED_OPEN) {
         open.add(name);
       } else {
-        granted.add("%-16s  %s".formatted(ClientText.word(one.kind()), name));
+        granted.add("%-16s  %s".formatted(ClientText.word(one.getKind()), name));
       }
     }
-    int held = details.status().heldFiles();
+    int held = details.getStatus().getHeldFiles();
     return Stream.concat(
-            list("It holds:", granted, details.status().holdingCount() - held),
+            list("It holds:", granted, Clients.holdingCount(details.getStatus()) - held),
             list("It says that it has these files open (not verified):", open, held))
         .toList();
   }

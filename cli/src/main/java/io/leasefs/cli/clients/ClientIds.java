@@ -7,9 +7,11 @@ import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.ListClientsRequest;
+import io.leasefs.proto.v1.ListClientsResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Finds clients by the first digits of their ids. */
@@ -32,9 +34,9 @@ public final class ClientIds {
       return first;
     }
     List<ClientKey> found = new ArrayList<>();
-    forEach(command, prefix, false, status -> found.add(status.client()));
+    forEach(command, prefix, false, status -> found.add(Clients.key(status)));
     if (found.isEmpty()) {
-      forEach(command, prefix, true, status -> found.add(status.client()));
+      forEach(command, prefix, true, status -> found.add(Clients.key(status)));
     }
     if (found.isEmpty()) {
       throw new LeaseFsException(
@@ -49,15 +51,16 @@ public final class ClientIds {
     return found.getFirst();
   }
 
-  /** Visits the clients of all pages; see {@link Clients.Query}. */
+  /** Visits the clients of all pages; see {@link ListClientsRequest}. */
   public static void forEach(
-      BaseCommand command, String prefix, boolean all, Consumer<Clients.Status> visitor) {
-    Optional<ClientKey> from = Optional.empty();
+      BaseCommand command, String prefix, boolean all, Consumer<ClientStatusProto> visitor) {
+    ListClientsRequest.Builder query =
+        ListClientsRequest.newBuilder().setPrefix(prefix).setAll(all);
+    ListClientsResponse page;
     do {
-      Clients.Page page =
-          command.await(command.client().admin().listClients(new Clients.Query(prefix, all, from)));
-      page.clients().forEach(visitor);
-      from = page.next();
-    } while (from.isPresent());
+      page = command.await(command.client().admin().listClients(query.build()));
+      page.getClientsList().forEach(visitor);
+      query.setFrom(page.getNext());
+    } while (page.hasNext());
   }
 }

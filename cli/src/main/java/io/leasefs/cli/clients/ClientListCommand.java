@@ -3,8 +3,9 @@ package io.leasefs.cli.clients;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Listing;
-import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Clients;
+import io.leasefs.proto.v1.ClientDescriptionProto;
+import io.leasefs.proto.v1.ClientStatusProto;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,26 +53,27 @@ final class ClientListCommand extends BaseCommand {
         this,
         "",
         all,
-        status -> listing.add(status.client().toString(), ClientText.json(status), cells(status)));
+        status ->
+            listing.add(Clients.key(status).toString(), ClientText.json(status), cells(status)));
     listing.finish();
     return ExitCode.DONE;
   }
 
-  private static String[] cells(Clients.Status status) {
-    ClientDescription said = status.description();
+  private static String[] cells(ClientStatusProto status) {
+    ClientDescriptionProto said = status.getDescription();
     return Stream.of(
-            status.client(),
-            ClientText.word(status.state()),
-            status.identity(),
-            status.address(),
-            status.openFiles(),
-            status.locks(),
-            status.delegations(),
-            status.cacheLeases(),
-            said.host(),
-            said.pid() == 0 ? "" : said.pid(),
-            said.user(),
-            said.release(),
+            Clients.key(status),
+            ClientText.word(status.getState()),
+            status.getIdentity(),
+            status.getAddress(),
+            status.getOpenFiles(),
+            status.getLocks(),
+            status.getDelegations(),
+            status.getCacheLeases(),
+            said.getHost(),
+            said.getPid() == 0 ? "" : said.getPid(),
+            said.getUser(),
+            said.getRelease(),
             ClientText.age(status),
             ClientText.program(status))
         .map(String::valueOf)

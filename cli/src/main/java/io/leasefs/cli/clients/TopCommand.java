@@ -8,9 +8,11 @@ import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ActivityReport;
+import io.leasefs.common.rpc.codec.ActivityCodec;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
 import java.io.ByteArrayOutputStream;
 import java.util.EnumSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +79,7 @@ final class TopCommand extends BaseCommand {
     if (once && watch) {
       throw usageError("--once and --watch exclude each other");
     }
-    Activity.Query query = query();
+    GetActivityRequest query = query();
     if (streams().outIsTerminal() && isTable() && !once) {
       showUntilQuit(query);
       return ExitCode.DONE;
@@ -90,10 +92,10 @@ final class TopCommand extends BaseCommand {
     return ExitCode.DONE;
   }
 
-  private void showUntilQuit(Activity.Query query) throws InterruptedException {
+  private void showUntilQuit(GetActivityRequest query) throws InterruptedException {
     try (Terminal terminal = new Terminal(streams())) {
       do {
-        Activity.Sample sample = sample(query);
+        GetActivityResponse sample = sample(query);
         int columns = terminal.columns() - 1; // The screen marks a cut line in the last one.
         String text =
             text(sample, out().format() == OutputFormat.WIDE ? Integer.MAX_VALUE : columns);
@@ -103,21 +105,25 @@ final class TopCommand extends BaseCommand {
     }
   }
 
-  private Activity.Sample sample(Activity.Query query) {
+  private GetActivityResponse sample(GetActivityRequest query) {
     return await(client().admin().activity(query));
   }
 
-  private Activity.Query query() {
+  private GetActivityRequest query() {
     int usual = by == null && !out().isJson() ? ROWS_OF_EACH_TABLE : ROWS_OF_ONE_TABLE;
     int rows = limit == null ? usual : limit;
-    if (rows < 1 || rows > Activity.Query.MAX_ROWS) {
-      throw usageError("--limit is 1 to " + Activity.Query.MAX_ROWS + ", not " + rows);
+    if (rows < 1 || rows > Activity.MAX_ROWS) {
+      throw usageError("--limit is 1 to " + Activity.MAX_ROWS + ", not " + rows);
     }
-    return new Activity.Query(
-        order,
-        rows,
-        Optional.ofNullable(user),
-        Optional.ofNullable(clientId).map(id -> ClientIds.resolve(this, id)));
+    GetActivityRequest.Builder query =
+        GetActivityRequest.newBuilder().setOrder(ActivityCodec.toProto(order)).setLimit(rows);
+    if (user != null) {
+      query.setUser(user);
+    }
+    if (clientId != null) {
+      query.setClient(ClientIds.resolve(this, clientId).value());
+    }
+    return query.build();
   }
 
   private boolean isTable() {
@@ -129,13 +135,13 @@ final class TopCommand extends BaseCommand {
   }
 
   /** All tables in one piece, so that the screen does not flicker. */
-  private String text(Activity.Sample sample, int width) {
+  private String text(GetActivityResponse sample, int width) {
     ByteArrayOutputStream frame = new ByteArrayOutputStream();
     new ActivityTables(new Output(frame, out().format(), false), sample, width).printAll(tables());
     return frame.toString(UTF_8);
   }
 
-  private void print(Activity.Sample sample) {
+  private void print(GetActivityResponse sample) {
     if (out().isJson()) {
       out().answer(ActivityJson.of(sample, tables()), "");
     } else if (!isTable()) {

@@ -2,8 +2,8 @@ package io.leasefs.cli.doctor;
 
 import com.google.common.math.Quantiles;
 import io.leasefs.cli.doctor.Finding.Check;
-import io.leasefs.common.api.DiagnosticsApi.ClockReading;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.proto.v1.ReadClockResponse;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +27,8 @@ final class ClockRules {
   private ClockRules() {}
 
   /** A server's reading, and this client's times around it. */
-  record Sample(long sentNanos, long sentWallMillis, ClockReading reading, long receivedNanos) {
+  record Sample(
+      long sentNanos, long sentWallMillis, ReadClockResponse reading, long receivedNanos) {
     long roundTripNanos() {
       return receivedNanos - sentNanos;
     }
@@ -44,7 +45,7 @@ final class ClockRules {
     Map<String, Bounds> offsets = new TreeMap<>(Map.of(Finding.CLIENT, new Bounds(0, 0)));
     servers.forEach((name, clock) -> {
       offsets.put(name, offsetMillis(clock.last));
-      if (clock.first.reading.process() == clock.last.reading.process()) {
+      if (clock.first.reading.getProcess() == clock.last.reading.getProcess()) {
         rates.put(name, rate(clock.first, clock.last));
       } else {
         findings.add(
@@ -61,14 +62,14 @@ final class ClockRules {
   }
 
   private static Bounds rate(Sample first, Sample last) {
-    double elapsed = (double) (last.reading.nanos() - first.reading.nanos());
+    double elapsed = (double) (last.reading.getNanos() - first.reading.getNanos());
     return new Bounds(
         (elapsed - RESOLUTION_NANOS) / (last.receivedNanos - first.sentNanos),
         (elapsed + RESOLUTION_NANOS) / (last.sentNanos - first.receivedNanos));
   }
 
   private static Bounds offsetMillis(Sample sample) {
-    double most = (double) (sample.reading.wallMillis() - sample.sentWallMillis);
+    double most = (double) (sample.reading.getWallMillis() - sample.sentWallMillis);
     return new Bounds(most - sample.roundTripNanos() / 1e6 - 1, most + 1);
   }
 

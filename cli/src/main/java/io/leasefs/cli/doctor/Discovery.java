@@ -1,15 +1,16 @@
 package io.leasefs.cli.doctor;
 
 import static io.leasefs.common.rpc.DiagnosticsClient.await;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_UNREACHABLE;
 
 import io.leasefs.common.api.AdminApi.NodeStatus;
-import io.leasefs.common.api.DiagnosticsApi.Link;
-import io.leasefs.common.api.DiagnosticsApi.LinkState;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -31,10 +32,10 @@ final class Discovery {
    * @param registered empty if the master has not answered
    */
   private record Contact(
-      Link link,
+      LinkResultProto link,
       List<MasterStatus> group,
       Optional<List<NodeStatus>> nodes,
-      Optional<List<Target>> registered) {}
+      Optional<List<LinkTargetProto>> registered) {}
 
   private final DiagnosticsClient client;
   private final Map<ServerAddress, Contact> contacts = new LinkedHashMap<>();
@@ -63,7 +64,7 @@ final class Discovery {
             .gather(Gatherers.mapConcurrent(PARALLEL, this::ask))
             .toList();
     for (Contact contact : answers) {
-      contacts.put(contact.link.target().address(), contact);
+      contacts.put(Links.address(contact.link.getTarget()), contact);
       for (MasterStatus master : contact.group) {
         master.address().ifPresent(address -> names.put(address, master.id().name()));
       }
@@ -71,9 +72,9 @@ final class Discovery {
   }
 
   private Contact ask(ServerAddress address) {
-    Target target = Target.masterAt(address);
-    Link link = client.probe(target);
-    if (link.state().carriesCalls()) {
+    LinkTargetProto target = Links.masterAt(address);
+    LinkResultProto link = client.probe(target);
+    if (Links.carriesCalls(link)) {
       RemoteMaster master = client.master(address);
       var group = master.masters().list();
       var nodes = master.nodes();
@@ -84,7 +85,7 @@ final class Discovery {
       if (!contact.group.isEmpty() || contact.nodes.isPresent()) {
         return contact;
       }
-      link = new Link(target, LinkState.UNREACHABLE, address + " does not answer as a master");
+      link = Links.result(target, LINK_STATE_UNREACHABLE, address + " does not answer as a master");
     }
     return new Contact(link, List.of(), Optional.empty(), Optional.empty());
   }
@@ -94,15 +95,15 @@ final class Discovery {
   }
 
   /** This client's links to the masters, without working aliases of their addresses. */
-  List<Link> masters() {
-    List<Link> links = new ArrayList<>();
+  List<LinkResultProto> masters() {
+    List<LinkResultProto> links = new ArrayList<>();
     contacts.forEach((address, contact) -> {
       if (names.containsKey(address) || contact.group.isEmpty()) {
         links.add(
-            new Link(
-                new Target(name(address), true, address),
-                contact.link.state(),
-                contact.link.detail()));
+            Links.result(
+                Links.master(name(address), address),
+                contact.link.getState(),
+                contact.link.getDetail()));
       }
     });
     return links;
@@ -124,7 +125,7 @@ final class Discovery {
   }
 
   boolean isAnswered() {
-    return contacts.values().stream().anyMatch(contact -> contact.link.state().carriesCalls());
+    return contacts.values().stream().anyMatch(contact -> Links.carriesCalls(contact.link));
   }
 
   /** Empty unless a leader has answered. */
@@ -133,18 +134,18 @@ final class Discovery {
   }
 
   /** Empty if no master could list them. */
-  Optional<List<Target>> chunkservers() {
+  Optional<List<LinkTargetProto>> chunkservers() {
     return nodes()
         .map(nodes ->
-            nodes.stream().map(node -> Target.chunkserver(node.server(), node.address())).toList())
+            nodes.stream().map(node -> Links.chunkserver(node.server(), node.address())).toList())
         .or(() -> bestInformed().flatMap(Contact::registered).filter(all -> !all.isEmpty()));
   }
 
   /** The master through which the links between servers are checked. */
-  Optional<Target> relay() {
+  Optional<LinkTargetProto> relay() {
     return bestInformed()
-        .map(contact -> contact.link.target().address())
-        .map(address -> new Target(name(address), true, address));
+        .map(contact -> Links.address(contact.link.getTarget()))
+        .map(address -> Links.master(name(address), address));
   }
 
   private Optional<Contact> bestInformed() {

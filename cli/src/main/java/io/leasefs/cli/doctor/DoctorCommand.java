@@ -1,10 +1,11 @@
 package io.leasefs.cli.doctor;
 
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_REFUSED;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.common.api.DiagnosticsApi.LinkState;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.DiagnosticsClient;
@@ -61,7 +62,7 @@ final class DoctorCommand extends BaseCommand {
       out().answer(report.json(strict), report.text());
       if (!cluster.isAnswered()) {
         boolean refused =
-            cluster.masters().stream().anyMatch(link -> link.state() == LinkState.REFUSED);
+            cluster.masters().stream().anyMatch(link -> link.getState() == LINK_STATE_REFUSED);
         return (refused ? ErrorCode.PERMISSION : ErrorCode.UNREACHABLE).exitCode();
       }
       return report.passes(strict) ? ExitCode.DONE : ExitCode.CHECK_FAILED;

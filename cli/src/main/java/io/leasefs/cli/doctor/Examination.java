@@ -7,13 +7,16 @@ import io.leasefs.cli.doctor.ClockRules.Sample;
 import io.leasefs.cli.doctor.Finding.Check;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.DiagnosticsApi;
-import io.leasefs.common.api.DiagnosticsApi.HostReport;
-import io.leasefs.common.api.DiagnosticsApi.Link;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.proto.v1.DescribeHostResponse;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,19 +44,20 @@ final class Examination {
   private static final int MAX_CLOCK_READS = 30;
   private static final long MAX_SAMPLING_NANOS = 1_000_000_000;
   private static final long PRECISE_NANOS = 3_000_000;
-  private static final Comparator<Target> ORDER =
-      Comparator.comparing((Target target) -> !target.master())
-          .thenComparing(Target::name)
-          .thenComparing(target -> target.address().toString());
+  private static final Comparator<LinkTargetProto> ORDER =
+      Comparator.comparing((LinkTargetProto target) -> !target.getMaster())
+          .thenComparing(LinkTargetProto::getName)
+          .thenComparing(target -> Links.address(target).toString());
 
   private final DiagnosticsClient client;
   private final Discovery cluster;
   private final Duration passLimit;
-  private final Map<Target, Link> ownLinks = new ConcurrentSkipListMap<>(ORDER);
-  private final Map<Target, HostReport> hosts = new ConcurrentSkipListMap<>(ORDER);
-  private final Map<Target, Sample> firstSamples = new ConcurrentSkipListMap<>(ORDER);
+  private final Map<LinkTargetProto, LinkResultProto> ownLinks = new ConcurrentSkipListMap<>(ORDER);
+  private final Map<LinkTargetProto, DescribeHostResponse> hosts =
+      new ConcurrentSkipListMap<>(ORDER);
+  private final Map<LinkTargetProto, Sample> firstSamples = new ConcurrentSkipListMap<>(ORDER);
   private final Map<String, Measurement> clocks = new ConcurrentSkipListMap<>();
-  private final Map<String, List<Link>> links = new ConcurrentSkipListMap<>();
+  private final Map<String, List<LinkResultProto>> links = new ConcurrentSkipListMap<>();
   private final Queue<Finding> findings = new ConcurrentLinkedQueue<>();
 
   Examination(DiagnosticsClient client, Discovery cluster, Duration passLimit) {
@@ -63,12 +67,13 @@ final class Examination {
   }
 
   Report run(Duration clockInterval, Optional<Instant> ownExpiry) throws InterruptedException {
-    cluster.masters().forEach(link -> ownLinks.put(link.target(), link));
-    List<Target> servers = new ArrayList<>(ownLinks.keySet());
+    cluster.masters().forEach(link -> ownLinks.put(link.getTarget(), link));
+    List<LinkTargetProto> servers = new ArrayList<>(ownLinks.keySet());
     servers.addAll(chunkservers());
     pass(Check.SERVERS, servers, PARALLEL, this::examineHost);
     long sampled = System.nanoTime();
-    examineLinks(servers.stream().filter(server -> !server.master() && answers(server)).toList());
+    examineLinks(
+        servers.stream().filter(server -> !server.getMaster() && answers(server)).toList());
     if (!firstSamples.isEmpty()) {
       Thread.sleep(clockInterval.minusNanos(System.nanoTime() - sampled));
     }
@@ -78,7 +83,7 @@ final class Examination {
         PARALLEL,
         server ->
             clocks.put(
-                server.name(),
+                server.getName(),
                 new Measurement(Objects.requireNonNull(firstSamples.get(server)), sample(server))));
     links.put(Finding.CLIENT, List.copyOf(ownLinks.values()));
     judge(ownExpiry);
@@ -95,7 +100,7 @@ final class Examination {
     List<NodeStatus> nodes = cluster.nodes().orElse(List.of());
     findings.addAll(MemberRules.masters(cluster.views()));
     for (NodeStatus node : nodes) {
-      if (answers(Target.chunkserver(node.server(), node.address()))) {
+      if (answers(Links.chunkserver(node.server(), node.address()))) {
         findings.addAll(MemberRules.running(node));
       }
     }
@@ -107,8 +112,8 @@ final class Examination {
         .ifPresent(findings::add);
   }
 
-  private List<Target> chunkservers() {
-    Optional<List<Target>> known = cluster.chunkservers();
+  private List<LinkTargetProto> chunkservers() {
+    Optional<List<LinkTargetProto>> known = cluster.chunkservers();
     if (known.isEmpty()) {
       findings.add(
           Check.SERVERS.error(
@@ -125,14 +130,14 @@ final class Examination {
     return known.orElse(List.of());
   }
 
-  private boolean answers(Target server) {
-    Link link = ownLinks.get(server);
-    return link != null && link.state().carriesCalls();
+  private boolean answers(LinkTargetProto server) {
+    LinkResultProto link = ownLinks.get(server);
+    return link != null && Links.carriesCalls(link);
   }
 
-  private void examineHost(Target server) {
-    if (!server.master()) {
-      Link link = client.probe(server);
+  private void examineHost(LinkTargetProto server) {
+    if (!server.getMaster()) {
+      LinkResultProto link = client.probe(server);
       if (!Thread.currentThread().isInterrupted()) {
         ownLinks.put(server, link);
       }
@@ -140,43 +145,45 @@ final class Examination {
     if (!answers(server)) {
       return;
     }
-    HostReport host = await(client.diagnostics(server).describeHost());
+    DescribeHostResponse host = await(client.diagnostics(server).describeHost());
     hosts.put(server, host);
     firstSamples.put(server, sample(server));
-    host.admin()
+    Optional<ServerAddress> adminPort =
+        host.hasAdmin() ? Optional.of(ProtoCodec.toModel(host.getAdmin())) : Optional.empty();
+    adminPort
         .flatMap(
             admin -> DiagnosticsClient.connect(new InetSocketAddress(admin.host(), admin.port())))
         .filter(_ -> !Thread.currentThread().isInterrupted())
         .ifPresent(failure ->
             findings.add(
                 Check.PORTS.warning(
-                    server.name(),
+                    server.getName(),
                     "admin port, from this client: " + failure,
                     "allow it in the firewall if this host needs the metrics or the console")));
   }
 
-  private void examineLinks(List<Target> running) throws InterruptedException {
-    List<Target> sources = running.stream().filter(hosts::containsKey).toList();
-    Target relay = cluster.relay().orElse(null);
+  private void examineLinks(List<LinkTargetProto> running) throws InterruptedException {
+    List<LinkTargetProto> sources = running.stream().filter(hosts::containsKey).toList();
+    LinkTargetProto relay = cluster.relay().orElse(null);
     if (relay == null) {
       sources.forEach(source ->
           findings.add(
               Check.PORTS.notChecked(
-                  source.name(),
+                  source.getName(),
                   "its connections can be tested only through a master, and none has answered",
                   "correct the masters' errors, and run the command again")));
       return;
     }
-    List<ServerId> names = running.stream().map(server -> new ServerId(server.name())).toList();
+    List<ServerId> names = running.stream().map(server -> new ServerId(server.getName())).toList();
     pass(
         Check.PORTS,
         sources,
         PARALLEL_RELAYS,
         source -> {
-          ServerId from = new ServerId(source.name());
+          ServerId from = new ServerId(source.getName());
           try {
             links.put(
-                source.name(),
+                source.getName(),
                 await(
                     client
                         .diagnostics(relay)
@@ -184,7 +191,7 @@ final class Examination {
           } catch (LeaseFsException e) {
             throw e.code() != ErrorCode.UNREACHABLE
                 ? e
-                : e.saying("from " + relay.name() + ": " + e.getMessage())
+                : e.saying("from " + relay.getName() + ": " + e.getMessage())
                     .hinting(
                         "let the masters reach it: the console and the test of its connections need that");
           }
@@ -192,7 +199,7 @@ final class Examination {
   }
 
   /** Returns the reading with the shortest round trip. */
-  private Sample sample(Target server) {
+  private Sample sample(LinkTargetProto server) {
     DiagnosticsApi api = client.diagnostics(server);
     Sample best = read(api);
     long end = System.nanoTime() + MAX_SAMPLING_NANOS;
@@ -214,7 +221,8 @@ final class Examination {
             .thenApply(reading -> new Sample(sent, wall, reading, System.nanoTime())));
   }
 
-  private void pass(Check check, List<Target> servers, int parallel, Consumer<Target> work)
+  private void pass(
+      Check check, List<LinkTargetProto> servers, int parallel, Consumer<LinkTargetProto> work)
       throws InterruptedException {
     findings.addAll(Pass.run(check, servers, parallel, passLimit, work));
   }

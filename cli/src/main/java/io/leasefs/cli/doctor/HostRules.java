@@ -3,10 +3,10 @@ package io.leasefs.cli.doctor;
 import io.leasefs.cli.doctor.Finding.Check;
 import io.leasefs.cli.doctor.Finding.Level;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.api.DiagnosticsApi.HostReport;
-import io.leasefs.common.api.DiagnosticsApi.Limits;
-import io.leasefs.common.api.DiagnosticsApi.Mount;
-import io.leasefs.common.api.DiagnosticsApi.Target;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.DataMountProto;
+import io.leasefs.proto.v1.DescribeHostResponse;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -32,34 +32,36 @@ final class HostRules {
 
   private HostRules() {}
 
-  static List<Finding> judge(Map<Target, HostReport> hosts, long wallMillis) {
+  static List<Finding> judge(Map<LinkTargetProto, DescribeHostResponse> hosts, long wallMillis) {
     List<Finding> findings = new ArrayList<>();
     hosts.forEach((server, host) -> {
       findings.addAll(certificate(server, host, wallMillis));
-      findings.addAll(limits(server.name(), host.limits()));
-      host.mounts().forEach(mount -> findings.addAll(mount(server.name(), mount)));
+      findings.addAll(limits(server.getName(), host));
+      host.getMountsList().forEach(mount -> findings.addAll(mount(server.getName(), mount)));
     });
     findings.addAll(clients(hosts.values(), wallMillis));
     findings.addAll(sharing(hosts));
     return findings;
   }
 
-  private static List<Finding> certificate(Target server, HostReport host, long wallMillis) {
+  private static List<Finding> certificate(
+      LinkTargetProto server, DescribeHostResponse host, long wallMillis) {
     List<Finding> findings = new ArrayList<>();
-    if (host.certificateExpiryMillis() != 0) {
-      expiry(server.name(), host.certificateExpiryMillis(), wallMillis).ifPresent(findings::add);
-    } else if (!LinkRules.isLoopback(server.address())) {
+    if (host.getCertificateExpiryMillis() != 0) {
+      expiry(server.getName(), host.getCertificateExpiryMillis(), wallMillis)
+          .ifPresent(findings::add);
+    } else if (!LinkRules.isLoopback(Links.address(server))) {
       findings.add(
           Check.CERTIFICATES.warning(
-              server.name(),
+              server.getName(),
               "TLS is off, so anyone who can connect can read and delete all data",
               "set tls.cert, tls.key and tls.ca; see 'leasefs certs --help'"));
     }
-    if (!host.reloadProblem().isEmpty()) {
+    if (!host.getReloadProblem().isEmpty()) {
       findings.add(
           Check.CERTIFICATES.error(
-              server.name(),
-              "the TLS files on disk are unusable: " + host.reloadProblem(),
+              server.getName(),
+              "the TLS files on disk are unusable: " + host.getReloadProblem(),
               "replace them before the server restarts; until then it uses the previous ones"));
     }
     return findings;
@@ -80,10 +82,11 @@ final class HostRules {
   }
 
   /** Only one master may have seen a renewal. An expired client is no error of the cluster. */
-  private static List<Finding> clients(Collection<HostReport> hosts, long wallMillis) {
+  private static List<Finding> clients(Collection<DescribeHostResponse> hosts, long wallMillis) {
     Map<String, Long> latest = new TreeMap<>();
-    for (HostReport host : hosts) {
-      host.clientExpiryMillis().forEach((name, expiry) -> latest.merge(name, expiry, Math::max));
+    for (DescribeHostResponse host : hosts) {
+      host.getClientExpiryMillisMap()
+          .forEach((name, expiry) -> latest.merge(name, expiry, Math::max));
     }
     return latest.entrySet().stream()
         .filter(client -> client.getValue() - wallMillis < RENEW_MILLIS)
@@ -100,58 +103,58 @@ final class HostRules {
         + Quantities.instant(expiryMillis);
   }
 
-  static List<Finding> limits(String name, Limits limits) {
+  static List<Finding> limits(String name, DescribeHostResponse host) {
     List<Finding> findings = new ArrayList<>();
     String raise = "raise 'ulimit -n', or LimitNOFILE in the systemd unit, and restart the server";
-    if (limits.openFiles() >= 0.9 * limits.maxOpenFiles()) {
+    if (host.getOpenFiles() >= 0.9 * host.getMaxOpenFiles()) {
       findings.add(
           Check.LIMITS.error(
               name,
-              limits.openFiles() + " of at most " + limits.maxOpenFiles() + " files are open",
+              host.getOpenFiles() + " of at most " + host.getMaxOpenFiles() + " files are open",
               raise));
-    } else if (limits.maxOpenFiles() < MIN_OPEN_FILES) {
+    } else if (host.getMaxOpenFiles() < MIN_OPEN_FILES) {
       findings.add(
           Check.LIMITS.warning(
               name,
               "only "
-                  + limits.maxOpenFiles()
+                  + host.getMaxOpenFiles()
                   + " files may be open; use at least "
                   + MIN_OPEN_FILES,
               raise));
     }
-    String heap = "the heap of " + Quantities.human(limits.maxHeapBytes());
-    if (limits.liveHeapPercent() >= MAX_LIVE_HEAP_PERCENT) {
+    String heap = "the heap of " + Quantities.human(host.getMaxHeapBytes());
+    if (host.getLiveHeapPercent() >= MAX_LIVE_HEAP_PERCENT) {
       findings.add(
           Check.LIMITS.warning(
               name,
-              heap + " is " + limits.liveHeapPercent() + "% full",
+              heap + " is " + host.getLiveHeapPercent() + "% full",
               "raise -Xmx in LEASEFS_OPTS"));
     }
-    if (limits.maxHeapBytes() > 0.85 * limits.memoryBytes()) {
+    if (host.getMaxHeapBytes() > 0.85 * host.getMemoryBytes()) {
       findings.add(
           Check.LIMITS.warning(
               name,
               heap
                   + " leaves too little of "
-                  + Quantities.human(limits.memoryBytes())
+                  + Quantities.human(host.getMemoryBytes())
                   + " of memory",
               "add memory or lower -Xmx in LEASEFS_OPTS, or the kernel may kill the server"));
     }
     return findings;
   }
 
-  static List<Finding> mount(String name, Mount mount) {
-    String path = mount.path();
-    if (!mount.failure().isEmpty()) {
+  static List<Finding> mount(String name, DataMountProto mount) {
+    String path = mount.getPath();
+    if (!mount.getFailure().isEmpty()) {
       return List.of(
           Check.FILE_SYSTEMS.error(
               name,
-              path + " cannot be examined: " + mount.failure(),
+              path + " cannot be examined: " + mount.getFailure(),
               "check the disk and the kernel's log"));
     }
     List<Finding> findings = new ArrayList<>();
     type(name, mount).ifPresent(findings::add);
-    for (String option : mount.options()) {
+    for (String option : mount.getOptionsList()) {
       if (option.equals("ro") || option.equals("emergency_ro")) {
         findings.add(
             Check.FILE_SYSTEMS.error(
@@ -164,57 +167,57 @@ final class HostRules {
                 "mount it without that option"));
       }
     }
-    if (mount.freeBytes() < Math.max(FULL_BYTES, mount.totalBytes() / 10)) {
+    if (mount.getFreeBytes() < Math.max(FULL_BYTES, mount.getTotalBytes() / 10)) {
       findings.add(
           new Finding(
-              mount.freeBytes() < FULL_BYTES ? Level.ERROR : Level.WARNING,
+              mount.getFreeBytes() < FULL_BYTES ? Level.ERROR : Level.WARNING,
               Check.FILE_SYSTEMS,
               name,
               "%s has only %s of %s free"
                   .formatted(
                       path,
-                      Quantities.human(mount.freeBytes()),
-                      Quantities.human(mount.totalBytes())),
+                      Quantities.human(mount.getFreeBytes()),
+                      Quantities.human(mount.getTotalBytes())),
               "free or add space; see 'leasefs df'"));
     }
     return Collections.unmodifiableList(findings);
   }
 
-  private static Optional<Finding> type(String name, Mount mount) {
-    if (DURABLE_TYPES.contains(mount.type())) {
+  private static Optional<Finding> type(String name, DataMountProto mount) {
+    if (DURABLE_TYPES.contains(mount.getType())) {
       return Optional.empty();
     }
     String hint = "keep the data on ext4, XFS, Btrfs or ZFS";
     return Optional.of(
-        switch (mount.type()) {
+        switch (mount.getType()) {
           case "" ->
               Check.FILE_SYSTEMS.notChecked(
-                  name, mount.path() + " is on an unknown file system", hint);
+                  name, mount.getPath() + " is on an unknown file system", hint);
           case "overlay" ->
               Check.FILE_SYSTEMS.warning(
                   name,
-                  mount.path() + " is on overlayfs, which is usually deleted with its container",
+                  mount.getPath() + " is on overlayfs, which is usually deleted with its container",
                   "keep the data on a volume");
           default ->
               Check.FILE_SYSTEMS.warning(
                   name,
-                  mount.path()
+                  mount.getPath()
                       + " is on "
-                      + mount.type()
+                      + mount.getType()
                       + ", where synced data may not be durable",
                   hint);
         });
   }
 
-  private static List<Finding> sharing(Map<Target, HostReport> hosts) {
+  private static List<Finding> sharing(Map<LinkTargetProto, DescribeHostResponse> hosts) {
     record Disk(String server, String path) {}
     Map<String, List<Disk>> byFileSystem = new LinkedHashMap<>();
     hosts.forEach((server, host) -> {
-      for (Mount mount : host.mounts()) {
-        if (!server.master() && mount.failure().isEmpty()) {
+      for (DataMountProto mount : host.getMountsList()) {
+        if (!server.getMaster() && mount.getFailure().isEmpty()) {
           byFileSystem
-              .computeIfAbsent(mount.id(), _ -> new ArrayList<>())
-              .add(new Disk(server.name(), mount.path()));
+              .computeIfAbsent(mount.getId(), _ -> new ArrayList<>())
+              .add(new Disk(server.getName(), mount.getPath()));
         }
       }
     });

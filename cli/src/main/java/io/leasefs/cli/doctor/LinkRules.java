@@ -1,11 +1,14 @@
 package io.leasefs.cli.doctor;
 
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_OPEN;
+
 import com.google.common.net.InetAddresses;
 import io.leasefs.cli.doctor.Finding.Check;
-import io.leasefs.common.api.DiagnosticsApi.Link;
-import io.leasefs.common.api.DiagnosticsApi.LinkState;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkStateProto;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,14 +44,14 @@ final class LinkRules {
    * @param bySource the links of each chunkserver and of this client
    * @param excused the servers that may be down
    */
-  static List<Finding> judge(Map<String, List<Link>> bySource, Set<String> excused) {
-    record Failure(Target target, LinkState state) {}
-    Map<Failure, SequencedMap<String, Link>> failures = new LinkedHashMap<>();
+  static List<Finding> judge(Map<String, List<LinkResultProto>> bySource, Set<String> excused) {
+    record Failure(LinkTargetProto target, LinkStateProto state) {}
+    Map<Failure, SequencedMap<String, LinkResultProto>> failures = new LinkedHashMap<>();
     bySource.forEach((source, links) -> {
-      for (Link link : links) {
-        if (link.state() != LinkState.OPEN) {
+      for (LinkResultProto link : links) {
+        if (link.getState() != LINK_STATE_OPEN) {
           failures
-              .computeIfAbsent(new Failure(link.target(), link.state()), _ -> new TreeMap<>())
+              .computeIfAbsent(new Failure(link.getTarget(), link.getState()), _ -> new TreeMap<>())
               .put(source, link);
         }
       }
@@ -58,47 +61,48 @@ final class LinkRules {
         .toList();
   }
 
-  private static Finding finding(Link link, List<String> sources, Set<String> excused) {
-    String name = link.target().name();
+  private static Finding finding(LinkResultProto link, List<String> sources, Set<String> excused) {
+    String name = link.getTarget().getName();
     String from = "from " + Finding.some(sources) + ": ";
-    return switch (link.state()) {
-      case UNREACHABLE ->
+    return switch (link.getState()) {
+      case LINK_STATE_UNREACHABLE ->
           excused.contains(name)
               ? Check.PORTS.warning(
                   name,
-                  from + link.detail(),
+                  from + link.getDetail(),
                   "it is drained or in maintenance; start it when that work is done")
-              : Check.PORTS.error(name, from + link.detail(), unreachableHint(link.target()));
-      case REFUSED ->
+              : Check.PORTS.error(name, from + link.getDetail(), unreachableHint(link.getTarget()));
+      case LINK_STATE_REFUSED ->
           Check.CERTIFICATES.error(
               name,
-              from + link.detail(),
+              from + link.getDetail(),
               "each side needs a valid, unrevoked certificate from a CA that the other trusts, and the server's must list "
-                  + link.target().address().host()
+                  + Links.address(link.getTarget()).host()
                   + "; see 'leasefs certs issue --help'");
-      case STARTING ->
+      case LINK_STATE_STARTING ->
           Check.SERVERS.error(
-              name, link.detail(), "check that it can reach a leading master; see its log");
-      case DIRECT_BLOCKED ->
+              name, link.getDetail(), "check that it can reach a leading master; see its log");
+      case LINK_STATE_DIRECT_BLOCKED ->
           Check.PORTS.error(
               name,
-              "direct port, " + from + link.detail(),
+              "direct port, " + from + link.getDetail(),
               "set direct-read.port and allow it in the firewall; until then data uses gRPC, which is slower");
-      case DIRECT_NOT_OFFERED ->
+      case LINK_STATE_DIRECT_NOT_OFFERED ->
           Check.PORTS.notChecked(
               name,
               "direct port, " + from + "not offered at this address",
               "data uses gRPC, which is slower; this is normal behind a proxy or a mapped port");
-      case OPEN -> throw new IllegalArgumentException("not a failure: " + link);
+      case LINK_STATE_OPEN, LINK_STATE_UNSPECIFIED, UNRECOGNIZED ->
+          throw new IllegalArgumentException("not a failure: " + link);
     };
   }
 
-  private static String unreachableHint(Target target) {
-    String firewall = "allow port " + target.address().port() + " in the firewall";
-    if (target.equals(Target.masterAt(target.address()))) {
+  private static String unreachableHint(LinkTargetProto target) {
+    String firewall = "allow port " + Links.address(target).port() + " in the firewall";
+    if (target.equals(Links.masterAt(Links.address(target)))) {
       return "start that master, " + firewall + ", or correct the caller's list of masters";
     }
-    return isLoopback(target.address())
+    return isLoopback(Links.address(target))
         ? "start the server, or set 'listen' and 'advertise' to addresses that other hosts reach"
         : "start the server, " + firewall + ", or correct its 'advertise' setting";
   }

@@ -1,9 +1,9 @@
 package io.leasefs.cli.doctor;
 
 import io.leasefs.cli.doctor.Finding.Check;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,11 @@ final class Pass {
 
   /** Returns an error for each server whose work failed, or was interrupted at the limit. */
   static List<Finding> run(
-      Check check, List<Target> servers, int parallel, Duration limit, Consumer<Target> work)
+      Check check,
+      List<LinkTargetProto> servers,
+      int parallel,
+      Duration limit,
+      Consumer<LinkTargetProto> work)
       throws InterruptedException {
     List<Future<Object>> results;
     try (ExecutorService threads =
@@ -36,7 +40,7 @@ final class Pass {
     List<Finding> findings = new ArrayList<>();
     for (int i = 0; i < servers.size(); i++) {
       Future<Object> result = results.get(i);
-      String name = servers.get(i).name();
+      String name = servers.get(i).getName();
       if (result.isCancelled()) {
         findings.add(
             check.error(

@@ -6,9 +6,9 @@ import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.HumanValues;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.proto.v1.FileHoldersResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +74,7 @@ final class StatCommand extends BaseCommand implements ReadOnlyCommand {
   }
 
   /** Only the leader knows them, so a stale lookup does not ask by itself. */
-  private Optional<Clients.Holders> holdersOf(FilePath path, FileStatus status) {
+  private Optional<FileHoldersResponse> holdersOf(FilePath path, FileStatus status) {
     if (holders) {
       return Optional.of(await(client().admin().fileHolders(path)));
     }

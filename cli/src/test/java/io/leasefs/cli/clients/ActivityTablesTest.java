@@ -1,22 +1,24 @@
 package io.leasefs.cli.clients;
 
+import static io.leasefs.common.rpc.codec.ActivityCodec.named;
+import static io.leasefs.common.rpc.codec.ActivityCodec.toProto;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.cli.clients.ActivityTables.Table;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
-import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ClientDescription;
-import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Load;
 import io.leasefs.common.json.JsonText;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.rpc.codec.ClientsCodec;
+import io.leasefs.proto.v1.ClientActivityProto;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.ReportedActivityProto;
 import java.io.ByteArrayOutputStream;
 import java.util.EnumSet;
-import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ActivityTablesTest {
@@ -24,18 +26,17 @@ class ActivityTablesTest {
   private static final Load REQUESTS = new Load(1.5, 0, 0, 3e6);
   private static final FilePath DIRECTORY = new FilePath("/a\033[2Jb");
 
-  private final Activity.Sample sample =
-      new Activity.Sample(
-          2,
-          1,
-          LOAD.plus(REQUESTS),
-          List.of(
-              row(1, Optional.of(new Activity.Reported(LOAD, LOAD, Optional.of(DIRECTORY)))),
-              row(2, Optional.empty())),
-          List.of(new Activity.UserRow("", "carol", 2, LOAD)),
-          List.of(new Activity.DirectoryRow(DIRECTORY, LOAD)),
-          List.of(new Activity.AccessKeyRow("", "", LOAD)),
-          Optional.empty());
+  private final GetActivityResponse sample =
+      GetActivityResponse.newBuilder()
+          .setActiveClients(2)
+          .setUnreportedClients(1)
+          .setTotal(toProto(LOAD.plus(REQUESTS)))
+          .addClients(row(1).setReported(reported(DIRECTORY)))
+          .addClients(row(2))
+          .addUsers(named("", LOAD).setAccount("carol").setClients(2))
+          .addDirectories(named(DIRECTORY.text(), LOAD))
+          .addAccessKeys(named("", LOAD))
+          .build();
 
   @Test
   void reportedAndUnknownFiguresAreMarkedAndNamesStayText() {
@@ -59,26 +60,17 @@ class ActivityTablesTest {
   void aNarrowWindowKeepsTheProgramAndTheEndOfTheDirectory() {
     var said =
         new ClientDescription("worker-17.example", 1, "ann", "leasefs mount", "/mnt/a", "0.7.0", 0);
-    ClientKey key = new ClientKey(0x1cda0e417f593aaeL);
-    var status = new Clients.Status(key, Clients.State.ACTIVE, said, "", "", "", 0, 0, 0, 0, 0, 0);
+    var status = ClientStatusProto.newBuilder().setDescription(ClientsCodec.toProto(said));
     FilePath deep = new FilePath("/data" + "/level".repeat(20) + "/train");
-    var row =
-        new Activity.ClientRow(
-            key,
-            "",
-            Optional.of(status),
-            REQUESTS,
-            Optional.of(new Activity.Reported(LOAD, LOAD, Optional.of(deep))));
     var busy =
-        new Activity.Sample(
-            1,
-            1,
-            LOAD,
-            List.of(row),
-            List.of(),
-            List.of(new Activity.DirectoryRow(deep, LOAD)),
-            List.of(),
-            Optional.empty());
+        GetActivityResponse.newBuilder()
+            .setActiveClients(1)
+            .setUnreportedClients(1)
+            .setTotal(toProto(LOAD))
+            .addClients(
+                row(0x1cda0e417f593aaeL).clearUser().setStatus(status).setReported(reported(deep)))
+            .addDirectories(named(deep.text(), LOAD))
+            .build();
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     new ActivityTables(new Output(text, OutputFormat.TABLE, false), busy, 79)
         .printAll(EnumSet.allOf(Table.class));
@@ -97,8 +89,17 @@ class ActivityTablesTest {
         .doesNotContain("directories");
   }
 
-  private static Activity.ClientRow row(long key, Optional<Activity.Reported> reported) {
-    return new Activity.ClientRow(
-        new ClientKey(key), "alice", Optional.empty(), REQUESTS, reported);
+  private static ClientActivityProto.Builder row(long key) {
+    return ClientActivityProto.newBuilder()
+        .setClient(key)
+        .setUser("alice")
+        .setRequests(toProto(REQUESTS));
+  }
+
+  private static ReportedActivityProto.Builder reported(FilePath directory) {
+    return ReportedActivityProto.newBuilder()
+        .setLoad(toProto(LOAD))
+        .setTotal(toProto(LOAD))
+        .setDirectory(directory.text());
   }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.leasefs.cli.doctor.ClockRules.Measurement;
 import io.leasefs.cli.doctor.ClockRules.Sample;
 import io.leasefs.cli.doctor.Finding.Level;
-import io.leasefs.common.api.DiagnosticsApi.ClockReading;
+import io.leasefs.proto.v1.ReadClockResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -55,7 +55,7 @@ class ClockRulesTest {
   @Test
   void restartIsNotAWrongClock() {
     Measurement good = clock(1, 0);
-    Sample restarted = new Sample(3000 * MILLI, 3000, new ClockReading(2, 0, 3000), 3001 * MILLI);
+    Sample restarted = new Sample(3000 * MILLI, 3000, reading(2, 0, 3000), 3001 * MILLI);
     assertThat(judge(good, good, new Measurement(good.first(), restarted)))
         .extracting(Finding::level)
         .containsExactly(Level.NOT_CHECKED);
@@ -75,12 +75,20 @@ class ClockRulesTest {
         first, sample(first.receivedNanos() + 3000 * MILLI, rate, offsetMillis, delay));
   }
 
+  private static ReadClockResponse reading(long process, long nanos, long wallMillis) {
+    return ReadClockResponse.newBuilder()
+        .setProcess(process)
+        .setNanos(nanos)
+        .setWallMillis(wallMillis)
+        .build();
+  }
+
   private static Sample sample(long sent, double rate, long offsetMillis, LongSupplier delay) {
     long read = sent + delay.getAsLong();
     return new Sample(
         sent,
         sent / MILLI,
-        new ClockReading(1, (long) (read * rate), read / MILLI + offsetMillis),
+        reading(1, (long) (read * rate), read / MILLI + offsetMillis),
         read + delay.getAsLong());
   }
 }

@@ -3,14 +3,14 @@ package io.leasefs.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.cli.doctor.Finding.Level;
-import io.leasefs.common.api.DiagnosticsApi.HostReport;
-import io.leasefs.common.api.DiagnosticsApi.Limits;
-import io.leasefs.common.api.DiagnosticsApi.Mount;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.DataMountProto;
+import io.leasefs.proto.v1.DescribeHostResponse;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HostRulesTest {
   private static final long GIB = 1L << 30;
   private static final long DAY = 86_400_000;
-  private static final Target CS1 = new Target("cs1", false, new ServerAddress("host1", 9810));
+  private static final LinkTargetProto CS1 =
+      Links.chunkserver(new ServerId("cs1"), new ServerAddress("host1", 9810));
 
   @ParameterizedTest
   @CsvSource({
@@ -37,7 +38,13 @@ class HostRulesTest {
   void fileSystemIsJudgedByTypeOptionsAndSpace(
       String type, String option, long freeMib, @Nullable Level level) {
     assertLevel(
-        HostRules.mount("cs1", new Mount("/d", "1", type, List.of(option), freeMib << 20, GIB, "")),
+        HostRules.mount(
+            "cs1",
+            disk("/d", "1").toBuilder()
+                .setType(type)
+                .addOptions(option)
+                .setFreeBytes(freeMib << 20)
+                .build()),
         level);
   }
 
@@ -50,8 +57,7 @@ class HostRulesTest {
     "100, 4096, 10, 4, WARNING"
   })
   void limitsMustLeaveRoom(long open, long maxOpen, int live, long heapGib, @Nullable Level level) {
-    assertLevel(
-        HostRules.limits("cs1", new Limits(open, maxOpen, live, heapGib * GIB, 4 * GIB)), level);
+    assertLevel(HostRules.limits("cs1", limits(open, maxOpen, live, heapGib).build()), level);
   }
 
   @ParameterizedTest
@@ -68,11 +74,11 @@ class HostRulesTest {
 
   @Test
   void aClientIsJudgedByTheLatestCertificateThatAnyMasterHasSeen() {
-    Map<Target, HostReport> masters =
+    Map<LinkTargetProto, DescribeHostResponse> masters =
         Map.of(
-            new Target("master1", true, CS1.address()),
+            Links.master("master1", Links.address(CS1)),
             withClients(Map.of("late", 99 * DAY, "renewed", 101 * DAY)),
-            new Target("master2", true, CS1.address()),
+            Links.master("master2", Links.address(CS1)),
             withClients(Map.of("soon", 129 * DAY, "renewed", 130 * DAY)));
     assertThat(HostRules.judge(masters, 100 * DAY))
         .allMatch(finding -> finding.level() == Level.WARNING)
@@ -82,7 +88,7 @@ class HostRulesTest {
 
   @Test
   void onlyDisksOfChunkserversCountAsShared() {
-    Target master = new Target("master1", true, CS1.address());
+    LinkTargetProto master = Links.master("master1", Links.address(CS1));
     assertThat(
             HostRules.judge(
                 Map.of(
@@ -97,26 +103,43 @@ class HostRulesTest {
 
   @Test
   void diskThatCannotBeExaminedIsOneError() {
-    assertLevel(HostRules.mount("cs1", Mount.failed("/d", "no answer")), Level.ERROR);
+    assertLevel(
+        HostRules.mount(
+            "cs1", DataMountProto.newBuilder().setPath("/d").setFailure("no answer").build()),
+        Level.ERROR);
   }
 
-  private static HostReport withClients(Map<String, Long> expiries) {
-    return new HostReport(
-        Optional.empty(), 999 * DAY, "", new Limits(1, 4096, 1, GIB, 4 * GIB), List.of(), expiries);
+  private static DescribeHostResponse withClients(Map<String, Long> expiries) {
+    return host(999, "").toBuilder().putAllClientExpiryMillis(expiries).build();
   }
 
-  private static Mount disk(String path, String id) {
-    return new Mount(path, id, "xfs", List.of(), GIB, GIB, "");
+  private static DescribeHostResponse.Builder limits(
+      long open, long maxOpen, int live, long heapGib) {
+    return DescribeHostResponse.newBuilder()
+        .setOpenFiles(open)
+        .setMaxOpenFiles(maxOpen)
+        .setLiveHeapPercent(live)
+        .setMaxHeapBytes(heapGib * GIB)
+        .setMemoryBytes(4 * GIB);
   }
 
-  private static HostReport host(long expiryDay, String problem, Mount... mounts) {
-    return new HostReport(
-        Optional.empty(),
-        expiryDay * DAY,
-        problem,
-        new Limits(1, 4096, 1, GIB, 4 * GIB),
-        List.of(mounts),
-        Map.of());
+  private static DataMountProto disk(String path, String id) {
+    return DataMountProto.newBuilder()
+        .setPath(path)
+        .setId(id)
+        .setType("xfs")
+        .setFreeBytes(GIB)
+        .setTotalBytes(GIB)
+        .build();
+  }
+
+  private static DescribeHostResponse host(
+      long expiryDay, String problem, DataMountProto... mounts) {
+    return limits(1, 4096, 1, 1)
+        .setCertificateExpiryMillis(expiryDay * DAY)
+        .setReloadProblem(problem)
+        .addAllMounts(List.of(mounts))
+        .build();
   }
 
   private static void assertLevel(List<Finding> findings, @Nullable Level level) {

@@ -1,14 +1,20 @@
 package io.leasefs.cli.doctor;
 
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_DIRECT_BLOCKED;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_OPEN;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_REFUSED;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_UNREACHABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.leasefs.cli.doctor.Finding.Check;
 import io.leasefs.cli.doctor.Finding.Level;
-import io.leasefs.common.api.DiagnosticsApi.Link;
-import io.leasefs.common.api.DiagnosticsApi.LinkState;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkStateProto;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LinkRulesTest {
-  private static final Target CS1 = new Target("cs1", false, new ServerAddress("host1", 9810));
+  private static final LinkTargetProto CS1 =
+      Links.chunkserver(new ServerId("cs1"), new ServerAddress("host1", 9810));
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 1000})
@@ -34,16 +41,16 @@ class LinkRulesTest {
 
   @Test
   void sourcesOfOneFailureShareAFinding() {
-    Map<String, List<Link>> links =
+    Map<String, List<LinkResultProto>> links =
         Map.of(
             "cs2",
-            link(LinkState.DIRECT_BLOCKED),
+            link(LINK_STATE_DIRECT_BLOCKED),
             "cs3",
-            link(LinkState.OPEN),
+            link(LINK_STATE_OPEN),
             "cs4",
-            link(LinkState.DIRECT_BLOCKED),
+            link(LINK_STATE_DIRECT_BLOCKED),
             "cs5",
-            link(LinkState.REFUSED));
+            link(LINK_STATE_REFUSED));
     assertThat(LinkRules.judge(links, Set.of()))
         .extracting(Finding::check, Finding::message)
         .containsExactlyInAnyOrder(
@@ -53,12 +60,12 @@ class LinkRulesTest {
 
   @Test
   void serverInMaintenanceMayBeDown() {
-    Map<String, List<Link>> links = Map.of(Finding.CLIENT, link(LinkState.UNREACHABLE));
+    Map<String, List<LinkResultProto>> links = Map.of(Finding.CLIENT, link(LINK_STATE_UNREACHABLE));
     assertThat(LinkRules.judge(links, Set.of()).getFirst().level()).isEqualTo(Level.ERROR);
     assertThat(LinkRules.judge(links, Set.of("cs1")).getFirst().level()).isEqualTo(Level.WARNING);
   }
 
-  private static List<Link> link(LinkState state) {
-    return List.of(new Link(CS1, state, "why"));
+  private static List<LinkResultProto> link(LinkStateProto state) {
+    return List.of(Links.result(CS1, state, "why"));
   }
 }

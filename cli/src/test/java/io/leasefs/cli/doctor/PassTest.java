@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.cli.doctor.Finding.Check;
 import io.leasefs.cli.doctor.Finding.Level;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,9 +18,9 @@ import org.junit.jupiter.api.Test;
 class PassTest {
   @Test
   void thousandServersThatNeverAnswerEndAtTheLimit() throws InterruptedException {
-    List<Target> servers =
+    List<LinkTargetProto> servers =
         IntStream.range(0, 1000)
-            .mapToObj(i -> new Target("cs" + i, false, new ServerAddress("host", i)))
+            .mapToObj(i -> Links.chunkserver(new ServerId("cs" + i), new ServerAddress("host", i)))
             .toList();
     assertThat(
             Pass.run(

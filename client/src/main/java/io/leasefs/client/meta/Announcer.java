@@ -5,8 +5,10 @@ import static io.leasefs.common.api.Clients.FIRST_ANNOUNCEMENT_NANOS;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.rpc.codec.ClientsCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.proto.v1.AnnounceRequest;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +59,8 @@ public final class Announcer {
         return CompletableFuture.completedFuture(null);
       }
     }
-    return router.askLeaderOnce(CLOSING_NANOS, master -> master.announce(announcement(true)));
+    return router.askLeaderOnce(
+        CLOSING_NANOS, master -> master.announce(announcement().setClosing(true).build()));
   }
 
   private synchronized void announceWithin(long nanos) {
@@ -81,10 +84,10 @@ public final class Announcer {
       underWay = true;
     }
     Futures.onDone(
-        router.askQuietly("announce the client", master -> master.announce(announcement(false))),
+        router.askQuietly("announce the client", master -> master.announce(announcement().build())),
         answer -> {
-          router.learn(answer.masters());
-          ended(true, Math.max(answer.intervalNanos(), FIRST_ANNOUNCEMENT_NANOS));
+          router.learn(answer.getMastersList().stream().map(ProtoCodec::toModel).toList());
+          ended(true, Math.max(answer.getIntervalNanos(), FIRST_ANNOUNCEMENT_NANOS));
         },
         failure -> ended(false, RETRY_NANOS));
   }
@@ -95,7 +98,9 @@ public final class Announcer {
     announceWithin(nextNanos);
   }
 
-  private Clients.Announcement announcement(boolean closing) {
-    return new Clients.Announcement(ClientKey.of(router.client()), router.description(), closing);
+  private AnnounceRequest.Builder announcement() {
+    return AnnounceRequest.newBuilder()
+        .setClient(ClientKey.of(router.client()).value())
+        .setDescription(ClientsCodec.toProto(router.description()));
   }
 }

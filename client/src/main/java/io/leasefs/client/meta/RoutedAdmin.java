@@ -1,19 +1,15 @@
 package io.leasefs.client.meta;
 
 import io.leasefs.client.edge.Futures;
-import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
-import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
-import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
@@ -21,6 +17,16 @@ import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.proto.v1.CountSpaceRequest;
+import io.leasefs.proto.v1.CountSpaceResponse;
+import io.leasefs.proto.v1.EvictClientRequest;
+import io.leasefs.proto.v1.EvictClientResponse;
+import io.leasefs.proto.v1.FileHoldersResponse;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.GetClientResponse;
+import io.leasefs.proto.v1.ListClientsRequest;
+import io.leasefs.proto.v1.ListClientsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -81,35 +87,35 @@ public final class RoutedAdmin implements AdminApi {
   }
 
   @Override
-  public CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
+  public CompletableFuture<CountSpaceResponse> countSpace(CountSpaceRequest request) {
     return ask("report on the space", 0, admin -> admin.countSpace(request));
   }
 
   @Override
-  public CompletableFuture<Activity.Sample> activity(Activity.Query query) {
+  public CompletableFuture<GetActivityResponse> activity(GetActivityRequest query) {
     return ask("activity of the clients", 0, admin -> admin.activity(query));
   }
 
   @Override
-  public CompletableFuture<Clients.Page> listClients(Clients.Query query) {
+  public CompletableFuture<ListClientsResponse> listClients(ListClientsRequest query) {
     return ask("list of clients", 0, admin -> admin.listClients(query));
   }
 
   @Override
-  public CompletableFuture<Eviction> evictClient(Eviction.Request request) {
+  public CompletableFuture<EvictClientResponse> evictClient(EvictClientRequest request) {
     return ask(
-        "eviction of client " + request.client(),
-        request.waitNanos(),
+        "eviction of client " + request.getClient(),
+        request.getWaitNanos(),
         admin -> admin.evictClient(request));
   }
 
   @Override
-  public CompletableFuture<Clients.Details> getClient(ClientKey client) {
+  public CompletableFuture<GetClientResponse> getClient(ClientKey client) {
     return ask("client " + client, 0, admin -> admin.getClient(client));
   }
 
   @Override
-  public CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
+  public CompletableFuture<FileHoldersResponse> fileHolders(FilePath path) {
     return ask("holders of " + path, 0, admin -> admin.fileHolders(path));
   }
 

@@ -5,10 +5,10 @@ import com.google.common.collect.RangeMap;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeMap;
 import com.google.common.collect.TreeRangeSet;
-import io.leasefs.common.api.SpaceUsage.DiskPage;
-import io.leasefs.common.api.SpaceUsage.Extent;
-import io.leasefs.common.api.SpaceUsage.Measured;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.proto.v1.DiskExtentProto;
+import io.leasefs.proto.v1.MeasureDisksResponse;
+import io.leasefs.proto.v1.MeasuredReplicasProto;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,14 +34,17 @@ final class MeasuredChunks {
   private final NavigableMap<ChunkHandle, Sum> sums = new TreeMap<>();
 
   /** By file system, the shared extents that have yet to be compared. */
-  private final Map<String, NavigableMap<ChunkHandle, List<Extent>>> shared = new HashMap<>();
+  private final Map<String, NavigableMap<ChunkHandle, List<DiskExtentProto>>> shared =
+      new HashMap<>();
 
   private int extents;
   private boolean incomplete;
 
-  void add(DiskPage page) {
-    page.replicaBytes().forEach(this::addReplica);
-    page.sharedExtents().forEach((chunk, all) -> addExtents(page.fileSystem(), chunk, all));
+  void add(MeasureDisksResponse page) {
+    page.getReplicaBytesMap().forEach((chunk, bytes) -> addReplica(new ChunkHandle(chunk), bytes));
+    page.getSharedExtentsMap()
+        .forEach((chunk, all) ->
+            addExtents(page.getFileSystem(), new ChunkHandle(chunk), all.getExtentsList()));
   }
 
   private void addReplica(ChunkHandle chunk, long bytes) {
@@ -54,7 +57,7 @@ final class MeasuredChunks {
     sum.bytes += bytes;
   }
 
-  private void addExtents(String fileSystem, ChunkHandle chunk, List<Extent> all) {
+  private void addExtents(String fileSystem, ChunkHandle chunk, List<DiskExtentProto> all) {
     if (!sums.containsKey(chunk) || extents + all.size() > MAX_EXTENTS) {
       incomplete = true;
       return;
@@ -78,7 +81,7 @@ final class MeasuredChunks {
    */
   long removeDuplicates() {
     long duplicateBytes = 0;
-    for (NavigableMap<ChunkHandle, List<Extent>> chunks : shared.values()) {
+    for (NavigableMap<ChunkHandle, List<DiskExtentProto>> chunks : shared.values()) {
       FileSystemBlocks blocks = new FileSystemBlocks();
       chunks.descendingMap().forEach((chunk, all) -> all.forEach(one -> blocks.add(chunk, one)));
       duplicateBytes += blocks.duplicateBytes;
@@ -88,8 +91,8 @@ final class MeasuredChunks {
   }
 
   /** The first chunks above a handle. */
-  Map<ChunkHandle, Measured> after(ChunkHandle handle, int limit) {
-    Map<ChunkHandle, Measured> page = new HashMap<>();
+  Map<Long, MeasuredReplicasProto> after(ChunkHandle handle, int limit) {
+    Map<Long, MeasuredReplicasProto> page = new HashMap<>();
     for (Map.Entry<ChunkHandle, Sum> entry : sums.tailMap(handle, false).entrySet()) {
       if (page.size() == limit) {
         break;
@@ -98,8 +101,13 @@ final class MeasuredChunks {
       // An extent includes the unused end of a file's last block.
       long bytes = Math.max(0, sum.bytes);
       page.put(
-          entry.getKey(),
-          new Measured(sum.replicas, bytes, sum.sharedBytes, new ChunkHandle(sum.sharedWith)));
+          entry.getKey().value(),
+          MeasuredReplicasProto.newBuilder()
+              .setReplicas(sum.replicas)
+              .setBytes(bytes)
+              .setSharedBytes(sum.sharedBytes)
+              .setSharedWith(sum.sharedWith)
+              .build());
     }
     return page;
   }
@@ -114,11 +122,12 @@ final class MeasuredChunks {
     private final RangeSet<Long> duplicates = TreeRangeSet.create();
     private long duplicateBytes;
 
-    void add(ChunkHandle chunk, Extent extent) {
-      if (extent.lengthBytes() <= 0) {
+    void add(ChunkHandle chunk, DiskExtentProto extent) {
+      if (extent.getLengthBytes() <= 0) {
         return;
       }
-      Range<Long> range = Range.closedOpen(extent.start(), extent.start() + extent.lengthBytes());
+      Range<Long> range =
+          Range.closedOpen(extent.getStart(), extent.getStart() + extent.getLengthBytes());
       RangeSet<Long> uncounted = TreeRangeSet.create(List.of(range));
       countedFor
           .subRangeMap(range)

@@ -1,7 +1,7 @@
 package io.leasefs.client.space;
 
-import io.leasefs.common.api.SpaceUsage.Share;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.proto.v1.SpaceShareProto;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,13 +15,13 @@ import java.util.Optional;
  */
 public record SpaceReport(
     FilePath path,
-    Share total,
+    SpaceShareProto total,
     List<Row> directories,
     List<Row> owners,
     Optional<Disks> disks,
     List<String> warnings) {
   /** The share of one directory or owner. */
-  public record Row(String name, Share share) {}
+  public record Row(String name, SpaceShareProto share) {}
 
   /** One part of the overhead. */
   public record Part(String name, String description, long bytes) {}

@@ -6,20 +6,20 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.DiagnosticsApi;
 import io.leasefs.common.api.SpaceUsage;
-import io.leasefs.common.api.SpaceUsage.DiskCursor;
-import io.leasefs.common.api.SpaceUsage.DiskPage;
-import io.leasefs.common.api.SpaceUsage.Measured;
 import io.leasefs.common.api.SpaceUsage.Overhead;
-import io.leasefs.common.api.SpaceUsage.Share;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
+import io.leasefs.proto.v1.CountSpaceRequest;
+import io.leasefs.proto.v1.CountSpaceResponse;
+import io.leasefs.proto.v1.DiskCursorProto;
+import io.leasefs.proto.v1.MeasureDisksResponse;
+import io.leasefs.proto.v1.SpaceShareProto;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -40,15 +40,15 @@ public final class SpaceSurvey {
   private static final int MAX_NAMED_SERVERS = 5;
 
   /** A chunkserver that is being measured, and its next page. */
-  private record Pending(NodeStatus node, CompletableFuture<DiskPage> page) {}
+  private record Pending(NodeStatus node, CompletableFuture<MeasureDisksResponse> page) {}
 
   private final MeasuredChunks measured = new MeasuredChunks();
   private final Map<String, Long> usedByFileSystem = new HashMap<>();
-  private final Map<Overhead, Long> overhead = new EnumMap<>(Overhead.class);
-  private final Map<String, Share> directories = new HashMap<>();
-  private final Map<String, Share> owners = new HashMap<>();
+  private final Map<String, Long> overhead = new HashMap<>();
+  private final Map<String, SpaceShareProto> directories = new HashMap<>();
+  private final Map<String, SpaceShareProto> owners = new HashMap<>();
   private final Set<String> warnings = new LinkedHashSet<>();
-  private Share total = Share.NONE;
+  private SpaceShareProto total = SpaceUsage.NO_SHARE;
   private long measuredBytes;
 
   private final Deque<NodeStatus> waiting = new ArrayDeque<>();
@@ -114,46 +114,55 @@ public final class SpaceSurvey {
 
   private void measurePage() {
     while (!waiting.isEmpty() && running.size() < PARALLEL_SERVERS) {
-      running.add(ask(waiting.remove(), DiskCursor.START));
+      running.add(ask(waiting.remove(), DiskCursorProto.getDefaultInstance()));
     }
     Pending oldest = running.remove();
-    DiskPage page =
+    MeasureDisksResponse page =
         LeaseFs.join(oldest.page.thenApply(Optional::of).exceptionally(failure -> Optional.empty()))
             .orElse(null);
     if (page == null) {
       missing.add(oldest.node.server().name());
     } else {
       add(page);
-      page.next().ifPresent(next -> running.add(ask(oldest.node, next)));
+      if (page.hasNext()) {
+        running.add(ask(oldest.node, page.getNext()));
+      }
     }
     if (waiting.isEmpty() && running.isEmpty()) {
       measuredBytes -= measured.removeDuplicates();
     }
   }
 
-  private Pending ask(NodeStatus node, DiskCursor cursor) {
+  private Pending ask(NodeStatus node, DiskCursorProto cursor) {
     return new Pending(node, servers.apply(node).measureDisks(cursor));
   }
 
-  private void add(DiskPage page) {
-    measuredBytes += page.storedBytes();
-    usedByFileSystem.put(page.fileSystem(), page.fileSystemUsedBytes());
-    page.overhead().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
+  private void add(MeasureDisksResponse page) {
+    measuredBytes += page.getStoredBytes();
+    usedByFileSystem.put(page.getFileSystem(), page.getFileSystemUsedBytes());
+    page.getOverheadMap().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
     measured.add(page);
   }
 
   /** Returns whether chunks are left. */
   private boolean countPage(AdminApi admin) {
-    Map<ChunkHandle, Measured> next = measured.after(after, SpaceUsage.PAGE_CHUNKS);
-    SpaceUsage.Page page =
-        LeaseFs.join(admin.countSpace(new SpaceUsage.Request(directory, after, next)));
-    total = total.plus(page.total());
-    page.directories().forEach((name, share) -> directories.merge(name, share, Share::plus));
-    page.owners().forEach((name, share) -> owners.merge(name, share, Share::plus));
-    page.overhead().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
-    unmeasuredChunks += page.unmeasuredChunks();
-    after = page.next().orElse(after);
-    return page.next().isPresent();
+    CountSpaceRequest request =
+        CountSpaceRequest.newBuilder()
+            .setDirectory(directory.text())
+            .setAfter(after.value())
+            .putAllMeasured(measured.after(after, SpaceUsage.PAGE_CHUNKS))
+            .build();
+    CountSpaceResponse page = LeaseFs.join(admin.countSpace(request));
+    total = SpaceUsage.sum(total, page.getTotal());
+    page.getDirectoriesMap()
+        .forEach((name, share) -> directories.merge(name, share, SpaceUsage::sum));
+    page.getOwnersMap().forEach((name, share) -> owners.merge(name, share, SpaceUsage::sum));
+    page.getOverheadMap().forEach((part, bytes) -> overhead.merge(part, bytes, Long::sum));
+    unmeasuredChunks += page.getUnmeasuredChunks();
+    if (page.hasNext()) {
+      after = new ChunkHandle(page.getNext());
+    }
+    return page.hasNext();
   }
 
   private SpaceReport report(LeaseFs client) {
@@ -188,11 +197,12 @@ public final class SpaceSurvey {
   }
 
   private static List<SpaceReport.Row> rows(
-      Map<String, Share> shares, Function<String, String> label) {
+      Map<String, SpaceShareProto> shares, Function<String, String> label) {
     return shares.entrySet().stream()
         .map(one -> new SpaceReport.Row(label.apply(one.getKey()), one.getValue()))
         .sorted(
-            Comparator.comparingLong((SpaceReport.Row row) -> -row.share().stored().total())
+            Comparator.comparingLong(
+                    (SpaceReport.Row row) -> -SpaceUsage.total(row.share().getStored()))
                 .thenComparing(SpaceReport.Row::name))
         .toList();
   }
@@ -203,14 +213,16 @@ public final class SpaceSurvey {
         Stream.of(Overhead.values())
             .map(part ->
                 new SpaceReport.Part(
-                    part.text(), part.description(), Math.max(0, overhead.getOrDefault(part, 0L))))
+                    part.text(),
+                    part.description(),
+                    Math.max(0, overhead.getOrDefault(part.text(), 0L))))
             .toList();
     long overheadBytes = parts.stream().mapToLong(SpaceReport.Part::bytes).sum();
     long usedBytes = usedByFileSystem.values().stream().mapToLong(Long::longValue).sum();
     return new SpaceReport.Disks(
         parts,
         overheadBytes,
-        total.stored().total() + overheadBytes,
+        SpaceUsage.total(total.getStored()) + overheadBytes,
         measuredBytes,
         Math.max(0, usedBytes - measuredBytes));
   }

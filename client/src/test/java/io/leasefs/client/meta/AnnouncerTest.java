@@ -10,13 +10,14 @@ import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.retry.RetryPolicy;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.AnnounceResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,8 +40,8 @@ class AnnouncerTest {
   private final Announcer announcer = Announcer.of(edges, router);
   private final List<String> heard = new ArrayList<>();
   private String leader = "m1";
-  private CompletableFuture<Clients.Announced> answer =
-      completedFuture(new Clients.Announced(40 * SECOND, List.of()));
+  private CompletableFuture<AnnounceResponse> answer =
+      completedFuture(AnnounceResponse.newBuilder().setIntervalNanos(40 * SECOND).build());
 
   private final class Member extends FakeMaster {
     private final String name;
@@ -55,11 +56,11 @@ class AnnouncerTest {
     }
 
     @Override
-    public CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
+    public CompletableFuture<AnnounceResponse> announce(AnnounceRequest announcement) {
       if (!name.equals(leader)) {
         return notLeader();
       }
-      heard.add(name + (announcement.closing() ? " closing" : ""));
+      heard.add(name + (announcement.getClosing() ? " closing" : ""));
       return answer;
     }
   }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.ManagedChannel;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.cluster.LeaseFsMain;
-import io.leasefs.common.api.Clients;
 import io.leasefs.csi.rpc.UnixSockets;
 import io.leasefs.csi.rpc.spec.CapacityRange;
 import io.leasefs.csi.rpc.spec.ControllerExpandVolumeRequest;
@@ -23,6 +22,7 @@ import io.leasefs.csi.rpc.spec.NodeUnstageVolumeRequest;
 import io.leasefs.csi.rpc.spec.VolumeCapability;
 import io.leasefs.csi.rpc.spec.VolumeUsage;
 import io.leasefs.fuse.MountPoint;
+import io.leasefs.proto.v1.ListClientsRequest;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.FileOutputStream;
@@ -33,7 +33,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -160,8 +159,12 @@ class CsiDriverTest {
     stage("sized");
     Path pod = publish("sized", "sized pod", false);
     assertThat(
-            fs.admin().listClients(new Clients.Query("", true, Optional.empty())).join().clients())
-        .extracting(one -> one.description().program() + " " + one.description().detail())
+            fs.admin()
+                .listClients(ListClientsRequest.newBuilder().setAll(true).build())
+                .join()
+                .getClientsList())
+        .extracting(
+            one -> one.getDescription().getProgram() + " " + one.getDescription().getDetail())
         .contains("leasefs csi mounter " + staging("sized"));
     byte[] content = new byte[(int) CAPACITY + 1];
     assertThat(Files.getFileStore(pod).getTotalSpace()).isEqualTo(CAPACITY);

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.DiagnosticsApi;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +26,7 @@ class DoctorTest {
           .contains("examined 3 of 3 servers and 7 connections", "shares a file system with cs2:");
       shell.run("doctor", "--clock-interval", "0").mustFail(2, "at least");
 
-      DiagnosticsApi master = client.diagnostics(Target.masterAt(cluster.masterAddress()));
+      DiagnosticsApi master = client.diagnostics(Links.masterAt(cluster.masterAddress()));
       ServerId cs1 = new ServerId("cs1");
       assertThatThrownBy(master.checkLinks(cs1, List.of(new ServerId("cs9")))::join)
           .hasMessageContaining("no chunkserver named cs9");

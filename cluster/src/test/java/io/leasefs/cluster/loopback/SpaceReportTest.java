@@ -10,14 +10,15 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceSurvey;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.SpaceUsage.Freed;
-import io.leasefs.common.api.SpaceUsage.Share;
-import io.leasefs.common.api.SpaceUsage.Stored;
+import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.FreedBytesProto;
+import io.leasefs.proto.v1.SpaceShareProto;
+import io.leasefs.proto.v1.StoredBytesProto;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,22 +94,24 @@ class SpaceReportTest {
       log.sync();
 
       SpaceReport report = settledReport();
-      Map<String, Share> rows = byName(report.directories());
-      assertShare(rows.get("/plain"), new Stored(12, 0, 0, 0), new Freed(12, 0, 0, 12));
-      assertShare(rows.get("/linked"), new Stored(9, 0, 0, 0), new Freed(0, 0, 0, 0));
-      assertShare(rows.get("/source"), new Stored(18, 0, 0, 0), new Freed(6, 0, 0, 6));
-      assertThat(rows).containsEntry("/clone", Share.NONE).containsEntry("/names", Share.NONE);
-      assertShare(rows.get("/snapped"), new Stored(6, 21, 0, 0), new Freed(0, 12, 0, 27));
-      assertShare(rows.get("/gone"), new Stored(0, 0, 12, 0), new Freed(0, 0, 12, 12));
-      assertShare(rows.get("/held"), new Stored(0, 0, 0, 12), new Freed(0, 0, 0, 0));
-      assertShare(rows.get("/sparse"), new Stored(6, 0, 0, 0), new Freed(6, 0, 0, 6));
-      assertShare(rows.get("/coded"), new Stored(16, 0, 0, 0), new Freed(16, 0, 0, 16));
-      assertShare(rows.get("/growing"), new Stored(12, 0, 0, 0), new Freed(12, 0, 0, 12));
-      assertThat(rows.get("/small").stored().files()).isEqualTo(3 * 1_200 * 2_000);
+      Map<String, SpaceShareProto> rows = byName(report.directories());
+      assertShare(rows.get("/plain"), stored(12, 0, 0, 0), freed(12, 0, 0, 12));
+      assertShare(rows.get("/linked"), stored(9, 0, 0, 0), freed(0, 0, 0, 0));
+      assertShare(rows.get("/source"), stored(18, 0, 0, 0), freed(6, 0, 0, 6));
+      assertThat(rows)
+          .containsEntry("/clone", SpaceUsage.NO_SHARE)
+          .containsEntry("/names", SpaceUsage.NO_SHARE);
+      assertShare(rows.get("/snapped"), stored(6, 21, 0, 0), freed(0, 12, 0, 27));
+      assertShare(rows.get("/gone"), stored(0, 0, 12, 0), freed(0, 0, 12, 12));
+      assertShare(rows.get("/held"), stored(0, 0, 0, 12), freed(0, 0, 0, 0));
+      assertShare(rows.get("/sparse"), stored(6, 0, 0, 0), freed(6, 0, 0, 6));
+      assertShare(rows.get("/coded"), stored(16, 0, 0, 0), freed(16, 0, 0, 16));
+      assertShare(rows.get("/growing"), stored(12, 0, 0, 0), freed(12, 0, 0, 12));
+      assertThat(rows.get("/small").getStored().getFiles()).isEqualTo(3 * 1_200 * 2_000);
       assertThat(byName(report.owners())).containsEntry("alice", rows.get("/gone"));
       assertThat(report.warnings()).isEmpty();
       assertThat(report("/gone").total()).isEqualTo(rows.get("/gone"));
-      assertShare(report("/snapped/sub").total(), new Stored(0, 12, 0, 0), new Freed(0, 12, 0, 12));
+      assertShare(report("/snapped/sub").total(), stored(0, 12, 0, 0), freed(0, 12, 0, 12));
 
       long before = bytesOnDisks();
       SpaceReport.Disks disks = report.disks().orElseThrow();
@@ -116,11 +119,11 @@ class SpaceReportTest {
       assertThat(disks.measuredBytes()).isCloseTo(before, withinPercentage(2));
 
       fs.emptyTrash(0);
-      while (report("/").total().stored().trash() > 0 || before - bytesOnDisks() < 11 * MIB) {
+      while (report("/").total().getStored().getTrash() > 0 || before - bytesOnDisks() < 11 * MIB) {
         Thread.sleep(100);
       }
       assertThat(before - bytesOnDisks())
-          .isCloseTo(report.total().freed().trash(), withinPercentage(10));
+          .isCloseTo(report.total().getFreed().getTrash(), withinPercentage(10));
     }
   }
 
@@ -166,7 +169,7 @@ class SpaceReportTest {
     assertThat(List.of(fs.usage("/copies/a/file"), fs.usage("/copies/b")))
         .extracting(MasterApi.Usage::storedBytes)
         .containsExactlyInAnyOrder(0L, 3L * MIB);
-    assertThat(fs.usage("/").storedBytes()).isEqualTo(report("/").total().stored().files());
+    assertThat(fs.usage("/").storedBytes()).isEqualTo(report("/").total().getStored().getFiles());
 
     fs.restore("/original");
     assertThat(fs.usage("/copies").storedBytes()).isEqualTo(6 * MIB);
@@ -185,7 +188,7 @@ class SpaceReportTest {
     fs.delete("/original", true, false);
     assertThat(cluster.shell().run("du", "-s", "/copy").mustBe(0).err())
         .contains("shares with the trash", "leasefs df --report /copy");
-    assertThat(report("/copy").total().stored().files()).isEqualTo(3 * 10 * 1_001);
+    assertThat(report("/copy").total().getStored().getFiles()).isEqualTo(3 * 10 * 1_001);
   }
 
   /** Waits until the replicas that erasure coding has replaced are deleted. */
@@ -200,7 +203,7 @@ class SpaceReportTest {
   private SpaceReport report(String path) {
     return new SpaceSurvey(
             FilePath.parse(path),
-            node -> servers.diagnostics(Target.chunkserver(node.server(), node.address())))
+            node -> servers.diagnostics(Links.chunkserver(node.server(), node.address())))
         .run(fs);
   }
 
@@ -214,23 +217,49 @@ class SpaceReportTest {
   }
 
   /** The expected figures are in MiB. */
-  private static void assertShare(Share actual, Stored stored, Freed freed) {
-    Stored has = actual.stored();
-    Freed frees = actual.freed();
+  private static void assertShare(
+      SpaceShareProto actual, StoredBytesProto stored, FreedBytesProto freed) {
+    StoredBytesProto has = actual.getStored();
+    FreedBytesProto frees = actual.getFreed();
     assertThat(
-            new Stored(mib(has.files()), mib(has.snapshots()), mib(has.trash()), mib(has.open())))
+            stored(
+                mib(has.getFiles()),
+                mib(has.getSnapshots()),
+                mib(has.getTrash()),
+                mib(has.getOpen())))
         .isEqualTo(stored);
     assertThat(
-            new Freed(
-                mib(frees.files()), mib(frees.snapshots()), mib(frees.trash()), mib(frees.all())))
+            freed(
+                mib(frees.getFiles()),
+                mib(frees.getSnapshots()),
+                mib(frees.getTrash()),
+                mib(frees.getAll())))
         .isEqualTo(freed);
+  }
+
+  private static StoredBytesProto stored(long files, long snapshots, long trash, long open) {
+    return StoredBytesProto.newBuilder()
+        .setFiles(files)
+        .setSnapshots(snapshots)
+        .setTrash(trash)
+        .setOpen(open)
+        .build();
+  }
+
+  private static FreedBytesProto freed(long files, long snapshots, long trash, long all) {
+    return FreedBytesProto.newBuilder()
+        .setFiles(files)
+        .setSnapshots(snapshots)
+        .setTrash(trash)
+        .setAll(all)
+        .build();
   }
 
   private static long mib(long bytes) {
     return Math.round((double) bytes / MIB);
   }
 
-  private static Map<String, Share> byName(List<SpaceReport.Row> rows) {
+  private static Map<String, SpaceShareProto> byName(List<SpaceReport.Row> rows) {
     return rows.stream().collect(Collectors.toMap(SpaceReport.Row::name, SpaceReport.Row::share));
   }
 

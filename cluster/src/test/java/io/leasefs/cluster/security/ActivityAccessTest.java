@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientWaits;
@@ -13,6 +12,10 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.proto.v1.ClientActivityProto;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.NamedLoadProto;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.nio.file.Path;
@@ -49,20 +52,20 @@ class ActivityAccessTest {
       report(alice, alice.client(), "/home/closed/inner", 10);
       report(bob, alice.client(), "/home/closed/inner", 1_000);
 
-      Activity.Sample own = sample(alice, Optional.empty(), key);
-      assertThat(own.total().operations()).isEqualTo(10);
-      assertThat(own.directories())
-          .extracting(row -> row.directory().text())
+      GetActivityResponse own = sample(alice, Optional.empty(), key);
+      assertThat(own.getTotal().getOperations()).isEqualTo(10);
+      assertThat(own.getDirectoriesList())
+          .extracting(NamedLoadProto::getName)
           .containsExactly("/home/closed/inner");
 
-      Activity.Sample forged = sample(bob, Optional.empty(), key);
-      assertThat(forged.total().operations()).isEqualTo(1_000);
+      GetActivityResponse forged = sample(bob, Optional.empty(), key);
+      assertThat(forged.getTotal().getOperations()).isEqualTo(1_000);
       assertThat(forged.toString()).contains("/home").doesNotContain("closed", "alice");
-      assertThat(sample(bob, Optional.of("alice"), key).clients()).isEmpty();
+      assertThat(sample(bob, Optional.of("alice"), key).getClientsList()).isEmpty();
 
-      List<Activity.ClientRow> all = sample(admin, Optional.empty(), key).clients();
-      assertThat(all).extracting(Activity.ClientRow::user).containsExactly("bob", "alice");
-      assertThat(all).extracting(row -> row.status().isPresent()).containsExactly(false, true);
+      List<ClientActivityProto> all = sample(admin, Optional.empty(), key).getClientsList();
+      assertThat(all).extracting(ClientActivityProto::getUser).containsExactly("bob", "alice");
+      assertThat(all).extracting(ClientActivityProto::hasStatus).containsExactly(false, true);
     }
   }
 
@@ -77,9 +80,11 @@ class ActivityAccessTest {
             .poll("report", 0, master -> master.reportActivity(client, report)));
   }
 
-  private static Activity.Sample sample(LeaseFs reader, Optional<String> user, ClientKey client) {
-    var query = new Activity.Query(Activity.Order.LOAD, 10, user, Optional.of(client));
-    return LeaseFs.join(reader.admin().activity(query));
+  private static GetActivityResponse sample(
+      LeaseFs reader, Optional<String> user, ClientKey client) {
+    var query = GetActivityRequest.newBuilder().setLimit(10).setClient(client.value());
+    user.ifPresent(query::setUser);
+    return LeaseFs.join(reader.admin().activity(query.build()));
   }
 
   private static LeaseFs connect(MiniCluster cluster, String user) {

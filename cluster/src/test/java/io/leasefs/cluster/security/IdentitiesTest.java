@@ -1,5 +1,6 @@
 package io.leasefs.cluster.security;
 
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DONE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,7 +10,6 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
@@ -30,6 +30,7 @@ import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.proto.v1.EvictClientRequest;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.nio.file.Path;
@@ -89,10 +90,12 @@ class IdentitiesTest {
       SessionId locks =
           ask(evicted, m -> m.openLockSession("job", SECONDS.toNanos(2), false, Optional.of(key)));
 
-      Optional<Eviction.Stage> stage = Optional.empty();
-      while (!stage.equals(Optional.of(Eviction.Stage.DONE))) {
-        var request = new Eviction.Request(key, stage, SECONDS.toNanos(5));
-        stage = Optional.of(LeaseFs.join(admin.admin().evictClient(request)).stage());
+      var request =
+          EvictClientRequest.newBuilder()
+              .setClient(key.toString())
+              .setWaitNanos(SECONDS.toNanos(5));
+      while (request.getKnown() != EVICTION_STAGE_DONE) {
+        request.setKnown(LeaseFs.join(admin.admin().evictClient(request.build())).getStage());
       }
 
       assertRefused(

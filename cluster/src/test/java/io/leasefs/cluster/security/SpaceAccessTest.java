@@ -8,11 +8,11 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceSurvey;
-import io.leasefs.common.api.SpaceUsage.Stored;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.proto.v1.StoredBytesProto;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.nio.file.Path;
@@ -54,18 +54,27 @@ class SpaceAccessTest {
       alice.hold(put(alice, "/home/closed/held", 64).id());
       alice.delete("/home/closed/held", false, true);
 
-      assertThat(report(alice, "/").total().stored()).isEqualTo(new Stored(13, 18, 32, 64));
+      assertThat(report(alice, "/").total().getStored()).isEqualTo(stored(13, 18, 32, 64));
       SpaceReport seen = report(bob, "/home");
-      assertThat(seen.total().stored()).isEqualTo(new Stored(8, 16, 0, 0));
+      assertThat(seen.total().getStored()).isEqualTo(stored(8, 16, 0, 0));
       assertThat(seen.directories())
           .extracting(SpaceReport.Row::name)
           .containsExactly("/home/open");
       assertThat(seen.owners()).containsExactly(new SpaceReport.Row("alice", seen.total()));
       assertThat(report(bob, "/").disks()).isEmpty();
-      assertThat(report(bob, "/home/unlisted/known").total().stored().files()).isEqualTo(4);
+      assertThat(report(bob, "/home/unlisted/known").total().getStored().getFiles()).isEqualTo(4);
       assertThatThrownBy(() -> report(bob, "/home/unlisted"))
           .hasMessageContaining("permission denied");
     }
+  }
+
+  private static StoredBytesProto stored(long files, long snapshots, long trash, long open) {
+    return StoredBytesProto.newBuilder()
+        .setFiles(files)
+        .setSnapshots(snapshots)
+        .setTrash(trash)
+        .setOpen(open)
+        .build();
   }
 
   private static LeaseFs connect(MiniCluster cluster, String user) {

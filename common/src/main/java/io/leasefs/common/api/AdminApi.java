@@ -1,5 +1,15 @@
 package io.leasefs.common.api;
 
+import io.leasefs.proto.v1.EvictClientRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.GetClientResponse;
+import io.leasefs.proto.v1.CountSpaceRequest;
+import io.leasefs.proto.v1.CountSpaceResponse;
+import io.leasefs.proto.v1.EvictClientResponse;
+import io.leasefs.proto.v1.FileHoldersResponse;
+import io.leasefs.proto.v1.ListClientsRequest;
+import io.leasefs.proto.v1.ListClientsResponse;
+import io.leasefs.proto.v1.GetActivityRequest;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClusterEvent;
@@ -121,27 +131,27 @@ public interface AdminApi {
 
   /** One page of what the chunks store for a directory, as far as the caller may list it. */
   @Internal
-  CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request);
+  CompletableFuture<CountSpaceResponse> countSpace(CountSpaceRequest request);
 
   /** One page of the clients. A user gets only that user's. */
   @Internal
-  CompletableFuture<Clients.Page> listClients(Clients.Query query);
+  CompletableFuture<ListClientsResponse> listClients(ListClientsRequest query);
 
   /** Begins to evict a client, unless that has begun, and reports the progress. */
   @Internal
-  CompletableFuture<Eviction> evictClient(Eviction.Request request);
+  CompletableFuture<EvictClientResponse> evictClient(EvictClientRequest request);
 
   /** One client and what it holds. Fails with NOT_FOUND if it is unknown, or another user's. */
   @Internal
-  CompletableFuture<Clients.Details> getClient(ClientKey client);
+  CompletableFuture<GetClientResponse> getClient(ClientKey client);
 
   /** Who writes, locks or has the delegation of a path. Needs the permissions of {@code stat}. */
   @Internal
-  CompletableFuture<Clients.Holders> fileHolders(FilePath path);
+  CompletableFuture<FileHoldersResponse> fileHolders(FilePath path);
 
   /** Which clients load the cluster. A user gets only that user's. */
   @Internal
-  CompletableFuture<Activity.Sample> activity(Activity.Query query);
+  CompletableFuture<GetActivityResponse> activity(GetActivityRequest query);
 
   /** One chunkserver. */
   record NodeStatus(

@@ -1,5 +1,7 @@
 package io.leasefs.common.api;
 
+import io.leasefs.proto.v1.AnnounceResponse;
+import io.leasefs.proto.v1.AnnounceRequest;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -39,7 +41,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
       ClientId client, Locality locality, ClientDescription description);
 
   /** Keeps a client in the leader's list. */
-  CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement);
+  CompletableFuture<AnnounceResponse> announce(AnnounceRequest announcement);
 
   /**
    * The identity and settings of the cluster.

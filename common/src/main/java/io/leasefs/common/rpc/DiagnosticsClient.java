@@ -1,9 +1,13 @@
 package io.leasefs.common.rpc;
 
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_DIRECT_BLOCKED;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_DIRECT_NOT_OFFERED;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_OPEN;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_REFUSED;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_STARTING;
+import static io.leasefs.proto.v1.LinkStateProto.LINK_STATE_UNREACHABLE;
+
 import io.leasefs.common.api.DiagnosticsApi;
-import io.leasefs.common.api.DiagnosticsApi.Link;
-import io.leasefs.common.api.DiagnosticsApi.LinkState;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -17,6 +21,9 @@ import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.table.DiagnosticsRpcs;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkStateProto;
+import io.leasefs.proto.v1.LinkTargetProto;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -50,7 +57,7 @@ public final class DiagnosticsClient implements AutoCloseable {
     return Optional.ofNullable(channels.tls());
   }
 
-  public DiagnosticsApi diagnostics(Target target) {
+  public DiagnosticsApi diagnostics(LinkTargetProto target) {
     return new DiagnosticsRpcs(calls(target));
   }
 
@@ -58,30 +65,30 @@ public final class DiagnosticsClient implements AutoCloseable {
     return new RemoteMaster(channels, address, CALL_NANOS);
   }
 
-  private RemoteCalls calls(Target target) {
-    return target.master()
-        ? master(target.address()).calls()
+  private RemoteCalls calls(LinkTargetProto target) {
+    return target.getMaster()
+        ? master(Links.address(target)).calls()
         : new RemoteChunkServer(
-                channels, target.address(), CALL_NANOS, new ServerId(target.name()), "")
+                channels, Links.address(target), CALL_NANOS, new ServerId(target.getName()), "")
             .calls();
   }
 
   /** Connects to a server of any release, and to its direct port. Blocks for up to 13 s. */
-  public Link probe(Target target) {
+  public LinkResultProto probe(LinkTargetProto target) {
     // Setting up the channel must not count against the deadline.
     var unusedConnection = calls(target).connection();
     try {
-      if (!target.master()) {
+      if (!target.getMaster()) {
         return probeChunkserver(target);
       }
-      var unused = await(master(target.address()).identities().whoAmI());
-      return new Link(target, LinkState.OPEN, "");
+      var unused = await(master(Links.address(target)).identities().whoAmI());
+      return Links.result(target, LINK_STATE_OPEN, "");
     } catch (LeaseFsException e) {
-      return new Link(target, stateAfter(e), String.valueOf(e.getMessage()));
+      return Links.result(target, stateAfter(e), String.valueOf(e.getMessage()));
     }
   }
 
-  private Link probeChunkserver(Target target) {
+  private LinkResultProto probeChunkserver(LinkTargetProto target) {
     CompletableFuture<Optional<DirectOffer>> answer = new CompletableFuture<>();
     DirectOffer.request(
         calls(target),
@@ -91,29 +98,29 @@ public final class DiagnosticsClient implements AutoCloseable {
             answer.complete(Optional.ofNullable(offer));
           } else {
             answer.completeExceptionally(
-                StatusMapper.toModel(status, trailers, target.address(), "test", CALL_NANOS));
+                StatusMapper.toModel(status, trailers, Links.address(target), "test", CALL_NANOS));
           }
         });
     Optional<DirectOffer> offer = await(answer);
     if (offer.isEmpty()) {
-      return new Link(target, LinkState.DIRECT_NOT_OFFERED, "");
+      return Links.result(target, LINK_STATE_DIRECT_NOT_OFFERED, "");
     }
     return connect(offer.get().address())
-        .map(failure -> new Link(target, LinkState.DIRECT_BLOCKED, failure))
-        .orElse(new Link(target, LinkState.OPEN, ""));
+        .map(failure -> Links.result(target, LINK_STATE_DIRECT_BLOCKED, failure))
+        .orElse(Links.result(target, LINK_STATE_OPEN, ""));
   }
 
-  private static LinkState stateAfter(LeaseFsException failure) {
+  private static LinkStateProto stateAfter(LeaseFsException failure) {
     if (failure.reason() == ErrorReason.UNSUPPORTED) {
-      return LinkState.OPEN;
+      return LINK_STATE_OPEN;
     }
     // A failed handshake is UNREACHABLE, with the refusal as its cause.
     LeaseFsException cause = failure.getCause() instanceof LeaseFsException inner ? inner : failure;
     return switch (cause.code()) {
-      case PERMISSION -> LinkState.REFUSED;
-      case STARTING -> LinkState.STARTING;
-      case NOT_LEADER, BUSY -> LinkState.OPEN;
-      default -> LinkState.UNREACHABLE;
+      case PERMISSION -> LINK_STATE_REFUSED;
+      case STARTING -> LINK_STATE_STARTING;
+      case NOT_LEADER, BUSY -> LINK_STATE_OPEN;
+      default -> LINK_STATE_UNREACHABLE;
     };
   }
 

@@ -2,19 +2,20 @@ package io.leasefs.master.activity;
 
 import com.google.common.collect.Comparators;
 import io.leasefs.common.api.Activity;
-import io.leasefs.common.api.Activity.AccessKeyRow;
-import io.leasefs.common.api.Activity.ClientRow;
-import io.leasefs.common.api.Activity.DirectoryRow;
-import io.leasefs.common.api.Activity.Reported;
-import io.leasefs.common.api.Activity.UserRow;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.DirectoryLoads;
 import io.leasefs.common.api.Load;
 import io.leasefs.common.api.Ranking;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.security.Identity;
+import io.leasefs.proto.v1.ClientActivityProto;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.ReportedActivityProto;
+import io.leasefs.proto.v1.TimeSpentProto;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,18 +45,24 @@ public final class ActivitySurvey {
 
   private record UserKey(String accessKey, String user) {}
 
+  private record UserLoad(String user, String account, int clients, Load load) {}
+
+  private record Ranked(double rank, ClientKey client, ClientActivityProto row) {}
+
+  private static final Comparator<Ranked> BUSIER =
+      Comparator.comparingDouble(Ranked::rank).thenComparing(Ranked::client);
+
   private final Activity.Order order;
   private final int limit;
   private final boolean single;
   private final Function<ClientKey, String> accounts;
   private final Optional<String> wantedAccount;
   private final Iterator<ClientActivity> remaining;
-  private final Comparator<ClientRow> busier;
-  private final Queue<ClientRow> clients;
-  private Map<String, UserRow> users = new HashMap<>();
+  private final Queue<Ranked> clients = new PriorityQueue<>(BUSIER);
+  private Map<String, UserLoad> users = new HashMap<>();
   private Map<FilePath, Load> directories = new HashMap<>();
   private Map<UserKey, Load> accessKeys = new HashMap<>();
-  private Optional<Activity.TimeSpent> timeSpent = Optional.empty();
+  private Optional<TimeSpentProto> timeSpent = Optional.empty();
   private Load total = Load.NONE;
   private int active;
   private int unreported;
@@ -65,25 +72,22 @@ public final class ActivitySurvey {
    */
   public ActivitySurvey(
       ActivityTable table,
-      Activity.Query query,
+      GetActivityRequest query,
       Optional<Identity> caller,
       Function<ClientKey, String> accounts) {
+    Optional<String> user = query.hasUser() ? Optional.of(query.getUser()) : Optional.empty();
+    Optional<ClientKey> client =
+        query.hasClient() ? Optional.of(new ClientKey(query.getClient())) : Optional.empty();
     this.accounts = caller.isEmpty() ? accounts : _ -> "";
-    this.wantedAccount = caller.isEmpty() ? query.user() : Optional.empty();
-    this.order = query.order();
-    this.limit = Math.clamp(query.limit(), 1, Activity.Query.MAX_ROWS);
-    this.single = query.client().isPresent();
+    this.wantedAccount = caller.isEmpty() ? user : Optional.empty();
+    this.order = ActivityCodec.toModel(query.getOrder());
+    this.limit = Math.clamp(query.getLimit(), 1, Activity.MAX_ROWS);
+    this.single = client.isPresent();
     Optional<String> own = caller.filter(one -> !one.isSuperuser()).map(Identity::name);
     this.remaining =
-        own.isPresent() && query.user().isPresent() && !own.equals(query.user())
+        own.isPresent() && user.isPresent() && !own.equals(user)
             ? Collections.emptyIterator()
-            : table.clients(own.or(() -> caller.flatMap(_ -> query.user())), query.client());
-    // A client cannot hide its requests by reporting less.
-    this.busier =
-        Comparator.<ClientRow>comparingDouble(
-                row -> Math.max(order.of(row.load()), order.of(row.requests())))
-            .thenComparing(ClientRow::client);
-    this.clients = new PriorityQueue<>(busier);
+            : table.clients(own.or(() -> caller.flatMap(_ -> user)), client);
   }
 
   /** Reads the next clients. */
@@ -119,10 +123,16 @@ public final class ActivitySurvey {
     if (!wantedAccount.orElse(account).equals(account)) {
       return 1;
     }
-    ClientRow row =
-        new ClientRow(
-            client.client, client.user, Optional.empty(), requests, reported(client, now));
-    clients.add(row);
+    ClientActivityProto.Builder row =
+        ClientActivityProto.newBuilder()
+            .setClient(client.client.value())
+            .setUser(client.user)
+            .setRequests(ActivityCodec.toProto(requests));
+    reported(client, now).ifPresent(row::setReported);
+    Load load = row.hasReported() ? ActivityCodec.toModel(row.getReported().getLoad()) : requests;
+    // A client cannot hide its requests by reporting less.
+    clients.add(
+        new Ranked(Math.max(order.of(load), order.of(requests)), client.client, row.build()));
     if (clients.size() > limit) {
       clients.remove();
     }
@@ -131,13 +141,13 @@ public final class ActivitySurvey {
     }
     if (isActive) {
       active++;
-      unreported += row.reported().isEmpty() ? 1 : 0;
-      total = total.plus(row.load());
+      unreported += row.hasReported() ? 0 : 1;
+      total = total.plus(load);
       users.merge(
           client.user + account,
-          new UserRow(client.user, account, 1, row.load()),
+          new UserLoad(client.user, account, 1, load),
           (sum, one) ->
-              new UserRow(sum.user(), account, sum.clients() + 1, sum.load().plus(one.load())));
+              new UserLoad(sum.user(), account, sum.clients() + 1, sum.load().plus(one.load())));
     }
     return shown == null ? 1 : 1 + addDetails(client.user, shown.report(), shown.spanNanos());
   }
@@ -156,21 +166,28 @@ public final class ActivitySurvey {
   /**
    * Empty if the client has never reported, or if it has stopped without saying that it is idle.
    */
-  private Optional<Reported> reported(ClientActivity client, long now) {
+  private Optional<ReportedActivityProto> reported(ClientActivity client, long now) {
     ClientActivity.Shown shown = client.shown(now);
     Optional<ActivityReport> latest = client.latestReport();
     if (shown == null) {
       return latest
           .filter(report -> report.isEmpty() || report.closing())
-          .map(report -> new Reported(Load.NONE, report.total(), Optional.empty()));
+          .map(report -> figures(Load.NONE, report).build());
     }
-    return latest.map(report ->
-        new Reported(
-            shown.report().load().perSecond(shown.spanNanos()),
-            report.total(),
-            shown.report().directories().entrySet().stream()
-                .max(Comparator.comparingDouble(row -> size(row.getValue())))
-                .map(Map.Entry::getKey)));
+    return latest.map(report -> {
+      ReportedActivityProto.Builder reported =
+          figures(shown.report().load().perSecond(shown.spanNanos()), report);
+      shown.report().directories().entrySet().stream()
+          .max(Comparator.comparingDouble(row -> size(row.getValue())))
+          .ifPresent(busiest -> reported.setDirectory(busiest.getKey().text()));
+      return reported.build();
+    });
+  }
+
+  private static ReportedActivityProto.Builder figures(Load load, ActivityReport latest) {
+    return ReportedActivityProto.newBuilder()
+        .setLoad(ActivityCodec.toProto(load))
+        .setTotal(ActivityCodec.toProto(latest.total()));
   }
 
   /** Like the order, but additive. */
@@ -184,8 +201,8 @@ public final class ActivitySurvey {
    * @param mayList whether the caller may list a directory
    * @param statuses what the caller may know of a client
    */
-  public Activity.Sample finish(
-      Predicate<FilePath> mayList, Function<ClientKey, Optional<Clients.Status>> statuses) {
+  public GetActivityResponse finish(
+      Predicate<FilePath> mayList, Function<ClientKey, Optional<ClientStatusProto>> statuses) {
     Map<FilePath, Boolean> checked = new HashMap<>();
     checked.put(FilePath.ROOT, mayList.test(FilePath.ROOT));
     Predicate<FilePath> listable =
@@ -198,37 +215,46 @@ public final class ActivitySurvey {
     DirectoryLoads.fold(directories, MAX_ROWS / 4, this::size)
         .forEach(
             (path, load) -> shown.apply(path).ifPresent(at -> visible.merge(at, load, Load::plus)));
-    return new Activity.Sample(
-        active,
-        unreported,
-        total,
-        clients.stream()
-            .sorted(busier.reversed())
-            .map(row -> described(row, statuses.apply(row.client()), shown))
-            .toList(),
-        first(users.values().stream(), UserRow::load),
-        first(
-            visible.entrySet().stream().map(row -> new DirectoryRow(row.getKey(), row.getValue())),
-            DirectoryRow::load),
-        first(
-            accessKeys.entrySet().stream()
-                .map(r -> new AccessKeyRow(r.getKey().accessKey, r.getKey().user, r.getValue())),
-            AccessKeyRow::load),
-        timeSpent);
+    GetActivityResponse.Builder sample =
+        GetActivityResponse.newBuilder()
+            .setActiveClients(active)
+            .setUnreportedClients(unreported)
+            .setTotal(ActivityCodec.toProto(total));
+    clients.stream()
+        .sorted(BUSIER.reversed())
+        .forEach(
+            one -> sample.addClients(described(one.row(), statuses.apply(one.client()), shown)));
+    for (UserLoad row : first(users.values().stream(), UserLoad::load)) {
+      sample.addUsers(
+          ActivityCodec.named(row.user(), row.load())
+              .setAccount(row.account())
+              .setClients(row.clients()));
+    }
+    for (var row : first(visible.entrySet().stream(), Map.Entry::getValue)) {
+      sample.addDirectories(ActivityCodec.named(row.getKey().text(), row.getValue()));
+    }
+    for (var row : first(accessKeys.entrySet().stream(), Map.Entry::getValue)) {
+      UserKey key = row.getKey();
+      sample.addAccessKeys(ActivityCodec.named(key.accessKey, row.getValue()).setUser(key.user));
+    }
+    timeSpent.ifPresent(sample::setTimeSpent);
+    return sample.build();
   }
 
   /** A report under the key of another user's client does not get that client's description. */
-  private static ClientRow described(
-      ClientRow row,
-      Optional<Clients.Status> status,
+  private static ClientActivityProto described(
+      ClientActivityProto row,
+      Optional<ClientStatusProto> status,
       Function<FilePath, Optional<FilePath>> shown) {
-    return new ClientRow(
-        row.client(),
-        row.user(),
-        status.filter(one -> one.identity().equals(row.user())),
-        row.requests(),
-        row.reported()
-            .map(one -> new Reported(one.load(), one.total(), one.directory().flatMap(shown))));
+    ClientActivityProto.Builder described = row.toBuilder();
+    status.filter(one -> one.getIdentity().equals(row.getUser())).ifPresent(described::setStatus);
+    if (row.getReported().hasDirectory()) {
+      ReportedActivityProto.Builder reported = described.getReportedBuilder().clearDirectory();
+      shown
+          .apply(new FilePath(row.getReported().getDirectory()))
+          .ifPresent(listable -> reported.setDirectory(listable.text()));
+    }
+    return described.build();
   }
 
   private static Optional<FilePath> nearest(FilePath path, Predicate<FilePath> mayList) {

@@ -2,7 +2,6 @@ package io.leasefs.master.activity;
 
 import static io.leasefs.common.api.ActivityReport.INTERVAL_NANOS;
 
-import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientWaits;
@@ -12,6 +11,8 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.peer.WaitTimer;
+import io.leasefs.common.rpc.codec.ActivityCodec;
+import io.leasefs.proto.v1.TimeSpentProto;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -151,15 +152,20 @@ final class ClientActivity {
         .perSecond(INTERVAL_NANOS);
   }
 
-  synchronized Activity.TimeSpent timeSpent(long now) {
+  synchronized TimeSpentProto timeSpent(long now) {
     advance(now);
     newer.recalls = newer.recalls.plus(recalls.take());
     Bucket first = older != null ? older : new Bucket(newer.startNanos);
-    return new Activity.TimeSpent(
-        now - first.startNanos,
-        first.requests.plus(newer.requests).plus(new Wait(requests, requestNanos)),
-        first.recalls.plus(newer.recalls),
-        latest == null ? Optional.empty() : Optional.of(first.reported.plus(newer.reported)));
+    Wait allRequests = first.requests.plus(newer.requests).plus(new Wait(requests, requestNanos));
+    TimeSpentProto.Builder time =
+        TimeSpentProto.newBuilder()
+            .setSpanNanos(now - first.startNanos)
+            .setRequests(ActivityCodec.toProto(allRequests))
+            .setRecalls(ActivityCodec.toProto(first.recalls.plus(newer.recalls)));
+    if (latest != null) {
+      time.setReported(ActivityCodec.toProto(first.reported.plus(newer.reported)));
+    }
+    return time.build();
   }
 
   private void advance(long now) {

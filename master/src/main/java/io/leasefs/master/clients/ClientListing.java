@@ -1,20 +1,28 @@
 package io.leasefs.master.clients;
 
-import static io.leasefs.common.api.Clients.Details.MAX_HOLDINGS;
+import static io.leasefs.common.api.Clients.MAX_HOLDINGS;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_ACTIVE;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_EVICTED;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_EVICTING;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_SILENT;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_DELEGATION;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_EXCLUSIVE_WRITER;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_FILE_LOCK;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_LOCK;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_PUT;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_REPORTED_OPEN;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_WRITER;
 
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Clients.Holding;
-import io.leasefs.common.api.Clients.Kind;
-import io.leasefs.common.api.Clients.State;
-import io.leasefs.common.api.Clients.Status;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.lease.CacheHolder;
 import io.leasefs.master.cache.lease.CacheHolders;
@@ -25,6 +33,13 @@ import io.leasefs.master.state.LockTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.access.KnownNames;
 import io.leasefs.master.state.inode.FileEntry;
+import io.leasefs.proto.v1.ClientStateProto;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.GetClientResponse;
+import io.leasefs.proto.v1.HoldingKindProto;
+import io.leasefs.proto.v1.HoldingProto;
+import io.leasefs.proto.v1.ListClientsRequest;
+import io.leasefs.proto.v1.ListClientsResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -85,24 +100,28 @@ public final class ClientListing {
     this.now = now;
   }
 
-  public Clients.Page page(Clients.Query query) {
-    ClientKey first = ClientKey.first(query.prefix());
-    ClientKey last = ClientKey.last(query.prefix());
-    List<Status> found = new ArrayList<>();
+  public ListClientsResponse page(ListClientsRequest query) {
+    ClientKey first = ClientKey.first(query.getPrefix());
+    ClientKey last = ClientKey.last(query.getPrefix());
+    List<ClientStatusProto> found = new ArrayList<>();
     ClientKey visited = first;
-    Optional<ClientKey> next =
-        ceiling(query.from().filter(from -> from.compareTo(first) > 0).orElse(first), last);
+    // The default is the lowest key.
+    ClientKey from = new ClientKey(query.getFrom());
+    Optional<ClientKey> next = ceiling(from.compareTo(first) > 0 ? from : first, last);
     while (next.isPresent() && found.size() < PAGE && steps++ < MAX_STEPS) {
       ClientKey key = next.get();
       find(key)
-          .filter(one -> query.all() || isPresent(one))
+          .filter(one -> query.getAll() || isPresent(one))
           .map(this::status)
           .ifPresent(found::add);
       visited = key;
       next = key.equals(last) ? Optional.empty() : ceiling(new ClientKey(key.value() + 1), last);
     }
-    return new Clients.Page(
-        found, next.isEmpty() ? next : Optional.of(between(visited, next.get())));
+    ListClientsResponse.Builder page = ListClientsResponse.newBuilder().addAllClients(found);
+    if (next.isPresent()) {
+      page.setNext(between(visited, next.get()).value());
+    }
+    return page.build();
   }
 
   /**
@@ -113,13 +132,13 @@ public final class ClientListing {
   }
 
   /** Fails with NOT_FOUND if the client is unknown, or another user's. */
-  public Clients.Details details(ClientKey key) {
+  public GetClientResponse details(ClientKey key) {
     Client client =
         find(key)
             .orElseThrow(() ->
                 new LeaseFsException(
                     ErrorCode.NOT_FOUND, "no client " + key, "see 'leasefs client ls'"));
-    List<Holding> holdings = new ArrayList<>();
+    List<HoldingProto> holdings = new ArrayList<>();
     for (SessionId session : client.writers()) {
       logged.openFiles(session).stream()
           .limit(MAX_HOLDINGS - holdings.size())
@@ -128,44 +147,52 @@ public final class ClientListing {
     client.caches().stream()
         .flatMap(holder -> holder.directories().stream())
         .limit(MAX_HOLDINGS)
-        .forEach(path -> holdings.add(new Holding(Kind.DELEGATION, names.shown(path).text())));
+        .forEach(path ->
+            holdings.add(Clients.holding(HOLDING_KIND_DELEGATION, names.shown(path).text())));
     heldLocks(client).limit(MAX_HOLDINGS).map(this::lock).forEach(holdings::add);
     client.writers().stream()
         .flatMap(session -> logged.heldFiles(session).stream().limit(MAX_HOLDINGS))
         .limit(MAX_HOLDINGS)
-        .forEach(file -> holdings.add(new Holding(Kind.REPORTED_OPEN, name(file))));
-    return new Clients.Details(status(client), holdings);
+        .forEach(file -> holdings.add(Clients.holding(HOLDING_KIND_REPORTED_OPEN, name(file))));
+    return GetClientResponse.newBuilder()
+        .setStatus(status(client))
+        .addAllHoldings(holdings)
+        .build();
   }
 
   /** Empty if the client is unknown, or another user's. */
-  public Optional<Status> status(ClientKey key) {
+  public Optional<ClientStatusProto> status(ClientKey key) {
     return find(key).map(this::status);
   }
 
-  private Status status(Client client) {
+  private ClientStatusProto status(Client client) {
     Optional<Entry> entry = client.entry();
     int locks = (int) heldLocks(client).count();
     steps += locks;
-    return new Status(
-        client.key(),
-        state(client),
-        entry.map(one -> one.descriptionAt(now)).orElse(ClientDescription.UNKNOWN),
-        sessionName(client),
-        client.identity(),
-        entry.map(one -> one.origin().address()).orElse(""),
-        Math.max(0, now - entry.map(Entry::heardNanos).orElse(termStartNanos)) / 1_000_000,
-        openFiles(client),
-        locks,
-        leases(client, true),
-        leases(client, false),
-        heldFiles(client));
+    return ClientStatusProto.newBuilder()
+        .setClient(client.key().value())
+        .setState(state(client))
+        .setDescription(
+            ClientsCodec.toProto(
+                entry.map(one -> one.descriptionAt(now)).orElse(ClientDescription.UNKNOWN)))
+        .setSessionName(sessionName(client))
+        .setIdentity(client.identity())
+        .setAddress(entry.map(one -> one.origin().address()).orElse(""))
+        .setSilentMillis(
+            Math.max(0, now - entry.map(Entry::heardNanos).orElse(termStartNanos)) / 1_000_000)
+        .setOpenFiles(openFiles(client))
+        .setLocks(locks)
+        .setDelegations(leases(client, true))
+        .setCacheLeases(leases(client, false))
+        .setHeldFiles(heldFiles(client))
+        .build();
   }
 
-  private State state(Client client) {
+  private ClientStateProto state(Client client) {
     if (view.evicted().contains(client.key())) {
-      return view.evicted().isFinished(client.key()) ? State.EVICTED : State.EVICTING;
+      return view.evicted().isFinished(client.key()) ? CLIENT_STATE_EVICTED : CLIENT_STATE_EVICTING;
     }
-    return client.entry().map(one -> one.state(now)).orElse(State.SILENT);
+    return client.entry().map(one -> one.state(now)).orElse(CLIENT_STATE_SILENT);
   }
 
   private Optional<ClientKey> ceiling(ClientKey from, ClientKey last) {
@@ -208,7 +235,10 @@ public final class ClientListing {
 
   /** A write session alone does not count, because it outlives each short command. */
   private boolean isPresent(Client client) {
-    return client.entry().filter(one -> one.lasting() && one.state(now) == State.ACTIVE).isPresent()
+    return client
+            .entry()
+            .filter(one -> one.lasting() && one.state(now) == CLIENT_STATE_ACTIVE)
+            .isPresent()
         || !client.caches().isEmpty()
         || !client.lockers().isEmpty()
         || openFiles(client) > 0
@@ -238,10 +268,10 @@ public final class ClientListing {
                 view.locks().ranges().namesOf(session).stream()));
   }
 
-  private Holding lock(String name) {
+  private HoldingProto lock(String name) {
     return Delegating.lockedFile(name)
-        .map(file -> new Holding(Kind.FILE_LOCK, name(file)))
-        .orElse(new Holding(Kind.LOCK, name));
+        .map(file -> Clients.holding(HOLDING_KIND_FILE_LOCK, name(file)))
+        .orElse(Clients.holding(HOLDING_KIND_LOCK, name));
   }
 
   private int openFiles(Client client) {
@@ -259,20 +289,20 @@ public final class ClientListing {
         .sum();
   }
 
-  private Holding writing(FileId file) {
+  private HoldingProto writing(FileId file) {
     String name = name(file);
     Matcher put = UNFINISHED_PUT.matcher(name);
     return put.find()
-        ? new Holding(Kind.PUT, put.replaceFirst("/"))
-        : new Holding(writerKind(file), name);
+        ? Clients.holding(HOLDING_KIND_PUT, put.replaceFirst("/"))
+        : Clients.holding(writerKind(file), name);
   }
 
-  private Kind writerKind(FileId file) {
+  private HoldingKindProto writerKind(FileId file) {
     boolean exclusive =
         view.file(file).stream()
             .flatMap(entry -> entry.openings().stream().limit(1))
             .anyMatch(FileEntry.Opening::exclusive);
-    return exclusive ? Kind.EXCLUSIVE_WRITER : Kind.WRITER;
+    return exclusive ? HOLDING_KIND_EXCLUSIVE_WRITER : HOLDING_KIND_WRITER;
   }
 
   private String name(FileId file) {

@@ -1,10 +1,16 @@
 package io.leasefs.master.clients;
 
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_ACTIVE;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_CLOSED;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_SILENT;
+
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Clients.State;
+import io.leasefs.common.rpc.codec.ClientsCodec;
+import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.ClientStateProto;
 import java.util.LinkedHashSet;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -60,8 +66,10 @@ public final class ClientRegistry {
       boolean lasting,
       boolean closed) {
 
-    State state(long now) {
-      return closed ? State.CLOSED : now < dueNanos ? State.ACTIVE : State.SILENT;
+    ClientStateProto state(long now) {
+      return closed
+          ? CLIENT_STATE_CLOSED
+          : now < dueNanos ? CLIENT_STATE_ACTIVE : CLIENT_STATE_SILENT;
     }
 
     ClientDescription descriptionAt(long now) {
@@ -85,11 +93,19 @@ public final class ClientRegistry {
   }
 
   /** Records an announcement, and returns the time until the next one. */
-  public synchronized long announced(Clients.Announcement said, Origin origin, long now) {
+  public synchronized long announced(AnnounceRequest said, Origin origin, long now) {
     long interval = Math.max(MIN_INTERVAL_NANOS, lasting.size() * INTERVAL_NANOS_PER_CLIENT);
     long due = now + MISSED * interval;
     record(
-        said.client(), new Entry(said.description(), "", origin, now, due, true, said.closing()));
+        new ClientKey(said.getClient()),
+        new Entry(
+            ClientsCodec.toModel(said.getDescription()),
+            "",
+            origin,
+            now,
+            due,
+            true,
+            said.getClosing()));
     return interval;
   }
 
@@ -154,7 +170,7 @@ public final class ClientRegistry {
 
   /** Whether there is room for a lasting client. Only a silent one gives way. */
   private boolean makeRoom(long now) {
-    if (lasting.size() >= MAX_LASTING && oldest(lasting).state(now) == State.SILENT) {
+    if (lasting.size() >= MAX_LASTING && oldest(lasting).state(now) == CLIENT_STATE_SILENT) {
       entries.remove(lasting.removeFirst());
     }
     return lasting.size() < MAX_LASTING;

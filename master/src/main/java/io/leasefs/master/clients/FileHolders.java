@@ -1,8 +1,13 @@
 package io.leasefs.master.clients;
 
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_DELEGATION;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_EXCLUSIVE_WRITER;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_FILE_LOCK;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_REPORTED_OPEN;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_WRITER;
+
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Clients.Kind;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -14,6 +19,9 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.proto.v1.FileHolderProto;
+import io.leasefs.proto.v1.FileHoldersResponse;
+import io.leasefs.proto.v1.HoldingKindProto;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -30,7 +38,7 @@ public final class FileHolders {
   private final ClientListing clients;
   private final CacheLeaseListing leases;
   private final FileAccess access;
-  private final List<Clients.Holder> holders = new ArrayList<>();
+  private final List<FileHolderProto> holders = new ArrayList<>();
   private final Set<SessionId> writers = new HashSet<>();
   private int omitted;
 
@@ -43,13 +51,13 @@ public final class FileHolders {
   }
 
   /** Needs the permissions of {@code stat}. The path may exist only at a delegation's holder. */
-  public Clients.Holders of(FilePath path) {
+  public FileHoldersResponse of(FilePath path) {
     access.check(path, 0);
     leases
         .delegationOf(view.canonical(path))
         .ifPresent(held ->
             add(
-                Kind.DELEGATION,
+                HOLDING_KIND_DELEGATION,
                 access.knownNames(List.of(path), false).shown(held.directory()).text(),
                 held.session().session(),
                 Optional.of(ClientKey.of(held.session().client()))));
@@ -59,17 +67,17 @@ public final class FileHolders {
       addLocks(file, path);
       for (SessionId session : new ClientReads(view).holders(file)) {
         if (!writers.contains(session)) {
-          add(Kind.REPORTED_OPEN, path.text(), session, clientOf(session));
+          add(HOLDING_KIND_REPORTED_OPEN, path.text(), session, clientOf(session));
         }
       }
     }
-    return new Clients.Holders(holders, omitted);
+    return FileHoldersResponse.newBuilder().addAllHolders(holders).setOmitted(omitted).build();
   }
 
   private void addWriters(FileEntry file, FilePath path) {
     for (FileEntry.Opening opening : file.openings()) {
       add(
-          opening.exclusive() ? Kind.EXCLUSIVE_WRITER : Kind.WRITER,
+          opening.exclusive() ? HOLDING_KIND_EXCLUSIVE_WRITER : HOLDING_KIND_WRITER,
           path.text(),
           opening.session(),
           clientOf(opening.session()));
@@ -85,20 +93,25 @@ public final class FileHolders {
     for (String family : List.of("flock", "fcntl")) {
       String lock = Delegating.lockName(family, file);
       for (SessionId session : view.locks().ranges().countsBySession(lock).keySet()) {
-        add(Kind.FILE_LOCK, path.text(), session, view.locks().clientOf(session));
+        add(HOLDING_KIND_FILE_LOCK, path.text(), session, view.locks().clientOf(session));
       }
     }
   }
 
-  private void add(Kind kind, String name, SessionId session, Optional<ClientKey> client) {
-    if (holders.size() == Clients.Holders.MAX) {
+  private void add(
+      HoldingKindProto kind, String name, SessionId session, Optional<ClientKey> client) {
+    if (holders.size() == Clients.MAX_HOLDERS) {
       omitted++;
       return;
     }
-    holders.add(
-        new Clients.Holder(
-            new Clients.Holding(kind, name),
-            session,
-            client.filter(_ -> clients.maySee(session)).flatMap(clients::status)));
+    FileHolderProto.Builder holder =
+        FileHolderProto.newBuilder()
+            .setHeld(Clients.holding(kind, name))
+            .setSession(session.value());
+    client
+        .filter(_ -> clients.maySee(session))
+        .flatMap(clients::status)
+        .ifPresent(holder::setClient);
+    holders.add(holder.build());
   }
 }

@@ -1,8 +1,13 @@
 package io.leasefs.master.leader;
 
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_CHUNKS;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_CHUNKSERVERS;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DELEGATIONS;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DONE;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_LEASES;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_WRITERS;
+
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Eviction;
-import io.leasefs.common.api.Eviction.Stage;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -10,6 +15,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.codec.ProtoEnums;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.heartbeat.HeartbeatService;
@@ -31,6 +37,9 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
+import io.leasefs.proto.v1.EvictClientRequest;
+import io.leasefs.proto.v1.EvictClientResponse;
+import io.leasefs.proto.v1.EvictionStageProto;
 import io.leasefs.server.events.EventSink;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -60,13 +69,17 @@ public final class ClientEvictor {
   private static final long MAX_WAIT_NANOS = 30_000_000_000L;
   private static final int MAX_WAITERS = 2_000;
   private static final int CHUNKS_PER_STEP = 256;
-  private static final Eviction DONE = new Eviction(Stage.DONE, 0, "");
+  private static final EvictClientResponse DONE = status(EVICTION_STAGE_DONE, 0, "");
 
+  /** The reply waits for another stage than the known one. */
   private record Waiter(
-      Eviction.Request request, long deadlineNanos, CompletableFuture<Eviction> reply) {}
+      ClientKey client,
+      EvictionStageProto known,
+      long deadlineNanos,
+      CompletableFuture<EvictClientResponse> reply) {}
 
   private static final class Progress {
-    Eviction status = new Eviction(Stage.DELEGATIONS, 0, "");
+    EvictClientResponse status = status(EVICTION_STAGE_DELEGATIONS, 0, "");
 
     /** The servers that may not know of the ended sessions; null until those have ended. */
     @Nullable Deque<ServerId> servers;
@@ -116,12 +129,25 @@ public final class ClientEvictor {
     this.requests = requests;
   }
 
+  /** Refuses a bad id or stage, before the request reaches the control loop. */
+  public static void check(EvictClientRequest request) {
+    if (request.getClient().length() != ClientKey.DIGITS) {
+      throw LeaseFsException.invalid(
+          "a client's id has " + ClientKey.DIGITS + " hexadecimal digits");
+    }
+    var _ = ClientKey.first(request.getClient());
+    ProtoEnums.requireKnown(request);
+  }
+
   /** Begins the eviction unless it has begun, and replies with its progress. */
   public void evict(
-      Eviction.Request request, Optional<Identity> caller, CompletableFuture<Eviction> reply) {
-    ClientKey client = request.client();
+      EvictClientRequest request,
+      Optional<Identity> caller,
+      CompletableFuture<EvictClientResponse> reply) {
+
+    ClientKey client = ClientKey.first(request.getClient());
     if (metadata.read(view -> view.evicted().contains(client))) {
-      await(request, reply);
+      await(client, request, reply);
       return;
     }
     log.propose(
@@ -134,7 +160,7 @@ public final class ClientEvictor {
             reply.completeExceptionally(rejected.toException());
           } else {
             record(EventKind.CLIENT_EVICTING, client, caller, committed.result());
-            await(request, reply);
+            await(client, request, reply);
           }
         });
   }
@@ -151,15 +177,16 @@ public final class ClientEvictor {
     waiters.forEach(waiter -> waiter.reply.completeExceptionally(term.notServing()));
   }
 
-  private void await(Eviction.Request request, CompletableFuture<Eviction> reply) {
+  private void await(
+      ClientKey client, EvictClientRequest request, CompletableFuture<EvictClientResponse> reply) {
     if (waiters.size() >= MAX_WAITERS) {
       reply.completeExceptionally(
           new LeaseFsException(
               ErrorCode.BUSY, "too many requests wait for evictions", "try again"));
       return;
     }
-    long deadline = clock.nanos() + Math.clamp(request.waitNanos(), 0, MAX_WAIT_NANOS);
-    waiters.add(new Waiter(request, deadline, reply));
+    long deadline = clock.nanos() + Math.clamp(request.getWaitNanos(), 0, MAX_WAIT_NANOS);
+    waiters.add(new Waiter(client, request.getKnown(), deadline, reply));
     tick();
   }
 
@@ -179,20 +206,19 @@ public final class ClientEvictor {
   }
 
   private boolean answer(Waiter waiter) {
-    ClientKey client = waiter.request.client();
+    ClientKey client = waiter.client;
     Progress progress = running.get(client);
     if (metadata.read(view -> view.evicted().isFinished(client))) {
       waiter.reply.complete(DONE);
     } else if (progress != null
-        && (clock.nanos() >= waiter.deadlineNanos
-            || !waiter.request.known().equals(Optional.of(progress.status.stage())))) {
+        && (clock.nanos() >= waiter.deadlineNanos || waiter.known != progress.status.getStage())) {
       waiter.reply.complete(progress.status);
     }
     return waiter.reply.isDone();
   }
 
   /** Each step begins when the previous one has nothing left to wait for. */
-  private Eviction advance(ClientKey client, Progress progress) {
+  private EvictClientResponse advance(ClientKey client, Progress progress) {
     return awaitDelegations(client)
         .or(() -> endWriters(client))
         .or(() -> awaitServers(progress))
@@ -201,23 +227,23 @@ public final class ClientEvictor {
         .orElseGet(() -> finish(client, progress));
   }
 
-  private Optional<Eviction> awaitDelegations(ClientKey client) {
+  private Optional<EvictClientResponse> awaitDelegations(ClientKey client) {
     return longest(
-        Stage.DELEGATIONS,
+        EVICTION_STAGE_DELEGATIONS,
         cacheSessions(client)
             .filter(CacheSessionEntry::delegates)
             .map(entry -> caches.remainingNanos(entry.session())));
   }
 
   /** The log refuses the client's changes by now, so it gains no session and no opening. */
-  private Optional<Eviction> endWriters(ClientKey client) {
+  private Optional<EvictClientResponse> endWriters(ClientKey client) {
     List<SessionId> writers = metadata.read(view -> new ClientReads(view).writeSessions(client));
     for (SessionId session : writers) {
       if (!metadata.read(view -> excludesOthers(view, session))) {
         sessions.endEarly(session);
       }
     }
-    return longest(Stage.WRITERS, writers.stream().map(sessions::remainingNanos));
+    return longest(EVICTION_STAGE_WRITERS, writers.stream().map(sessions::remainingNanos));
   }
 
   private static boolean excludesOthers(StateView view, SessionId session) {
@@ -230,7 +256,7 @@ public final class ClientEvictor {
   }
 
   /** A server without a session has no lease, and learns of the ends with its next grant. */
-  private Optional<Eviction> awaitServers(Progress progress) {
+  private Optional<EvictClientResponse> awaitServers(Progress progress) {
     if (progress.servers == null) {
       progress.servers = new ArrayDeque<>();
       for (ServerEntry server : metadata.read(StateView::servers)) {
@@ -241,7 +267,7 @@ public final class ClientEvictor {
       ServerId server = progress.servers.getFirst();
       if (!heartbeats.knowsEvictions(server)
           && metadata.read(view -> view.server(server)).flatMap(ServerEntry::session).isPresent()) {
-        return Optional.of(new Eviction(Stage.CHUNKSERVERS, 0, server.name()));
+        return Optional.of(status(EVICTION_STAGE_CHUNKSERVERS, 0, server.name()));
       }
       progress.servers.removeFirst();
     }
@@ -252,7 +278,7 @@ public final class ClientEvictor {
    * A write that a primary has already ordered may commit at any time. A seal or a later version
    * decides for good whether the chunk contains it.
    */
-  private Optional<Eviction> settleChunks(ClientKey client, Progress progress) {
+  private Optional<EvictClientResponse> settleChunks(ClientKey client, Progress progress) {
     if (progress.chunks == null) {
       progress.chunks = new TreeMap<>();
       for (ChunkEntry chunk : metadata.read(view -> view.evicted().chunksLeftOpen(client))) {
@@ -274,7 +300,7 @@ public final class ClientEvictor {
     }
     return progress.chunks.keySet().stream()
         .findFirst()
-        .map(chunk -> new Eviction(Stage.CHUNKS, 0, chunk.toString()));
+        .map(chunk -> status(EVICTION_STAGE_CHUNKS, 0, chunk.toString()));
   }
 
   /** After an early seal, the former primary may serve reads until its lease has ended. */
@@ -282,16 +308,16 @@ public final class ClientEvictor {
     return chunk.isSealed() ? chunk.lease().isEmpty() : chunk.active().version() > lastVersion;
   }
 
-  private Optional<Eviction> awaitLeases(ClientKey client) {
+  private Optional<EvictClientResponse> awaitLeases(ClientKey client) {
     return longest(
-        Stage.LEASES,
+        EVICTION_STAGE_LEASES,
         Stream.concat(
             cacheSessions(client).map(entry -> caches.remainingNanos(entry.session())),
             metadata.read(view -> view.locks().sessionsOf(client)).stream()
                 .map(locks::remainingNanos)));
   }
 
-  private Eviction finish(ClientKey client, Progress progress) {
+  private EvictClientResponse finish(ClientKey client, Progress progress) {
     if (!progress.finishing) {
       progress.finishing = true;
       log.propose(
@@ -310,8 +336,18 @@ public final class ClientEvictor {
     return metadata.read(view -> new ClientReads(view).cacheSessions(client)).stream();
   }
 
-  private static Optional<Eviction> longest(Stage stage, Stream<Long> remainingNanos) {
-    return remainingNanos.max(Long::compare).map(nanos -> new Eviction(stage, nanos, ""));
+  private static Optional<EvictClientResponse> longest(
+      EvictionStageProto stage, Stream<Long> remainingNanos) {
+    return remainingNanos.max(Long::compare).map(nanos -> status(stage, nanos, ""));
+  }
+
+  private static EvictClientResponse status(
+      EvictionStageProto stage, long remainingNanos, String subject) {
+    return EvictClientResponse.newBuilder()
+        .setStage(stage)
+        .setRemainingNanos(remainingNanos)
+        .setSubject(subject)
+        .build();
   }
 
   /** Records nothing for an operation that only repeated an earlier one. */

@@ -1,10 +1,10 @@
 package io.leasefs.master.service;
 
-import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.activity.ActivitySurvey;
@@ -13,6 +13,8 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.access.FileAccess;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -29,7 +31,8 @@ final class ActivityService {
     this.loop = loop;
   }
 
-  CompletableFuture<Activity.Sample> sample(Activity.Query query) {
+  CompletableFuture<GetActivityResponse> sample(GetActivityRequest query) {
+    var _ = ActivityCodec.toModel(query.getOrder()); // Refuses an unknown order.
     Optional<Identity> caller = Caller.current();
     return loop.later((leader, reply) -> {
       ActivitySurvey survey =
@@ -58,7 +61,7 @@ final class ActivityService {
       LeaderState leader,
       ActivitySurvey survey,
       Optional<Identity> caller,
-      CompletableFuture<Activity.Sample> reply) {
+      CompletableFuture<GetActivityResponse> reply) {
     if (survey.isDone()) {
       reply.complete(leader.metadata.read(view -> finish(leader, view, survey, caller)));
       return;
@@ -71,7 +74,7 @@ final class ActivityService {
         });
   }
 
-  private static Activity.Sample finish(
+  private static GetActivityResponse finish(
       LeaderState leader, StateView view, ActivitySurvey survey, Optional<Identity> caller) {
     FileAccess access = view.access(caller);
     ClientListing clients = leader.clientListing(view, caller);

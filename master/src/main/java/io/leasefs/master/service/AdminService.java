@@ -2,19 +2,15 @@ package io.leasefs.master.service;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
-import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
-import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -34,6 +30,7 @@ import io.leasefs.master.clients.ClientListing;
 import io.leasefs.master.clients.FileHolders;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
+import io.leasefs.master.leader.ClientEvictor;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
@@ -45,6 +42,16 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LongRequests;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.proto.v1.CountSpaceRequest;
+import io.leasefs.proto.v1.CountSpaceResponse;
+import io.leasefs.proto.v1.EvictClientRequest;
+import io.leasefs.proto.v1.EvictClientResponse;
+import io.leasefs.proto.v1.FileHoldersResponse;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
+import io.leasefs.proto.v1.GetClientResponse;
+import io.leasefs.proto.v1.ListClientsRequest;
+import io.leasefs.proto.v1.ListClientsResponse;
 import io.leasefs.server.events.EventLog;
 import java.util.List;
 import java.util.Map;
@@ -139,7 +146,8 @@ public final class AdminService implements AdminApi {
   }
 
   @Override
-  public CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
+  public CompletableFuture<CountSpaceResponse> countSpace(CountSpaceRequest request) {
+    SpaceCount.check(request);
     Optional<Identity> caller = Caller.current();
     return loop.later((leader, reply) ->
         leader.leaderCheck.answer(
@@ -147,28 +155,29 @@ public final class AdminService implements AdminApi {
   }
 
   @Override
-  public CompletableFuture<Activity.Sample> activity(Activity.Query query) {
+  public CompletableFuture<GetActivityResponse> activity(GetActivityRequest query) {
     return activity.sample(query);
   }
 
   @Override
-  public CompletableFuture<Clients.Page> listClients(Clients.Query query) {
+  public CompletableFuture<ListClientsResponse> listClients(ListClientsRequest query) {
     return aboutClients(listing -> listing.page(query));
   }
 
   @Override
-  public CompletableFuture<Eviction> evictClient(Eviction.Request request) {
+  public CompletableFuture<EvictClientResponse> evictClient(EvictClientRequest request) {
+    ClientEvictor.check(request);
     Optional<Identity> caller = Caller.current();
     return loop.later((leader, reply) -> leader.evictor.evict(request, caller, reply));
   }
 
   @Override
-  public CompletableFuture<Clients.Details> getClient(ClientKey client) {
+  public CompletableFuture<GetClientResponse> getClient(ClientKey client) {
     return aboutClients(listing -> listing.details(client));
   }
 
   @Override
-  public CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
+  public CompletableFuture<FileHoldersResponse> fileHolders(FilePath path) {
     Optional<Identity> caller = Caller.current();
     return query(leader ->
         leader.metadata.read(view ->

@@ -3,13 +3,14 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.CallerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.clients.ClientRegistry;
 import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.proto.v1.AnnounceRequest;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -29,7 +30,7 @@ final class ClientContacts {
     }
   }
 
-  CompletableFuture<Long> announced(Clients.Announcement announcement) {
+  CompletableFuture<Long> announced(AnnounceRequest announcement) {
     return isLeader()
         ? CompletableFuture.completedFuture(
             loop.clients().announced(announcement, origin(), loop.nanos()))

@@ -6,7 +6,6 @@ import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.HoleChange;
@@ -50,6 +49,8 @@ import io.leasefs.master.state.EvictedClients;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.AnnounceResponse;
 import io.leasefs.server.security.TokenSigner;
 import java.util.List;
 import java.util.Optional;
@@ -153,11 +154,11 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
-  public CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
+  public CompletableFuture<AnnounceResponse> announce(AnnounceRequest announcement) {
     // MasterGroupServer adds the masters, as it adds the leader's address to a refusal.
     return contacts
         .announced(announcement)
-        .thenApply(nanos -> new Clients.Announced(nanos, List.of()));
+        .thenApply(nanos -> AnnounceResponse.newBuilder().setIntervalNanos(nanos).build());
   }
 
   @Override

@@ -3,9 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SpaceUsage;
-import io.leasefs.common.api.SpaceUsage.Measured;
 import io.leasefs.common.api.SpaceUsage.Overhead;
-import io.leasefs.common.api.SpaceUsage.Share;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
@@ -21,10 +19,15 @@ import io.leasefs.master.state.reads.ChunkUses.Kind;
 import io.leasefs.master.state.reads.ChunkUses.Use;
 import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.term.Slice;
+import io.leasefs.proto.v1.CountSpaceRequest;
+import io.leasefs.proto.v1.CountSpaceResponse;
+import io.leasefs.proto.v1.FreedBytesProto;
+import io.leasefs.proto.v1.MeasuredReplicasProto;
+import io.leasefs.proto.v1.SpaceShareProto;
+import io.leasefs.proto.v1.StoredBytesProto;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -46,18 +49,18 @@ final class SpaceCount {
   /** A chunk with many clones can add a row for each. */
   private static final int MAX_ROWS = 10_000;
 
-  private final Map<String, Share> directories = new TreeMap<>();
-  private final Map<String, Share> owners = new TreeMap<>();
-  private final Map<Overhead, Long> overhead = new EnumMap<>(Overhead.class);
-  private Share total = Share.NONE;
+  private final Map<String, SpaceShareProto> directories = new TreeMap<>();
+  private final Map<String, SpaceShareProto> owners = new TreeMap<>();
+  private final Map<String, Long> overhead = new TreeMap<>();
+  private SpaceShareProto total = SpaceUsage.NO_SHARE;
   private long unmeasuredChunks;
   private ChunkHandle after;
   private int slices;
 
   private final LeaderState leader;
-  private final SpaceUsage.Request request;
+  private final CountSpaceRequest request;
   private final Optional<Identity> caller;
-  private final CompletableFuture<SpaceUsage.Page> reply;
+  private final CompletableFuture<CountSpaceResponse> reply;
   private final FilePath directory;
   private final boolean superuser;
   private final boolean withOverhead;
@@ -65,19 +68,31 @@ final class SpaceCount {
   /** Fails unless the caller may list the directory. */
   SpaceCount(
       LeaderState leader,
-      SpaceUsage.Request request,
+      CountSpaceRequest request,
       Optional<Identity> caller,
-      CompletableFuture<SpaceUsage.Page> reply) {
+      CompletableFuture<CountSpaceResponse> reply) {
     this.leader = leader;
     this.request = request;
     this.caller = caller;
     this.reply = reply;
-    after = request.after();
+    after = new ChunkHandle(request.getAfter());
     directory =
-        leader.metadata.read(
-            view -> new SpaceReads(view).requireListable(request.directory(), caller));
+        leader.metadata.read(view ->
+            new SpaceReads(view).requireListable(new FilePath(request.getDirectory()), caller));
     superuser = caller.map(Identity::isSuperuser).orElse(true);
     withOverhead = directory.isRoot() && superuser;
+  }
+
+  /** Refuses a bad path or handle, before the request reaches the control loop. */
+  static void check(CountSpaceRequest request) {
+    var _ = new FilePath(request.getDirectory());
+    var _ = new ChunkHandle(request.getAfter());
+    request
+        .getMeasuredMap()
+        .forEach((chunk, measured) -> {
+          var _ = new ChunkHandle(chunk);
+          var _ = new ChunkHandle(measured.getSharedWith());
+        });
   }
 
   /** Before the first page, mounts send the changes that they have delayed. */
@@ -97,14 +112,17 @@ final class SpaceCount {
     if (more && ++slices < MAX_SLICES && directories.size() + owners.size() < MAX_ROWS) {
       leader.tasks.background(reply, this::run);
     } else {
-      reply.complete(
-          new SpaceUsage.Page(
-              total,
-              directories,
-              owners,
-              overhead,
-              unmeasuredChunks,
-              more ? Optional.of(after) : Optional.empty()));
+      CountSpaceResponse.Builder page =
+          CountSpaceResponse.newBuilder()
+              .setTotal(total)
+              .putAllDirectories(directories)
+              .putAllOwners(owners)
+              .putAllOverhead(overhead)
+              .setUnmeasuredChunks(unmeasuredChunks);
+      if (more) {
+        page.setNext(after.value());
+      }
+      reply.complete(page.build());
     }
   }
 
@@ -132,12 +150,13 @@ final class SpaceCount {
   private void countMembers(StateView view, ChunkEntry chunk, ChunkUses all) {
     List<Use> uses = all.of(chunk);
     long bytes = storedBytes(view, chunk);
-    Measured measured = request.measured().get(chunk.handle());
-    long shared = measured == null || !superuser ? 0 : Math.min(measured.sharedBytes(), bytes);
+    MeasuredReplicasProto measured = request.getMeasuredMap().get(chunk.handle().value());
+    long shared = measured == null || !superuser ? 0 : Math.min(measured.getSharedBytes(), bytes);
     if (measured != null && shared > 0) {
       // Disk blocks that two chunks share are kept for the uses of both.
       List<Use> both = new ArrayList<>();
-      view.chunk(measured.sharedWith()).ifPresent(older -> both.addAll(all.of(older)));
+      view.chunk(new ChunkHandle(measured.getSharedWith()))
+          .ifPresent(older -> both.addAll(all.of(older)));
       both.addAll(uses);
       var _ = count(view, chunk, both, shared);
       bytes -= shared;
@@ -162,65 +181,70 @@ final class SpaceCount {
         .map(Use::row)
         .filter(Objects::nonNull)
         .limit(MAX_ROWS)
-        .forEach(row -> directories.putIfAbsent(row, Share.NONE));
+        .forEach(row -> directories.putIfAbsent(row, SpaceUsage.NO_SHARE));
     Use counted = Collections.min(uses, Comparator.comparing(Use::kind));
     String row = counted.row();
     if (row == null) {
       return false;
     }
-    total = total.plus(share(bytes, counted, uses, use -> use.row() != null));
-    directories.merge(row, share(bytes, counted, uses, use -> row.equals(use.row())), Share::plus);
+    total = SpaceUsage.sum(total, share(bytes, counted, uses, use -> use.row() != null));
+    directories.merge(
+        row, share(bytes, counted, uses, use -> row.equals(use.row())), SpaceUsage::sum);
     owners.merge(
         counted.owner(),
         share(
             bytes, counted, uses, use -> use.row() != null && use.owner().equals(counted.owner())),
-        Share::plus);
+        SpaceUsage::sum);
     return true;
   }
 
   /** Deleting frees a chunk only if all its uses are among those that are deleted. */
-  private static Share share(long bytes, Use counted, List<Use> uses, Predicate<Use> included) {
+  private static SpaceShareProto share(
+      long bytes, Use counted, List<Use> uses, Predicate<Use> included) {
     Kind kind = counted.kind();
     boolean freed = uses.stream().allMatch(use -> included.test(use) && use.kind() != Kind.OPEN);
     long freedAlone = freed && uses.stream().allMatch(use -> use.kind() == kind) ? bytes : 0;
-    return new Share(
-        new SpaceUsage.Stored(
-            kind == Kind.FILE ? bytes : 0,
-            kind == Kind.SNAPSHOT ? bytes : 0,
-            kind == Kind.TRASH ? bytes : 0,
-            kind == Kind.OPEN ? bytes : 0),
-        new SpaceUsage.Freed(
-            kind == Kind.FILE ? freedAlone : 0,
-            kind == Kind.SNAPSHOT ? freedAlone : 0,
-            kind == Kind.TRASH ? freedAlone : 0,
-            freed ? bytes : 0));
+    return SpaceShareProto.newBuilder()
+        .setStored(
+            StoredBytesProto.newBuilder()
+                .setFiles(kind == Kind.FILE ? bytes : 0)
+                .setSnapshots(kind == Kind.SNAPSHOT ? bytes : 0)
+                .setTrash(kind == Kind.TRASH ? bytes : 0)
+                .setOpen(kind == Kind.OPEN ? bytes : 0))
+        .setFreed(
+            FreedBytesProto.newBuilder()
+                .setFiles(kind == Kind.FILE ? freedAlone : 0)
+                .setSnapshots(kind == Kind.SNAPSHOT ? freedAlone : 0)
+                .setTrash(kind == Kind.TRASH ? freedAlone : 0)
+                .setAll(freed ? bytes : 0))
+        .build();
   }
 
   /** What the members store, and the chunk's share of its stripe's parity. */
   private long storedBytes(StateView view, ChunkEntry chunk) {
     MasterApi.Usage logged = new SpaceReads(view).usage(chunk.handle());
-    Measured measured = request.measured().get(chunk.handle());
-    if (measured == null || measured.replicas() <= 0) {
+    MeasuredReplicasProto measured = request.getMeasuredMap().get(chunk.handle().value());
+    if (measured == null || measured.getReplicas() <= 0) {
       return logged.storedBytes();
     }
-    int replicas = Math.min(measured.replicas(), chunk.active().members().size());
+    int replicas = Math.min(measured.getReplicas(), chunk.active().members().size());
     return logged.storedBytes()
-        + replicas * (measured.bytes() / measured.replicas() - logged.lengthBytes());
+        + replicas * (measured.getBytes() / measured.getReplicas() - logged.lengthBytes());
   }
 
   /** Counts the replicas that chunkservers report although they are not members of a chunk. */
   private void countOtherReplicas(StateView view, ChunkHandle handle) {
     Optional<ChunkEntry> chunk = view.chunk(handle);
-    Measured measured = request.measured().get(handle);
+    MeasuredReplicasProto measured = request.getMeasuredMap().get(handle.value());
     leader
         .replicas
         .of(handle)
         .forEach((server, report) -> {
           if (chunk.flatMap(entry -> entry.active().memberAt(server)).isEmpty()) {
             long bytes =
-                measured == null || measured.replicas() <= 0
+                measured == null || measured.getReplicas() <= 0
                     ? report.lengthBytes()
-                    : measured.bytes() / measured.replicas();
+                    : measured.getBytes() / measured.getReplicas();
             addOverhead(whyKept(view, chunk, server, report), bytes);
           }
         });
@@ -241,6 +265,6 @@ final class SpaceCount {
   }
 
   private void addOverhead(Overhead part, long bytes) {
-    overhead.merge(part, bytes, Long::sum);
+    overhead.merge(part.text(), bytes, Long::sum);
   }
 }

@@ -1,11 +1,11 @@
 package io.leasefs.master.activity;
 
+import static io.leasefs.common.rpc.codec.ActivityCodec.toProto;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ActivityReport;
-import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientWaits;
 import io.leasefs.common.api.Load;
 import io.leasefs.common.api.Wait;
@@ -16,9 +16,12 @@ import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.ActivityReportProto;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.LoadProto;
 import io.leasefs.proto.v1.NamedLoadProto;
 import io.leasefs.proto.v1.ServerWaitProto;
+import io.leasefs.proto.v1.TimeSpentProto;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -58,16 +61,16 @@ class ActivityTableTest {
     }
     assertThat(table.detailBytes()).isLessThan(ActivityTable.MAX_DETAIL_BYTES);
 
-    Activity.Sample sample = sample(Activity.Query.busiest(Integer.MAX_VALUE), Optional.empty());
+    GetActivityResponse sample = sample(busiest(Integer.MAX_VALUE), Optional.empty());
     assertThat(steps).isGreaterThan(20_000 / ActivitySurvey.STEP_ROWS);
-    assertThat(sample.activeClients()).isEqualTo(20_000);
-    assertThat(sample.total().operations()).isEqualTo(20_000 * 16 + 10_000);
-    assertThat(sample.clients()).hasSize(Activity.Query.MAX_ROWS);
-    assertThat(sample.clients().getFirst().client()).isEqualTo(new ClientKey(19_999));
-    assertThat(sample.clients().getFirst().reported().orElseThrow().directory())
-        .contains(new FilePath("/scratch/job"));
-    assertThat(sample.directories().subList(0, 2))
-        .extracting(row -> row.directory().text())
+    assertThat(sample.getActiveClients()).isEqualTo(20_000);
+    assertThat(sample.getTotal().getOperations()).isEqualTo(20_000 * 16 + 10_000);
+    assertThat(sample.getClientsList()).hasSize(Activity.MAX_ROWS);
+    assertThat(sample.getClientsList().getFirst().getClient()).isEqualTo(19_999);
+    assertThat(sample.getClientsList().getFirst().getReported().getDirectory())
+        .isEqualTo("/scratch/job");
+    assertThat(sample.getDirectoriesList().subList(0, 2))
+        .extracting(NamedLoadProto::getName)
         .containsExactly("/home", "/scratch/job");
 
     now += 60 * SECOND;
@@ -87,9 +90,9 @@ class ActivityTableTest {
     assertThat(table.size()).isEqualTo(ActivityTable.MAX_CLIENTS / 2);
 
     table.report("alice", id(-1), large);
-    assertThat(sample(Activity.Query.busiest(5), user("alice")).directories())
-        .extracting(Activity.DirectoryRow::directory)
-        .containsExactly(path("x".repeat(250)));
+    assertThat(sample(busiest(5), user("alice")).getDirectoriesList())
+        .extracting(NamedLoadProto::getName)
+        .containsExactly("/" + "x".repeat(250));
   }
 
   @Test
@@ -97,11 +100,11 @@ class ActivityTableTest {
     table.report("alice", id(1), report(1, SECOND, false, Map.of(path("a"), operations(1))));
     table.report("mallory", id(1), report(9, SECOND, true, Map.of(path("m"), operations(50))));
 
-    assertThat(sample(Activity.Query.busiest(5), user("alice")).total()).isEqualTo(operations(1));
-    var asked = new Activity.Query(Activity.Order.LOAD, 5, Optional.of("alice"), Optional.empty());
-    assertThat(sample(asked, user("mallory")).clients()).isEmpty();
-    assertThat(sample(asked, Optional.of(new Identity("root", Role.ADMIN))).total())
-        .isEqualTo(operations(1));
+    assertThat(sample(busiest(5), user("alice")).getTotal()).isEqualTo(toProto(operations(1)));
+    var asked = busiest(5).toBuilder().setUser("alice").build();
+    assertThat(sample(asked, user("mallory")).getClientsList()).isEmpty();
+    assertThat(sample(asked, Optional.of(new Identity("root", Role.ADMIN))).getTotal())
+        .isEqualTo(toProto(operations(1)));
   }
 
   @Test
@@ -121,8 +124,8 @@ class ActivityTableTest {
     table.report("", id(1), ActivityCodec.toModel(proto.build()));
 
     assertThat(table.detailBytes()).isLessThan(20_000);
-    Load total = sample(Activity.Query.busiest(5), Optional.empty()).total();
-    assertThat(total).isEqualTo(new Load(0, 1e18, 0, 0));
+    LoadProto total = sample(busiest(5), Optional.empty()).getTotal();
+    assertThat(total).isEqualTo(toProto(new Load(0, 1e18, 0, 0)));
   }
 
   /** Commands of three seconds run one after another, and each does 100 operations a second. */
@@ -136,7 +139,7 @@ class ActivityTableTest {
       } else if (tenth % 30 == 29) {
         table.report("", command, report(2, SECOND, true, Map.of(path("a"), operations(100))));
       }
-      sum += sample(Activity.Query.busiest(1), Optional.empty()).total().operations();
+      sum += sample(busiest(1), Optional.empty()).getTotal().getOperations();
     }
     assertThat(sum / 3_000).isCloseTo(100, withinPercentage(1));
   }
@@ -147,11 +150,11 @@ class ActivityTableTest {
     var report = new ActivityReport(1, SECOND, false, Load.NONE, Map.of(), Map.of(), waits);
     table.report("", id(1), report);
     table.report("", id(1), report);
-    assertThat(sampleOf(1).timeSpent().orElseThrow().reported()).contains(waits);
-    assertThat(sampleOf(1).activeClients()).isEqualTo(1);
+    assertThat(sampleOf(1).getTimeSpent().getReported()).isEqualTo(toProto(waits));
+    assertThat(sampleOf(1).getActiveClients()).isEqualTo(1);
 
     now += ClientActivity.STALE_NANOS;
-    assertThat(sampleOf(1).activeClients()).isZero();
+    assertThat(sampleOf(1).getActiveClients()).isZero();
   }
 
   @Test
@@ -166,22 +169,27 @@ class ActivityTableTest {
     }
     now += SECOND;
 
-    Activity.Sample sample = sampleOf(1);
-    assertThat(sample.unreportedClients()).isEqualTo(1);
-    assertThat(sample.clients().getFirst().reported()).isEmpty();
-    assertThat(sample.clients().getFirst().requests()).isEqualTo(new Load(10, 0, 0, 0.5e9));
-    Activity.TimeSpent time = sample.timeSpent().orElseThrow();
-    assertThat(time.recalls()).isEqualTo(new Wait(20, SECOND * 8 / 10));
-    assertThat(time.master()).isEqualTo(new Wait(20, SECOND * 2 / 10));
+    GetActivityResponse sample = sampleOf(1);
+    assertThat(sample.getUnreportedClients()).isEqualTo(1);
+    assertThat(sample.getClientsList().getFirst().hasReported()).isFalse();
+    assertThat(sample.getClientsList().getFirst().getRequests())
+        .isEqualTo(toProto(new Load(10, 0, 0, 0.5e9)));
+    TimeSpentProto time = sample.getTimeSpent();
+    assertThat(ActivityCodec.toModel(time.getRecalls())).isEqualTo(new Wait(20, SECOND * 8 / 10));
+    assertThat(Activity.masterWait(time)).isEqualTo(new Wait(20, SECOND * 2 / 10));
   }
 
-  private Activity.Sample sampleOf(long client) {
-    Optional<ClientKey> key = Optional.of(new ClientKey(client));
-    return sample(
-        new Activity.Query(Activity.Order.LOAD, 5, Optional.empty(), key), Optional.empty());
+  
+
+  private GetActivityResponse sampleOf(long client) {
+    return sample(busiest(5).toBuilder().setClient(client).build(), Optional.empty());
   }
 
-  private Activity.Sample sample(Activity.Query query, Optional<Identity> caller) {
+  private static GetActivityRequest busiest(int limit) {
+    return GetActivityRequest.newBuilder().setLimit(limit).build();
+  }
+
+  private GetActivityResponse sample(GetActivityRequest query, Optional<Identity> caller) {
     ActivitySurvey survey = new ActivitySurvey(table, query, caller, _ -> "");
     for (steps = 0; !survey.isDone(); steps++) {
       survey.step(now);

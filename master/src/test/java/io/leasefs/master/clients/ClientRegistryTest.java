@@ -3,14 +3,17 @@ package io.leasefs.master.clients;
 import static io.leasefs.master.clients.ClientRegistry.MAX_BRIEF;
 import static io.leasefs.master.clients.ClientRegistry.MAX_LASTING;
 import static io.leasefs.master.clients.ClientRegistry.RETENTION_NANOS;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_ACTIVE;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_CLOSED;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_SILENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Clients.Announcement;
-import io.leasefs.common.api.Clients.State;
+import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.master.clients.ClientRegistry.Entry;
 import io.leasefs.master.clients.ClientRegistry.Origin;
+import io.leasefs.proto.v1.AnnounceRequest;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +27,11 @@ class ClientRegistryTest {
   private final ClientRegistry registry = new ClientRegistry();
 
   private long announce(long key, long now) {
-    return registry.announced(new Announcement(new ClientKey(key), MOUNT, false), ALICE, now);
+    return registry.announced(announcement(key).build(), ALICE, now);
+  }
+
+  private static AnnounceRequest.Builder announcement(long key) {
+    return AnnounceRequest.newBuilder().setClient(key).setDescription(ClientsCodec.toProto(MOUNT));
   }
 
   private Entry one(long now) {
@@ -47,7 +54,7 @@ class ClientRegistryTest {
     assertThat(announce(0, 0)).isEqualTo(5 * SECOND);
     LongStream.range(0, 20_000).forEach(key -> announce(key, 0));
     assertThat(announce(1, 0)).isEqualTo(40 * SECOND);
-    assertThat(one(119 * SECOND).state(119 * SECOND)).isEqualTo(State.ACTIVE);
+    assertThat(one(119 * SECOND).state(119 * SECOND)).isEqualTo(CLIENT_STATE_ACTIVE);
   }
 
   @Test
@@ -62,8 +69,8 @@ class ClientRegistryTest {
   @Test
   void aClientBecomesSilentAndIsThenForgotten() {
     announce(1, 0);
-    assertThat(one(14 * SECOND).state(14 * SECOND)).isEqualTo(State.ACTIVE);
-    assertThat(one(15 * SECOND).state(15 * SECOND)).isEqualTo(State.SILENT);
+    assertThat(one(14 * SECOND).state(14 * SECOND)).isEqualTo(CLIENT_STATE_ACTIVE);
+    assertThat(one(15 * SECOND).state(15 * SECOND)).isEqualTo(CLIENT_STATE_SILENT);
     assertThat(registry.find(ONE, RETENTION_NANOS)).isEmpty();
     announce(2, RETENTION_NANOS);
     assertThat(registry.size()).isOne();
@@ -80,16 +87,16 @@ class ClientRegistryTest {
 
   @Test
   void aLateRenewalDoesNotReviveAClosedClient() {
-    registry.announced(new Announcement(ONE, MOUNT, true), ALICE, 0);
+    registry.announced(announcement(1).setClosing(true).build(), ALICE, 0);
     registry.renewed(ONE, ALICE, SECOND, 1);
-    assertThat(one(2).state(2)).isEqualTo(State.CLOSED);
+    assertThat(one(2).state(2)).isEqualTo(CLIENT_STATE_CLOSED);
   }
 
   @Test
   void anotherIdentityCannotChangeAnEntry() {
     announce(1, 0);
     Entry before = one(0);
-    registry.announced(new Announcement(ONE, MOUNT, true), new Origin("bob", "10.0.0.2"), 1);
+    registry.announced(announcement(1).setClosing(true).build(), new Origin("bob", "10.0.0.2"), 1);
     assertThat(one(1)).isEqualTo(before);
   }
 

@@ -1,13 +1,16 @@
 package io.leasefs.master.leader;
 
 import static io.leasefs.master.leader.World.SECOND;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_EVICTING;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DELEGATIONS;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DONE;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_LEASES;
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_WRITERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Eviction;
-import io.leasefs.common.api.Eviction.Stage;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SessionChanges;
@@ -24,6 +27,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.Checkpoint;
 import io.leasefs.master.state.MetadataState;
+import io.leasefs.proto.v1.EvictionStageProto;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -37,10 +41,8 @@ class ClientEvictorTest {
 
   private World world = World.at(FeatureLevel.NEWEST);
 
-  private Stage evict() {
-    return world
-        .get(world.operator.evictClient(new Eviction.Request(KEY, Optional.empty(), 0)))
-        .stage();
+  private EvictionStageProto evict() {
+    return world.get(world.operator.evictClient(Clients.eviction(KEY).build())).getStage();
   }
 
   private SessionId openLocks(Optional<ClientKey> client) {
@@ -61,7 +63,7 @@ class ClientEvictorTest {
   void lockIsNotRenewedAndLastsItsTtlUnderTwoLeaders() throws IOException {
     SessionId locks = openLocks(Optional.of(KEY));
     SessionId others = openLocks(Optional.of(new ClientKey(8)));
-    assertThat(evict()).isEqualTo(Stage.LEASES);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_LEASES);
     world.pass(20 * SECOND);
     world.log.lead();
     assertThat(world.refusal(world.client.renewLockSession(locks, Optional.empty())))
@@ -71,10 +73,10 @@ class ClientEvictorTest {
     assertThat(restarted().locks().sessionsOf(KEY)).containsExactly(locks);
 
     world.pass(10 * SECOND);
-    assertThat(evict()).isEqualTo(Stage.LEASES);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_LEASES);
     world.pass(8 * SECOND);
     assertThat(restarted().evicted().isFinished(KEY)).isTrue();
-    assertThat(evict()).isEqualTo(Stage.DONE);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_DONE);
     assertThat(world.events.stream().map(ClusterEvent::kind).filter(EventKind::concernsEviction))
         .containsExactly(EventKind.CLIENT_EVICTING, EventKind.CLIENT_EVICTED);
   }
@@ -89,7 +91,7 @@ class ClientEvictorTest {
   @Test
   void changesAreAcceptedUntilTheDelegationSessionExpires() {
     var session = world.get(world.client.openDelegationSession(world.clientId, "mount")).leases();
-    assertThat(evict()).isEqualTo(Stage.DELEGATIONS);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_DELEGATIONS);
     world.pass(9 * SECOND);
     assertThat(world.get(world.client.renewCacheSession(session, 0, Optional.empty())))
         .isEqualTo(Caching.Renewal.ENDED);
@@ -97,7 +99,7 @@ class ClientEvictorTest {
     world.get(mkdir(inTime, "/in-time"));
 
     world.pass(2 * SECOND);
-    assertThat(evict()).isEqualTo(Stage.DONE);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_DONE);
     world.get(mkdir(inTime, "/in-time"));
     assertThat(world.refusal(mkdir(world.request(), "/late"))).isEqualTo(ErrorCode.FENCED);
     assertThat(world.refusal(world.client.openDelegationSession(world.clientId, "mount")))
@@ -139,22 +141,21 @@ class ClientEvictorTest {
     var open = world.get(world.client.openExclusive(world.request(), path));
     evict();
     world.pass(world.settings.clientTtlNanos() - SECOND);
-    assertThat(evict()).isEqualTo(Stage.WRITERS);
-    assertThat(world.get(world.operator.getClient(KEY)).status().state())
-        .isEqualTo(Clients.State.EVICTING);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_WRITERS);
+    assertThat(world.get(world.operator.getClient(KEY)).getStatus().getState())
+        .isEqualTo(CLIENT_STATE_EVICTING);
     assertThat(world.refusal(world.client.renew(world.clientId, open.session(), Optional.empty())))
         .isEqualTo(ErrorCode.FENCED);
     assertThat(world.refusal(mkdir(world.request(), "/d"))).isEqualTo(ErrorCode.FENCED);
 
     world.pass(4 * SECOND);
-    assertThat(evict()).isEqualTo(Stage.DONE);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_DONE);
   }
 
   @Test
   void grantToAServerThatMayNotKnowOfTheEvictionCarriesAllLiveSessions() {
     world = World.at(FeatureLevel.NEWEST, "a");
-    world.get(
-        world.operator.evictClient(new Eviction.Request(new ClientKey(8), Optional.empty(), 0)));
+    world.get(world.operator.evictClient(Clients.eviction(new ClientKey(8)).build()));
     world.create("/f", 1);
     world.pass(SECOND);
 
@@ -203,7 +204,7 @@ class ClientEvictorTest {
     world.get(world.operator.raiseGeneration());
     world.pass(2 * SECOND);
 
-    assertThat(evict()).isEqualTo(Stage.DONE);
+    assertThat(evict()).isEqualTo(EVICTION_STAGE_DONE);
     assertThat(world.refusal(mkdir(world.request(), "/d"))).isEqualTo(ErrorCode.FENCED);
   }
 

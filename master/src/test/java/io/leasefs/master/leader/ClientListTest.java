@@ -1,16 +1,21 @@
 package io.leasefs.master.leader;
 
 import static io.leasefs.master.leader.World.SECOND;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_ACTIVE;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_CLOSED;
+import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_SILENT;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_DELEGATION;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_FILE_LOCK;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_LOCK;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_PUT;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_REPORTED_OPEN;
+import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_WRITER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
-import io.leasefs.common.api.Clients.Holding;
-import io.leasefs.common.api.Clients.Kind;
-import io.leasefs.common.api.Clients.State;
-import io.leasefs.common.api.Clients.Status;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
@@ -26,10 +31,16 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.CallerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.ClientStatusProto;
+import io.leasefs.proto.v1.FileHolderProto;
+import io.leasefs.proto.v1.ListClientsRequest;
+import io.leasefs.proto.v1.ListClientsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,21 +58,29 @@ class ClientListTest {
   private final ClientKey key = ClientKey.of(world.clientId);
 
   private void announce(ClientKey client, boolean closing) {
-    world.client.announce(new Clients.Announcement(client, MOUNT, closing)).join();
+    world
+        .client
+        .announce(
+            AnnounceRequest.newBuilder()
+                .setClient(client.value())
+                .setDescription(ClientsCodec.toProto(MOUNT))
+                .setClosing(closing)
+                .build())
+        .join();
   }
 
-  private List<Clients.Page> pages(String prefix, boolean all) {
-    List<Clients.Page> pages = new ArrayList<>();
-    Optional<ClientKey> from = Optional.empty();
+  private List<ListClientsResponse> pages(String prefix, boolean all) {
+    List<ListClientsResponse> pages = new ArrayList<>();
+    var query = ListClientsRequest.newBuilder().setPrefix(prefix).setAll(all);
     do {
-      pages.add(world.get(world.operator.listClients(new Clients.Query(prefix, all, from))));
-      from = pages.getLast().next();
-    } while (from.isPresent());
+      pages.add(world.get(world.operator.listClients(query.build())));
+      query.setFrom(pages.getLast().getNext());
+    } while (pages.getLast().hasNext());
     return pages;
   }
 
-  private List<Status> list(boolean all) {
-    return pages("", all).stream().flatMap(page -> page.clients().stream()).toList();
+  private List<ClientStatusProto> list(boolean all) {
+    return pages("", all).stream().flatMap(page -> page.getClientsList().stream()).toList();
   }
 
   private static <T> T as(String user, Supplier<T> work) {
@@ -86,18 +105,18 @@ class ClientListTest {
     assertThat(world.log.appended).hasSize(logged + 20_000);
     keys.forEach(one -> announce(one, false));
 
-    assertThat(pages("", false)).hasSize(80).allMatch(page -> page.clients().size() <= 250);
-    assertThat(list(false).stream().map(Status::client).toList()).isEqualTo(List.copyOf(keys));
-    assertThat(pages("Ff0", false).getFirst().clients().stream().map(Status::client))
+    assertThat(pages("", false)).hasSize(80).allMatch(page -> page.getClientsList().size() <= 250);
+    assertThat(list(false).stream().map(Clients::key).toList()).isEqualTo(List.copyOf(keys));
+    assertThat(pages("Ff0", false).getFirst().getClientsList().stream().map(Clients::key))
         .containsExactlyElementsOf(
             keys.stream().filter(one -> one.toString().startsWith("ff0")).toList());
     assertThat(world.log.appended).hasSize(logged + 20_000);
 
-    List<Clients.Page> seenByUser = as("bob", () -> pages("", true));
+    List<ListClientsResponse> seenByUser = as("bob", () -> pages("", true));
     assertThat(seenByUser)
         .hasSizeGreaterThanOrEqualTo(20)
-        .allMatch(page -> page.clients().isEmpty())
-        .noneMatch(page -> page.next().filter(keys::contains).isPresent());
+        .allMatch(page -> page.getClientsList().isEmpty())
+        .noneMatch(page -> page.hasNext() && keys.contains(new ClientKey(page.getNext())));
   }
 
   @Test
@@ -106,18 +125,22 @@ class ClientListTest {
     assertThat(list(false)).isEmpty();
     var _ = world.closed("/done");
     assertThat(list(false)).isEmpty();
-    assertThat(list(true)).extracting(Status::client).containsExactly(key);
+    assertThat(list(true)).extracting(Clients::key).containsExactly(key);
     var _ = world.create("/open", 3);
-    assertThat(list(false)).extracting(Status::openFiles).containsExactly(1);
+    assertThat(list(false)).extracting(ClientStatusProto::getOpenFiles).containsExactly(1);
   }
 
   @Test
   void aClosedClientLeavesTheList() {
     announce(key, false);
-    assertThat(list(false)).extracting(Status::state).containsExactly(State.ACTIVE);
+    assertThat(list(false))
+        .extracting(ClientStatusProto::getState)
+        .containsExactly(CLIENT_STATE_ACTIVE);
     announce(key, true);
     assertThat(list(false)).isEmpty();
-    assertThat(list(true)).extracting(Status::state).containsExactly(State.CLOSED);
+    assertThat(list(true))
+        .extracting(ClientStatusProto::getState)
+        .containsExactly(CLIENT_STATE_CLOSED);
   }
 
   @Test
@@ -128,29 +151,31 @@ class ClientListTest {
     var _ = lockSession(locker);
     world.log.lead();
     world.settle();
-    assertThat(list(false)).extracting(Status::client).containsExactly(key, locker);
-    assertThat(list(false).getFirst().state()).isEqualTo(State.SILENT);
-    assertThat(list(false).getFirst().openFiles()).isOne();
+    assertThat(list(false)).extracting(Clients::key).containsExactly(key, locker);
+    assertThat(list(false).getFirst().getState()).isEqualTo(CLIENT_STATE_SILENT);
+    assertThat(list(false).getFirst().getOpenFiles()).isOne();
 
     CallerAddress.runFrom(
-        "10.0.0.5",
-        () -> world.get(world.client.renew(world.clientId, open.session(), Optional.empty())));
-    assertThat(list(false).getFirst().state()).isEqualTo(State.ACTIVE);
-    assertThat(list(false).getFirst().address()).isEqualTo("10.0.0.5");
+        "10.0.0.5", () -> world.get(world.client.renew(world.clientId, open.session(), Optional.empty())));
+    assertThat(list(false).getFirst().getState()).isEqualTo(CLIENT_STATE_ACTIVE);
+    assertThat(list(false).getFirst().getAddress()).isEqualTo("10.0.0.5");
     announce(key, false);
-    assertThat(list(false).getFirst().description()).isEqualTo(MOUNT);
+    assertThat(list(false).getFirst().getDescription()).isEqualTo(ClientsCodec.toProto(MOUNT));
   }
 
   @Test
   void aClientWithoutADescriptionHasTheNameOfItsSession() {
     world.get(world.client.openCacheSession(world.clientId, "mount 42", 10));
-    Status status = list(false).getFirst();
-    assertThat(status.description().release()).isEmpty();
-    assertThat(status.sessionName()).isEqualTo("mount 42");
+    ClientStatusProto status = list(false).getFirst();
+    
+    assertThat(status.getDescription().getRelease()).isEmpty();
+    assertThat(status.getSessionName()).isEqualTo("mount 42");
 
     world.pass(60 * SECOND);
     assertThat(world.state.cacheSessions()).isEmpty();
-    assertThat(list(true)).extracting(Status::sessionName).containsExactly("mount 42");
+    assertThat(list(true))
+        .extracting(ClientStatusProto::getSessionName)
+        .containsExactly("mount 42");
   }
 
   @Test
@@ -169,24 +194,24 @@ class ClientListTest {
                 Delegating.lockName("flock", open.status().id()),
                 new LockRange(1, 1, LockRange.Mode.SHARED, 0, 9))));
 
-    assertThat(world.get(world.operator.getClient(key)).holdings())
+    assertThat(world.get(world.operator.getClient(key)).getHoldingsList())
         .containsExactly(
-            new Holding(Kind.WRITER, "/f"),
-            new Holding(Kind.LOCK, "job"),
-            new Holding(Kind.FILE_LOCK, "/f"));
-    assertThat(list(false)).extracting(Status::locks).containsExactly(2, 0);
-    List<Clients.Holder> holders =
-        world.get(world.operator.fileHolders(FilePath.parse("/f"))).holders();
+            Clients.holding(HOLDING_KIND_WRITER, "/f"),
+            Clients.holding(HOLDING_KIND_LOCK, "job"),
+            Clients.holding(HOLDING_KIND_FILE_LOCK, "/f"));
+    assertThat(list(false)).extracting(ClientStatusProto::getLocks).containsExactly(2, 0);
+    List<FileHolderProto> holders =
+        world.get(world.operator.fileHolders(FilePath.parse("/f"))).getHoldersList();
     assertThat(holders)
-        .extracting(one -> one.held().kind())
-        .containsExactly(Kind.WRITER, Kind.FILE_LOCK);
-    assertThat(holders).allMatch(one -> one.client().orElseThrow().client().equals(key));
+        .extracting(one -> one.getHeld().getKind())
+        .containsExactly(HOLDING_KIND_WRITER, HOLDING_KIND_FILE_LOCK);
+    assertThat(holders).allMatch(one -> Clients.key(one.getClient()).equals(key));
   }
 
   @Test
   void heldFilesAreNamedUpToTheLimitAlsoByANewLeader() {
     world.checksInvariant = false;
-    for (int i = 0; i <= Clients.Details.MAX_HOLDINGS; i++) {
+    for (int i = 0; i <= Clients.MAX_HOLDINGS; i++) {
       var hold = new PathChange.HoldOpen().at(FilePath.parse("/f" + i));
       var create =
           new MasterApi.CreateFile(
@@ -214,13 +239,13 @@ class ClientListTest {
     world.log.lead();
     world.settle();
 
-    assertThat(list(false)).extracting(Status::heldFiles).containsExactly(501);
-    assertThat(world.get(world.operator.getClient(key)).holdings())
+    assertThat(list(false)).extracting(ClientStatusProto::getHeldFiles).containsExactly(501);
+    assertThat(world.get(world.operator.getClient(key)).getHoldingsList())
         .hasSize(500)
-        .startsWith(new Holding(Kind.REPORTED_OPEN, "/f0"));
-    assertThat(world.get(world.operator.fileHolders(FilePath.parse("/f500"))).holders())
-        .extracting(one -> one.held().kind(), one -> one.client().orElseThrow().client())
-        .containsExactly(tuple(Kind.REPORTED_OPEN, key));
+        .startsWith(Clients.holding(HOLDING_KIND_REPORTED_OPEN, "/f0"));
+    assertThat(world.get(world.operator.fileHolders(FilePath.parse("/f500"))).getHoldersList())
+        .extracting(one -> one.getHeld().getKind(), one -> Clients.key(one.getClient()))
+        .containsExactly(tuple(HOLDING_KIND_REPORTED_OPEN, key));
   }
 
   @Test
@@ -236,10 +261,8 @@ class ClientListTest {
                 Durability.REPLICATED,
                 0644,
                 false,
-                Optional.empty()),
-            Locality.UNKNOWN));
-    assertThat(world.get(world.operator.getClient(key)).holdings())
-        .containsExactly(new Holding(Kind.PUT, "/app.log"));
+                Optional.empty()), Locality.UNKNOWN));
+assertThat(world.get(world.operator.getClient(key)).getHoldingsList()).containsExactly(Clients.holding(HOLDING_KIND_PUT, "/app.log"));
   }
 
   @Test
@@ -249,17 +272,17 @@ class ClientListTest {
     var session = world.get(world.client.openDelegationSession(world.clientId, "mount"));
     world.pass(SECOND);
     assertThat(world.get(world.client.delegate(session.leases(), directory)).leased()).isTrue();
-    assertThat(world.get(world.operator.fileHolders(FilePath.parse("/d/unsent"))).holders())
-        .extracting(Clients.Holder::held)
-        .containsExactly(new Holding(Kind.DELEGATION, "/d"));
-    assertThat(list(false)).extracting(Status::delegations).containsExactly(1);
+    assertThat(world.get(world.operator.fileHolders(FilePath.parse("/d/unsent"))).getHoldersList())
+        .extracting(FileHolderProto::getHeld)
+        .containsExactly(Clients.holding(HOLDING_KIND_DELEGATION, "/d"));
+    assertThat(list(false)).extracting(ClientStatusProto::getDelegations).containsExactly(1);
   }
 
   @Test
   void unknownClientsAndBadPrefixesAreRefused() {
     assertThat(world.refusal(world.operator.getClient(key))).isEqualTo(ErrorCode.NOT_FOUND);
     for (String prefix : List.of("xyz", "-1", "0".repeat(17))) {
-      var query = new Clients.Query(prefix, false, Optional.empty());
+      var query = ListClientsRequest.newBuilder().setPrefix(prefix).build();
       assertThat(world.refusal(world.operator.listClients(query)))
           .isEqualTo(ErrorCode.INVALID_ARGUMENT);
     }

@@ -1,11 +1,12 @@
 package io.leasefs.server.diagnostics;
 
-import io.leasefs.common.api.DiagnosticsApi.Link;
-import io.leasefs.common.api.DiagnosticsApi.Target;
-import io.leasefs.common.api.SpaceUsage.DiskCursor;
-import io.leasefs.common.api.SpaceUsage.DiskPage;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.DiskCursorProto;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkTargetProto;
+import io.leasefs.proto.v1.MeasureDisksResponse;
 import io.leasefs.server.start.ServerProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,32 +19,33 @@ import java.util.stream.Gatherers;
 /** The diagnostics of a chunkserver, which tests its links and measures its disks. */
 public final class ChunkServerDiagnostics extends HostDiagnostics {
   private final List<ServerAddress> configuredMasters;
-  private final Function<DiskCursor, DiskPage> meter;
+  private final Function<DiskCursorProto, MeasureDisksResponse> meter;
 
   public ChunkServerDiagnostics(
       ServerProcess process,
       Clock clock,
       Supplier<List<Path>> directories,
       List<ServerAddress> configuredMasters,
-      Function<DiskCursor, DiskPage> meter) {
+      Function<DiskCursorProto, MeasureDisksResponse> meter) {
     super(process, clock, directories);
     this.configuredMasters = configuredMasters;
     this.meter = meter;
   }
 
   @Override
-  public CompletableFuture<DiskPage> measureDisks(DiskCursor cursor) {
+  public CompletableFuture<MeasureDisksResponse> measureDisks(DiskCursorProto cursor) {
     // On a virtual thread, a disk that hangs would block a carrier that other calls need.
     return inBackground(
         () -> meter.apply(cursor), Thread.ofPlatform().name("disk-meter").daemon()::start);
   }
 
   @Override
-  public CompletableFuture<List<Link>> probeLinks(List<Target> targets) {
-    List<Target> all = new ArrayList<>(targets);
+  public CompletableFuture<List<LinkResultProto>> probeLinks(List<LinkTargetProto> targets) {
+    List<ServerAddress> addresses = targets.stream().map(Links::address).toList();
+    List<LinkTargetProto> all = new ArrayList<>(targets);
     for (ServerAddress master : configuredMasters) {
-      if (targets.stream().noneMatch(target -> target.address().equals(master))) {
-        all.add(Target.masterAt(master));
+      if (!addresses.contains(master)) {
+        all.add(Links.masterAt(master));
       }
     }
     return connecting(

@@ -7,7 +7,11 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.proto.v1.DescribeHostResponse;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.ReadClockResponse;
 import io.leasefs.server.metrics.LiveHeap;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
@@ -43,21 +47,36 @@ public abstract class HostDiagnostics implements DiagnosticsApi {
   }
 
   @Override
-  public CompletableFuture<ClockReading> readClock() {
+  public CompletableFuture<ReadClockResponse> readClock() {
     return CompletableFuture.completedFuture(
-        new ClockReading(processId, clock.nanos(), clock.wallMillis()));
+        ReadClockResponse.newBuilder()
+            .setProcess(processId)
+            .setNanos(clock.nanos())
+            .setWallMillis(clock.wallMillis())
+            .build());
   }
 
   @Override
-  public CompletableFuture<HostReport> describeHost() {
-    return inBackground(() ->
-        new HostReport(
-            exposedAdminPort(),
-            process.tls().map(tls -> tls.expiry().toEpochMilli()).orElse(0L),
-            process.tls().flatMap(Tls::reloadProblem).orElse(""),
-            limits(),
-            mounts.inspect(directories.get()),
-            clientExpiryMillis()));
+  public CompletableFuture<DescribeHostResponse> describeHost() {
+    return inBackground(this::report);
+  }
+
+  private DescribeHostResponse report() {
+    var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+    DescribeHostResponse.Builder report =
+        DescribeHostResponse.newBuilder()
+            .setCertificateExpiryMillis(
+                process.tls().map(tls -> tls.expiry().toEpochMilli()).orElse(0L))
+            .setReloadProblem(process.tls().flatMap(Tls::reloadProblem).orElse(""))
+            .setOpenFiles(openFiles(system))
+            .setMaxOpenFiles(system.getMaxFileDescriptorCount())
+            .setLiveHeapPercent((int) (100 * new LiveHeap().fraction()))
+            .setMaxHeapBytes(Runtime.getRuntime().maxMemory())
+            .setMemoryBytes(system.getTotalMemorySize())
+            .addAllMounts(mounts.inspect(directories.get()))
+            .putAllClientExpiryMillis(clientExpiryMillis());
+    exposedAdminPort().ifPresent(admin -> report.setAdmin(ProtoCodec.toProto(admin)));
+    return report.build();
   }
 
   /** Only masters report these, because every client connects to one. */
@@ -81,16 +100,6 @@ public abstract class HostDiagnostics implements DiagnosticsApi {
     return Optional.empty();
   }
 
-  private static Limits limits() {
-    var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    return new Limits(
-        openFiles(system),
-        system.getMaxFileDescriptorCount(),
-        (int) (100 * new LiveHeap().fraction()),
-        Runtime.getRuntime().maxMemory(),
-        system.getTotalMemorySize());
-  }
-
   private static long openFiles(UnixOperatingSystemMXBean system) {
     try {
       return system.getOpenFileDescriptorCount();
@@ -101,8 +110,8 @@ public abstract class HostDiagnostics implements DiagnosticsApi {
   }
 
   /** Runs blocking work on connections that are closed afterwards. */
-  final CompletableFuture<List<Link>> connecting(
-      int targets, Function<DiagnosticsClient, List<Link>> work) {
+  final CompletableFuture<List<LinkResultProto>> connecting(
+      int targets, Function<DiagnosticsClient, List<LinkResultProto>> work) {
     if (targets > MAX_TARGETS) {
       throw LeaseFsException.invalid("one call can check at most " + MAX_TARGETS + " servers");
     }

@@ -1,7 +1,5 @@
 package io.leasefs.server.diagnostics;
 
-import io.leasefs.common.api.DiagnosticsApi.Link;
-import io.leasefs.common.api.DiagnosticsApi.Target;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.edge.Clock;
@@ -11,6 +9,9 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.DiagnosticsClient;
+import io.leasefs.common.rpc.Links;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkTargetProto;
 import io.leasefs.server.security.ClientCertificates;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
@@ -54,37 +55,36 @@ public final class MasterDiagnostics extends HostDiagnostics {
   }
 
   @Override
-  public CompletableFuture<List<Target>> listRegistered() {
-    List<Target> all = new ArrayList<>();
+  public CompletableFuture<List<LinkTargetProto>> listRegistered() {
+    List<LinkTargetProto> all = new ArrayList<>();
     new TreeMap<>(registered.get())
-        .forEach((name, endpoints) -> all.add(Target.chunkserver(name, side.apply(endpoints))));
+        .forEach((name, endpoints) -> all.add(Links.chunkserver(name, side.apply(endpoints))));
     return CompletableFuture.completedFuture(all);
   }
 
   @Override
-  public CompletableFuture<List<Link>> checkLinks(ServerId from, List<ServerId> peers) {
+  public CompletableFuture<List<LinkResultProto>> checkLinks(ServerId from, List<ServerId> peers) {
     return connecting(
         peers.size(),
         client -> {
           Map<ServerId, Endpoints> known = registered.get();
-          List<Target> targets = new ArrayList<>();
+          List<LinkTargetProto> targets = new ArrayList<>();
           peers.forEach(peer -> targets.add(find(known, peer)));
           for (MasterStatus master : DiagnosticsClient.await(group.list())) {
             master
                 .address()
-                .ifPresent(address ->
-                    targets.add(new Target(master.id().name(), /* master= */ true, address)));
+                .ifPresent(address -> targets.add(Links.master(master.id().name(), address)));
           }
           return DiagnosticsClient.await(client.diagnostics(find(known, from)).probeLinks(targets));
         });
   }
 
-  private static Target find(Map<ServerId, Endpoints> known, ServerId name) {
+  private static LinkTargetProto find(Map<ServerId, Endpoints> known, ServerId name) {
     Endpoints endpoints = known.get(name);
     if (endpoints == null) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, "no chunkserver named " + name + " is registered");
     }
-    return Target.chunkserver(name, endpoints.internal());
+    return Links.chunkserver(name, endpoints.internal());
   }
 }

@@ -1,6 +1,6 @@
 package io.leasefs.server.diagnostics;
 
-import io.leasefs.common.api.DiagnosticsApi.Mount;
+import io.leasefs.proto.v1.DataMountProto;
 import io.leasefs.server.disk.MountTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,11 +19,12 @@ import java.util.stream.Stream;
 final class MountInspector {
   private static final long WAIT_SECONDS = 5;
 
-  private final Map<Path, CompletableFuture<List<Mount>>> running = new ConcurrentHashMap<>();
+  private final Map<Path, CompletableFuture<List<DataMountProto>>> running =
+      new ConcurrentHashMap<>();
 
   /** Blocks for up to {@value #WAIT_SECONDS} seconds. */
-  List<Mount> inspect(List<Path> directories) {
-    List<CompletableFuture<List<Mount>>> started =
+  List<DataMountProto> inspect(List<Path> directories) {
+    List<CompletableFuture<List<DataMountProto>>> started =
         directories.stream()
             .map(path -> path.toAbsolutePath().normalize())
             .sorted()
@@ -32,46 +33,50 @@ final class MountInspector {
     return started.stream().flatMap(mounts -> mounts.join().stream()).toList();
   }
 
-  private CompletableFuture<List<Mount>> start(Path directory) {
+  private CompletableFuture<List<DataMountProto>> start(Path directory) {
     return CompletableFuture.supplyAsync(
             () -> {
               try {
                 return mounts(directory);
               } catch (IOException | UncheckedIOException e) {
-                return List.of(Mount.failed(directory.toString(), e.toString()));
+                return List.of(failed(directory, e.toString()));
               } finally {
                 running.remove(directory);
               }
             },
             Thread.ofPlatform().name("diagnostics-disk").daemon()::start)
         .completeOnTimeout(
-            List.of(Mount.failed(directory.toString(), "no answer within " + WAIT_SECONDS + " s")),
+            List.of(failed(directory, "no answer within " + WAIT_SECONDS + " s")),
             WAIT_SECONDS,
             TimeUnit.SECONDS);
   }
 
+  private static DataMountProto failed(Path directory, String failure) {
+    return DataMountProto.newBuilder().setPath(directory.toString()).setFailure(failure).build();
+  }
+
   /** A subdirectory, such as a master's log, may be on another file system. */
-  private static List<Mount> mounts(Path directory) throws IOException {
+  private static List<DataMountProto> mounts(Path directory) throws IOException {
     List<Path> paths = new ArrayList<>(List.of(directory));
     try (Stream<Path> entries = Files.list(directory)) {
       entries.filter(Files::isDirectory).sorted().forEach(paths::add);
     }
     MountTable table = MountTable.read();
-    Map<String, Mount> byId = new LinkedHashMap<>();
+    Map<String, DataMountProto> byId = new LinkedHashMap<>();
     for (Path path : paths) {
       String id = MountTable.fileSystemId(path);
       if (!byId.containsKey(id)) {
         MountTable.Entry entry = table.holding(path);
         byId.put(
             id,
-            new Mount(
-                path.toString(),
-                id,
-                entry.type(),
-                entry.options(),
-                path.toFile().getUsableSpace(),
-                path.toFile().getTotalSpace(),
-                ""));
+            DataMountProto.newBuilder()
+                .setPath(path.toString())
+                .setId(id)
+                .setType(entry.type())
+                .addAllOptions(entry.options())
+                .setFreeBytes(path.toFile().getUsableSpace())
+                .setTotalBytes(path.toFile().getTotalSpace())
+                .build());
       }
     }
     return List.copyOf(byId.values());

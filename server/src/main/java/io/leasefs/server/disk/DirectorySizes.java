@@ -1,6 +1,6 @@
 package io.leasefs.server.disk;
 
-import io.leasefs.common.api.SpaceUsage.Extent;
+import io.leasefs.proto.v1.DiskExtentProto;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ public final class DirectorySizes {
   }
 
   /** Up to {@code limit} ranges of the file system that this file shares with others. */
-  public List<Extent> sharedExtents(String folder, String name, int limit) {
+  public List<DiskExtentProto> sharedExtents(String folder, String name, int limit) {
     return Reflinks.sharedExtents(root.resolve(folder).resolve(name), limit);
   }
 

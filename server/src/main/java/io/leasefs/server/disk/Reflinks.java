@@ -3,7 +3,7 @@ package io.leasefs.server.disk;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.leasefs.common.api.SpaceUsage.Extent;
+import io.leasefs.proto.v1.DiskExtentProto;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -40,7 +40,7 @@ final class Reflinks {
   private Reflinks() {}
 
   /** Up to {@code limit} ranges that other files have too; none if the file system cannot tell. */
-  static List<Extent> sharedExtents(Path file, int limit) {
+  static List<DiskExtentProto> sharedExtents(Path file, int limit) {
     if (!LINUX) {
       return List.of();
     }
@@ -57,9 +57,9 @@ final class Reflinks {
     }
   }
 
-  private static List<Extent> sharedExtents(int descriptor, MemorySegment map, int limit)
+  private static List<DiskExtentProto> sharedExtents(int descriptor, MemorySegment map, int limit)
       throws IOException {
-    List<Extent> shared = new ArrayList<>();
+    List<DiskExtentProto> shared = new ArrayList<>();
     long next = 0;
     for (int count = EXTENTS_PER_CALL; count == EXTENTS_PER_CALL && shared.size() < limit; ) {
       map.set(JAVA_LONG, MAP_START, next);
@@ -73,7 +73,11 @@ final class Reflinks {
         int flags = extent.get(JAVA_INT, EXTENT_FLAGS);
         if ((flags & FLAG_SHARED) != 0) {
           boolean exact = (flags & FLAGS_INEXACT) == 0;
-          shared.add(new Extent(extent.get(JAVA_LONG, EXTENT_PHYSICAL), exact ? length : 0));
+          shared.add(
+              DiskExtentProto.newBuilder()
+                  .setStart(extent.get(JAVA_LONG, EXTENT_PHYSICAL))
+                  .setLengthBytes(exact ? length : 0)
+                  .build());
         }
         next = extent.get(JAVA_LONG, EXTENT_LOGICAL) + length;
       }

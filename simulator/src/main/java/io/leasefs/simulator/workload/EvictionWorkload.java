@@ -1,8 +1,10 @@
 package io.leasefs.simulator.workload;
 
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DONE;
+
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.append.AsyncAppender;
-import io.leasefs.common.api.Eviction;
+import io.leasefs.common.api.Clients;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -10,6 +12,8 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
+import io.leasefs.proto.v1.EvictClientRequest;
+import io.leasefs.proto.v1.EvictionStageProto;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.rules.EvictionRules;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -176,16 +180,18 @@ public final class EvictionWorkload implements Checks.LogObserver {
     }
   }
 
-  private void evict(Victim target, AsyncAppender shared, Optional<Eviction.Stage> known) {
-    var request = new Eviction.Request(target.key, known, POLL_NANOS);
+  private void evict(Victim target, AsyncAppender shared, Optional<EvictionStageProto> known) {
+    var builder = Clients.eviction(target.key).setWaitNanos(POLL_NANOS);
+    known.ifPresent(builder::setKnown);
+    EvictClientRequest request = builder.build();
     Futures.onDone(
         operator.router.askAdmin("evict", POLL_NANOS, admin -> admin.evictClient(request)),
         progress -> {
           loop.note("EVICTION of " + target.key + ": " + progress);
-          if (progress.stage() == Eviction.Stage.DONE) {
+          if (progress.getStage() == EVICTION_STAGE_DONE) {
             wake(target, shared);
           } else {
-            evict(target, shared, Optional.of(progress.stage()));
+            evict(target, shared, Optional.of(progress.getStage()));
           }
         },
         failure -> {

@@ -1,5 +1,7 @@
 package io.leasefs.tools.torture;
 
+import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DONE;
+
 import io.leasefs.client.FencedLock;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.InternalAccess;
@@ -7,13 +9,12 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.LockOptions;
 import io.leasefs.common.api.ClientKey;
-import io.leasefs.common.api.Eviction;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.proto.v1.EvictClientRequest;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /** Evicts a client that holds a lock and writes a file, and checks that it can do neither. */
 final class EvictionWorkload implements Workload {
@@ -70,16 +71,16 @@ final class EvictionWorkload implements Workload {
   }
 
   private void evict(ClientKey client) throws InterruptedException {
-    Optional<Eviction.Stage> stage = Optional.empty();
+    var request =
+        EvictClientRequest.newBuilder().setClient(client.toString()).setWaitNanos(POLL_NANOS);
     long deadline = System.nanoTime() + LIMIT.toNanos();
-    while (!stage.equals(Optional.of(Eviction.Stage.DONE))) {
+    while (request.getKnown() != EVICTION_STAGE_DONE) {
       if (System.nanoTime() - deadline > 0) {
-        throw new LeaseFsException(ErrorCode.TIMED_OUT, "the eviction still waits for " + stage);
+        throw new LeaseFsException(
+            ErrorCode.TIMED_OUT, "the eviction still waits for " + request.getKnown());
       }
-      var request = new Eviction.Request(client, stage, POLL_NANOS);
-      stage =
-          Optional.of(
-              Waiting.retry(() -> LeaseFs.join(admin.admin().evictClient(request))).stage());
+      request.setKnown(
+          Waiting.retry(() -> LeaseFs.join(admin.admin().evictClient(request.build()))).getStage());
     }
   }
 }

@@ -1,7 +1,5 @@
 package io.leasefs.common.rpc.codec;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import com.google.protobuf.ProtocolMessageEnum;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -43,9 +41,7 @@ public final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMess
   public J toModel(P value) {
     J twin = toModel.get(value);
     if (twin == null) {
-      throw invalid(
-          "unknown or missing " + value.getDeclaringClass().getSimpleName() + " in a message",
-          "client and servers must run versions that go together");
+      throw ProtoEnums.unknown(value.getDeclaringClass().getSimpleName());
     }
     return twin;
   }

@@ -2,19 +2,15 @@ package io.leasefs.common.rpc.table;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
-import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.ClientLease;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Erasure;
-import io.leasefs.common.api.Eviction;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
-import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ErasurePolicy;
@@ -23,16 +19,12 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
-import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.rpc.codec.CachingCodec;
-import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.CopiesCodec;
 import io.leasefs.common.rpc.codec.ErasureCodec;
-import io.leasefs.common.rpc.codec.EvictionCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.RebalanceCodec;
-import io.leasefs.common.rpc.codec.SpaceCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AcceptMixedFilesRequest;
 import io.leasefs.proto.v1.AdminServiceGrpc;
@@ -45,19 +37,29 @@ import io.leasefs.proto.v1.CheckStopResponse;
 import io.leasefs.proto.v1.ChunkRequest;
 import io.leasefs.proto.v1.ClientLeasesRequest;
 import io.leasefs.proto.v1.ClientLeasesResponse;
+import io.leasefs.proto.v1.CountSpaceRequest;
+import io.leasefs.proto.v1.CountSpaceResponse;
 import io.leasefs.proto.v1.DeleteQuarantinedRequest;
 import io.leasefs.proto.v1.DirectoryPolicyProto;
 import io.leasefs.proto.v1.DrainRequest;
 import io.leasefs.proto.v1.ErasurePoliciesRequest;
 import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
+import io.leasefs.proto.v1.EvictClientRequest;
+import io.leasefs.proto.v1.EvictClientResponse;
 import io.leasefs.proto.v1.FileHoldersRequest;
+import io.leasefs.proto.v1.FileHoldersResponse;
 import io.leasefs.proto.v1.FinalizeUpgradeRequest;
 import io.leasefs.proto.v1.FinalizeUpgradeResponse;
+import io.leasefs.proto.v1.GetActivityRequest;
+import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.GetClientRequest;
+import io.leasefs.proto.v1.GetClientResponse;
 import io.leasefs.proto.v1.GetCopyRateRequest;
 import io.leasefs.proto.v1.LeasesRequest;
 import io.leasefs.proto.v1.LeasesResponse;
+import io.leasefs.proto.v1.ListClientsRequest;
+import io.leasefs.proto.v1.ListClientsResponse;
 import io.leasefs.proto.v1.MoveLeaseRequest;
 import io.leasefs.proto.v1.NodesRequest;
 import io.leasefs.proto.v1.NodesResponse;
@@ -140,33 +142,33 @@ public interface AdminRpcs extends AdminApi {
   }
 
   @Override
-  default CompletableFuture<SpaceUsage.Page> countSpace(SpaceUsage.Request request) {
-    return SpaceRpcs.COUNT.call(calls(), SpaceCodec.toProto(request));
+  default CompletableFuture<CountSpaceResponse> countSpace(CountSpaceRequest request) {
+    return SpaceRpcs.COUNT.call(calls(), request);
   }
 
   @Override
-  default CompletableFuture<Activity.Sample> activity(Activity.Query query) {
-    return ActivityRpcs.GET.call(calls(), ActivityCodec.toProto(query));
+  default CompletableFuture<GetActivityResponse> activity(GetActivityRequest query) {
+    return ActivityRpcs.GET.call(calls(), query);
   }
 
   @Override
-  default CompletableFuture<Clients.Page> listClients(Clients.Query query) {
-    return ClientsRpcs.LIST.call(calls(), ClientsCodec.toProto(query));
+  default CompletableFuture<ListClientsResponse> listClients(ListClientsRequest query) {
+    return ClientsRpcs.LIST.call(calls(), query);
   }
 
   @Override
-  default CompletableFuture<Eviction> evictClient(Eviction.Request request) {
-    return ClientsRpcs.EVICT.call(calls(), EvictionCodec.toProto(request), request.waitNanos());
+  default CompletableFuture<EvictClientResponse> evictClient(EvictClientRequest request) {
+    return ClientsRpcs.EVICT.call(calls(), request, request.getWaitNanos());
   }
 
   @Override
-  default CompletableFuture<Clients.Details> getClient(ClientKey client) {
+  default CompletableFuture<GetClientResponse> getClient(ClientKey client) {
     return ClientsRpcs.GET.call(
         calls(), GetClientRequest.newBuilder().setClient(client.value()).build());
   }
 
   @Override
-  default CompletableFuture<Clients.Holders> fileHolders(FilePath path) {
+  default CompletableFuture<FileHoldersResponse> fileHolders(FilePath path) {
     return ClientsRpcs.FILE_HOLDERS.call(
         calls(), FileHoldersRequest.newBuilder().setPath(path.text()).build());
   }

@@ -3,20 +3,23 @@ package io.leasefs.common.rpc.table;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.api.DiagnosticsApi;
-import io.leasefs.common.api.SmallFiles.Target;
-import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
-import io.leasefs.common.rpc.codec.DiagnosticsCodec;
-import io.leasefs.common.rpc.codec.SpaceCodec;
+import io.leasefs.common.rpc.codec.ProtoEnums;
 import io.leasefs.proto.v1.CheckLinksRequest;
 import io.leasefs.proto.v1.DescribeHostRequest;
+import io.leasefs.proto.v1.DescribeHostResponse;
 import io.leasefs.proto.v1.DiagnosticsServiceGrpc;
 import io.leasefs.proto.v1.DiskCursorProto;
+import io.leasefs.proto.v1.LinkResultProto;
+import io.leasefs.proto.v1.LinkTargetProto;
+import io.leasefs.proto.v1.LinksResponse;
 import io.leasefs.proto.v1.ListRegisteredRequest;
 import io.leasefs.proto.v1.ListRegisteredResponse;
+import io.leasefs.proto.v1.MeasureDisksResponse;
 import io.leasefs.proto.v1.ProbeLinksRequest;
 import io.leasefs.proto.v1.ReadClockRequest;
+import io.leasefs.proto.v1.ReadClockResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -28,60 +31,54 @@ public record DiagnosticsRpcs(RemoteCalls calls) implements DiagnosticsApi {
   /** Each hop waits this much longer than the next, so that the innermost failure is reported. */
   private static final long HOP_NANOS = 7_000_000_000L;
 
-  private static final MethodTable.Rpc<DescribeHostRequest, HostReport> DESCRIBE_HOST =
+  private static final MethodTable.Rpc<DescribeHostRequest, DescribeHostResponse> DESCRIBE_HOST =
       TABLE.add(
           DiagnosticsServiceGrpc.getDescribeHostMethod(),
           Access.ADMINS,
-          (api, request) -> api.describeHost(),
-          DiagnosticsCodec::toProto,
-          DiagnosticsCodec::toModel);
+          (api, request) -> api.describeHost());
 
   @Override
-  public CompletableFuture<HostReport> describeHost() {
+  public CompletableFuture<DescribeHostResponse> describeHost() {
     return DESCRIBE_HOST.call(calls, DescribeHostRequest.getDefaultInstance());
   }
 
-  private static final MethodTable.Rpc<ReadClockRequest, ClockReading> READ_CLOCK =
+  private static final MethodTable.Rpc<ReadClockRequest, ReadClockResponse> READ_CLOCK =
       TABLE.add(
           DiagnosticsServiceGrpc.getReadClockMethod(),
           Access.ADMINS,
-          (api, request) -> api.readClock(),
-          DiagnosticsCodec::toProto,
-          DiagnosticsCodec::toModel);
+          (api, request) -> api.readClock());
 
   @Override
-  public CompletableFuture<ClockReading> readClock() {
+  public CompletableFuture<ReadClockResponse> readClock() {
     return READ_CLOCK.call(calls, ReadClockRequest.getDefaultInstance());
   }
 
-  private static final MethodTable.Rpc<ListRegisteredRequest, List<Target>> LIST_REGISTERED =
-      TABLE.add(
-          DiagnosticsServiceGrpc.getListRegisteredMethod(),
-          Access.ADMINS,
-          (api, request) -> api.listRegistered(),
-          all ->
-              ListRegisteredResponse.newBuilder()
-                  .addAllChunkservers(each(all, DiagnosticsCodec::toProto))
-                  .build(),
-          response -> each(response.getChunkserversList(), DiagnosticsCodec::toModel));
+  private static final MethodTable.Rpc<ListRegisteredRequest, List<LinkTargetProto>>
+      LIST_REGISTERED =
+          TABLE.add(
+              DiagnosticsServiceGrpc.getListRegisteredMethod(),
+              Access.ADMINS,
+              (api, request) -> api.listRegistered(),
+              all -> ListRegisteredResponse.newBuilder().addAllChunkservers(all).build(),
+              ListRegisteredResponse::getChunkserversList);
 
   @Override
-  public CompletableFuture<List<Target>> listRegistered() {
+  public CompletableFuture<List<LinkTargetProto>> listRegistered() {
     return LIST_REGISTERED.call(calls, ListRegisteredRequest.getDefaultInstance());
   }
 
-  private static final MethodTable.Rpc<CheckLinksRequest, List<Link>> CHECK_LINKS =
+  private static final MethodTable.Rpc<CheckLinksRequest, List<LinkResultProto>> CHECK_LINKS =
       TABLE.add(
           DiagnosticsServiceGrpc.getCheckLinksMethod(),
           Access.ADMINS,
           (api, request) ->
               api.checkLinks(
                   new ServerId(request.getFrom()), each(request.getPeersList(), ServerId::new)),
-          DiagnosticsCodec::toProto,
-          DiagnosticsCodec::toModel);
+          DiagnosticsRpcs::response,
+          DiagnosticsRpcs::links);
 
   @Override
-  public CompletableFuture<List<Link>> checkLinks(ServerId from, List<ServerId> peers) {
+  public CompletableFuture<List<LinkResultProto>> checkLinks(ServerId from, List<ServerId> peers) {
     return CHECK_LINKS.call(
         calls,
         CheckLinksRequest.newBuilder()
@@ -91,35 +88,36 @@ public record DiagnosticsRpcs(RemoteCalls calls) implements DiagnosticsApi {
         2 * HOP_NANOS);
   }
 
-  private static final MethodTable.Rpc<ProbeLinksRequest, List<Link>> PROBE_LINKS =
+  private static final MethodTable.Rpc<ProbeLinksRequest, List<LinkResultProto>> PROBE_LINKS =
       TABLE.add(
           DiagnosticsServiceGrpc.getProbeLinksMethod(),
           Access.MASTERS,
-          (api, request) ->
-              api.probeLinks(each(request.getTargetsList(), DiagnosticsCodec::toModel)),
-          DiagnosticsCodec::toProto,
-          DiagnosticsCodec::toModel);
+          (api, request) -> api.probeLinks(request.getTargetsList()),
+          DiagnosticsRpcs::response,
+          DiagnosticsRpcs::links);
 
   @Override
-  public CompletableFuture<List<Link>> probeLinks(List<Target> targets) {
+  public CompletableFuture<List<LinkResultProto>> probeLinks(List<LinkTargetProto> targets) {
     return PROBE_LINKS.call(
-        calls,
-        ProbeLinksRequest.newBuilder()
-            .addAllTargets(each(targets, DiagnosticsCodec::toProto))
-            .build(),
-        HOP_NANOS);
+        calls, ProbeLinksRequest.newBuilder().addAllTargets(targets).build(), HOP_NANOS);
   }
 
-  private static final MethodTable.Rpc<DiskCursorProto, SpaceUsage.DiskPage> MEASURE_DISKS =
+  private static final MethodTable.Rpc<DiskCursorProto, MeasureDisksResponse> MEASURE_DISKS =
       TABLE.add(
           DiagnosticsServiceGrpc.getMeasureDisksMethod(),
           Access.ADMINS,
-          (api, request) -> api.measureDisks(SpaceCodec.toModel(request)),
-          SpaceCodec::toProto,
-          SpaceCodec::toModel);
+          DiagnosticsApi::measureDisks);
 
   @Override
-  public CompletableFuture<SpaceUsage.DiskPage> measureDisks(SpaceUsage.DiskCursor cursor) {
-    return MEASURE_DISKS.call(calls, SpaceCodec.toProto(cursor), HOP_NANOS);
+  public CompletableFuture<MeasureDisksResponse> measureDisks(DiskCursorProto cursor) {
+    return MEASURE_DISKS.call(calls, cursor, HOP_NANOS);
+  }
+
+  private static LinksResponse response(List<LinkResultProto> links) {
+    return LinksResponse.newBuilder().addAllLinks(links).build();
+  }
+
+  private static List<LinkResultProto> links(LinksResponse response) {
+    return ProtoEnums.requireKnown(response).getLinksList();
   }
 }

@@ -7,7 +7,6 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ClientDescription;
-import io.leasefs.common.api.Clients;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.KeyVersions;
@@ -49,6 +48,7 @@ import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
 import io.leasefs.proto.v1.AllocateSpareRequest;
 import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.AnnounceResponse;
 import io.leasefs.proto.v1.AttachSpareRequest;
 import io.leasefs.proto.v1.AttachSpareResponse;
 import io.leasefs.proto.v1.CacheListRequest;
@@ -153,17 +153,12 @@ public interface MasterRpcs extends MasterApi {
             .build());
   }
 
-  Rpc<AnnounceRequest, Clients.Announced> ANNOUNCE =
-      TABLE.add(
-          MasterServiceGrpc.getAnnounceMethod(),
-          Access.CLIENTS,
-          (master, request) -> master.announce(ClientsCodec.toModel(request)),
-          ClientsCodec::toProto,
-          ClientsCodec::toModel);
+  Rpc<AnnounceRequest, AnnounceResponse> ANNOUNCE =
+      TABLE.add(MasterServiceGrpc.getAnnounceMethod(), Access.CLIENTS, MasterApi::announce);
 
   @Override
-  default CompletableFuture<Clients.Announced> announce(Clients.Announcement announcement) {
-    return ANNOUNCE.call(calls(), ClientsCodec.toProto(announcement));
+  default CompletableFuture<AnnounceResponse> announce(AnnounceRequest announcement) {
+    return ANNOUNCE.call(calls(), announcement);
   }
 
   Rpc<CreateRequest, OpenFile> CREATE =

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc.table;
 
+import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -8,6 +9,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.ProtoEnums;
 import io.leasefs.proto.v1.Done;
 import io.leasefs.proto.v1.FileStatusProto;
 import java.util.ArrayList;
@@ -82,6 +84,12 @@ public final class MethodTable<A> {
               UnaryReply.send(reply, name, result, encode);
             })));
     return (calls, request, waitNanos) -> calls.unary(method, request, waitNanos, decode);
+  }
+
+  /** Adds a method whose result is the generated message. */
+  <Q, R extends Message> Rpc<Q, R> add(
+      MethodDescriptor<Q, R> method, Access access, BiFunction<A, Q, CompletableFuture<R>> serve) {
+    return add(method, access, serve, response -> response, ProtoEnums::requireKnown);
   }
 
   /** Adds a method that returns nothing. */

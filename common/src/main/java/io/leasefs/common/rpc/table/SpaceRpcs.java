@@ -1,9 +1,8 @@
 package io.leasefs.common.rpc.table;
 
 import io.leasefs.common.api.AdminApi;
-import io.leasefs.common.api.SpaceUsage;
-import io.leasefs.common.rpc.codec.SpaceCodec;
 import io.leasefs.proto.v1.CountSpaceRequest;
+import io.leasefs.proto.v1.CountSpaceResponse;
 import io.leasefs.proto.v1.SpaceServiceGrpc;
 
 /** Both ends of {@link AdminApi#countSpace}; see {@link MethodTable}. */
@@ -11,13 +10,8 @@ public final class SpaceRpcs {
   public static final MethodTable<AdminApi> TABLE =
       new MethodTable<>(SpaceServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
 
-  static final MethodTable.Rpc<CountSpaceRequest, SpaceUsage.Page> COUNT =
-      TABLE.add(
-          SpaceServiceGrpc.getCountSpaceMethod(),
-          Access.CLIENTS,
-          (admin, request) -> admin.countSpace(SpaceCodec.toModel(request)),
-          SpaceCodec::toProto,
-          SpaceCodec::toModel);
+  static final MethodTable.Rpc<CountSpaceRequest, CountSpaceResponse> COUNT =
+      TABLE.add(SpaceServiceGrpc.getCountSpaceMethod(), Access.CLIENTS, AdminApi::countSpace);
 
   private SpaceRpcs() {}
 }
