@@ -53,11 +53,11 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
-import io.leasefs.server.linux.NativeFunction;
 import io.leasefs.proto.v1.CountSpaceResponse;
 import io.leasefs.proto.v1.DescribeHostResponse;
 import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.ListClientsResponse;
+import io.leasefs.server.linux.NativeFunction;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -132,7 +132,6 @@ class ArchitectureTest {
     }
   }
 
-  /** Rule 1: what speaks gRPC or protobuf lives in packages named rpc, or is a codec. */
   /**
    * Rule 1: what speaks gRPC or protobuf lives in packages named rpc, or is a codec. Only the
    * messages of the reports, which have no Java model, are used elsewhere.

@@ -37,7 +37,10 @@ record ClientScan(Function<Optional<ClientKey>, ListClientsResponse> list, Strin
       ListClientsResponse page = list.apply(next);
       page.getClientsList().stream().filter(one -> text(one).contains(wanted)).forEach(found::add);
       if (found.size() > PAGE) {
-        return new Result(found.subList(0, PAGE), Optional.of(Clients.key(found.get(PAGE))), /* partial= */ false);
+        return new Result(
+            found.subList(0, PAGE),
+            Optional.of(Clients.key(found.get(PAGE))),
+            /* partial= */ false);
       }
       next = page.hasNext() ? Optional.of(new ClientKey(page.getNext())) : Optional.empty();
       if (next.isEmpty()) {

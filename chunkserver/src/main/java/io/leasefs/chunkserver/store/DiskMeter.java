@@ -100,7 +100,8 @@ public final class DiskMeter {
     for (int index = from.getFolder(); index < FOLDERS.size(); index++) {
       String folder = FOLDERS.get(index);
       NavigableSet<String> names = sizes.list(folder);
-      for (String name : names.tailSet(index == from.getFolder() ? from.getAfter() : "", false)) {
+      for (String name :
+          names.tailSet(index == from.getFolder() ? from.getAfter() : "", /* inclusive= */ false)) {
         sizes.size(folder, name).ifPresent(size -> addFile(folder, name, size, names));
         if (++files == PAGE_FILES
             || extents >= PAGE_EXTENTS

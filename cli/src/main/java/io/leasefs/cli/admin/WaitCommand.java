@@ -36,8 +36,8 @@ final class WaitCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    check(false); // rejects an invalid condition before waiting
-    boolean reached = waiting(what).within(() -> check(true));
+    check(/* ask= */ false); // rejects an invalid condition before waiting
+    boolean reached = waiting(what).within(() -> check(/* ask= */ true));
     if (out().isJson()) {
       out().answer(Json.object("for", what, "reached", reached), "");
     }

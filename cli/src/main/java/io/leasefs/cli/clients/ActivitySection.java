@@ -32,7 +32,15 @@ final class ActivitySection {
   private static final int ROWS = 10;
 
   /** One thing that calls wait for. */
-  private record Cause(String kind, @Nullable String server, boolean reported, Wait waited) {}
+  private record Cause(String kind, @Nullable String server, boolean reported, Wait waited) {
+    static Cause byClient(String kind, @Nullable String server, Wait waited) {
+      return new Cause(kind, server, /* reported= */ true, waited);
+    }
+
+    static Cause byMaster(String kind, Wait waited) {
+      return new Cause(kind, null, /* reported= */ false, waited);
+    }
+  }
 
   private final GetActivityResponse sample;
   private final ClientActivityProto row;
@@ -73,7 +81,7 @@ final class ActivitySection {
 
   String text() {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
-    Output out = new Output(text, OutputFormat.TABLE, false);
+    Output out = Output.toBuffer(text, OutputFormat.TABLE);
     out.line(
         "requests  " + ActivityTables.rate(row.getRequests().getOperations()) + "/s at the master");
     if (row.hasReported()) {
@@ -135,13 +143,13 @@ final class ActivitySection {
   private List<Cause> causes() {
     List<Cause> causes = new ArrayList<>();
     causes.add(new Cause("master", null, time.hasReported(), Activity.masterWait(time)));
-    causes.add(new Cause("recall", null, false, ActivityCodec.toModel(time.getRecalls())));
+    causes.add(Cause.byMaster("recall", ActivityCodec.toModel(time.getRecalls())));
     if (time.hasReported()) {
       ClientWaits waits = ActivityCodec.toModel(time.getReported());
-      causes.add(new Cause("lock", null, true, waits.locks()));
+      causes.add(Cause.byClient("lock", null, waits.locks()));
       waits
           .chunkServers()
-          .forEach((at, wait) -> causes.add(new Cause("chunkserver", at.toString(), true, wait)));
+          .forEach((at, wait) -> causes.add(Cause.byClient("chunkserver", at.toString(), wait)));
     }
     causes.sort(Comparator.<Cause>comparingLong(cause -> cause.waited().nanos()).reversed());
     return causes;

@@ -94,7 +94,7 @@ final class ActivityTables {
   void print(Table table) {
     FittedTable fitted =
         switch (table) {
-          case CLIENT -> clients(!clients(false).fits(width));
+          case CLIENT -> clients(!clients(/* brief= */ false).fits(width));
           case USER -> users();
           case DIRECTORY -> directories();
           case KEY -> accessKeys();

@@ -34,9 +34,9 @@ public final class ClientIds {
       return first;
     }
     List<ClientKey> found = new ArrayList<>();
-    forEach(command, prefix, false, status -> found.add(Clients.key(status)));
+    forEach(command, prefix, /* all= */ false, status -> found.add(Clients.key(status)));
     if (found.isEmpty()) {
-      forEach(command, prefix, true, status -> found.add(Clients.key(status)));
+      forEach(command, prefix, /* all= */ true, status -> found.add(Clients.key(status)));
     }
     if (found.isEmpty()) {
       throw new LeaseFsException(

@@ -137,7 +137,7 @@ final class TopCommand extends BaseCommand {
   /** All tables in one piece, so that the screen does not flicker. */
   private String text(GetActivityResponse sample, int width) {
     ByteArrayOutputStream frame = new ByteArrayOutputStream();
-    new ActivityTables(new Output(frame, out().format(), false), sample, width).printAll(tables());
+    new ActivityTables(Output.toBuffer(frame, out().format()), sample, width).printAll(tables());
     return frame.toString(UTF_8);
   }
 

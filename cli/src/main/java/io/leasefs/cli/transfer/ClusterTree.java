@@ -133,7 +133,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private Caller whoAmI() {
     return LeaseFs.join(client.admin().identities().whoAmI())
         .map(me -> new Caller(me.name(), "", me.groups(), me.isSuperuser()))
-        .orElse(new Caller("", "", List.of(), true));
+        .orElse(new Caller("", "", List.of(), /* privileged= */ true));
   }
 
   @Override
@@ -204,8 +204,8 @@ final class ClusterTree implements FileTree<FilePath> {
         status.isSymlink() ? TreeEntry.Kind.LINK : special == null ? kind : TreeEntry.Kind.SPECIAL,
         status.isSymlink() ? 0 : status.lengthBytes(),
         status.modifiedMillis(),
-        new EntryAttributes(
-            status.mode(), status.acl(), new Owner(status.owner(), status.group()), copied, false),
+        EntryAttributes.exactly(
+            status.mode(), status.acl(), new Owner(status.owner(), status.group()), copied),
         status.details().linkTarget().orElse(""),
         special,
         null,
@@ -518,6 +518,6 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public void delete(FilePath path) {
-    client.delete(path.text(), true, false);
+    client.delete(path.text(), /* recursive= */ true, /* skipTrash= */ false);
   }
 }

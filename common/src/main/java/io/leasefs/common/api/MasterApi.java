@@ -1,7 +1,5 @@
 package io.leasefs.common.api;
 
-import io.leasefs.proto.v1.AnnounceResponse;
-import io.leasefs.proto.v1.AnnounceRequest;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -22,6 +20,8 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.AnnounceResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -95,7 +95,7 @@ public final class ClientListing {
     this.registry = registry;
     this.caches = caches;
     this.caller = caller;
-    this.names = view.access(caller).knownNames(List.of(), false);
+    this.names = view.access(caller).knownNames(List.of(), /* opened= */ false);
     this.termStartNanos = termStartNanos;
     this.now = now;
   }
@@ -182,8 +182,8 @@ public final class ClientListing {
             Math.max(0, now - entry.map(Entry::heardNanos).orElse(termStartNanos)) / 1_000_000)
         .setOpenFiles(openFiles(client))
         .setLocks(locks)
-        .setDelegations(leases(client, true))
-        .setCacheLeases(leases(client, false))
+        .setDelegations(leases(client, /* delegations= */ true))
+        .setCacheLeases(leases(client, /* delegations= */ false))
         .setHeldFiles(heldFiles(client))
         .build();
   }

@@ -58,7 +58,10 @@ public final class FileHolders {
         .ifPresent(held ->
             add(
                 HOLDING_KIND_DELEGATION,
-                access.knownNames(List.of(path), false).shown(held.directory()).text(),
+                access
+                    .knownNames(List.of(path), /* opened= */ false)
+                    .shown(held.directory())
+                    .text(),
                 held.session().session(),
                 Optional.of(ClientKey.of(held.session().client()))));
     if (view.exists(path)) {

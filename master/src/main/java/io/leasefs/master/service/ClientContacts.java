@@ -10,7 +10,6 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.clients.ClientRegistry;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.proto.v1.AnnounceRequest;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**

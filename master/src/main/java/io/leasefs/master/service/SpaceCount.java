@@ -101,7 +101,7 @@ final class SpaceCount {
       leader
           .caches
           .gate()
-          .beforeLookup(Optional.empty(), new Scope(directory, true), reply, this::run);
+          .beforeLookup(Optional.empty(), Scope.ofSubtree(directory), reply, this::run);
     } else {
       run();
     }

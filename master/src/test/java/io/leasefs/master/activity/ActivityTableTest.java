@@ -179,8 +179,6 @@ class ActivityTableTest {
     assertThat(Activity.masterWait(time)).isEqualTo(new Wait(20, SECOND * 2 / 10));
   }
 
-  
-
   private GetActivityResponse sampleOf(long client) {
     return sample(busiest(5).toBuilder().setClient(client).build(), Optional.empty());
   }

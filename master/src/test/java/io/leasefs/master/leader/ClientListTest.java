@@ -156,7 +156,8 @@ class ClientListTest {
     assertThat(list(false).getFirst().getOpenFiles()).isOne();
 
     CallerAddress.runFrom(
-        "10.0.0.5", () -> world.get(world.client.renew(world.clientId, open.session(), Optional.empty())));
+        "10.0.0.5",
+        () -> world.get(world.client.renew(world.clientId, open.session(), Optional.empty())));
     assertThat(list(false).getFirst().getState()).isEqualTo(CLIENT_STATE_ACTIVE);
     assertThat(list(false).getFirst().getAddress()).isEqualTo("10.0.0.5");
     announce(key, false);
@@ -167,7 +168,7 @@ class ClientListTest {
   void aClientWithoutADescriptionHasTheNameOfItsSession() {
     world.get(world.client.openCacheSession(world.clientId, "mount 42", 10));
     ClientStatusProto status = list(false).getFirst();
-    
+
     assertThat(status.getDescription().getRelease()).isEmpty();
     assertThat(status.getSessionName()).isEqualTo("mount 42");
 
@@ -261,8 +262,10 @@ class ClientListTest {
                 Durability.REPLICATED,
                 0644,
                 false,
-                Optional.empty()), Locality.UNKNOWN));
-assertThat(world.get(world.operator.getClient(key)).getHoldingsList()).containsExactly(Clients.holding(HOLDING_KIND_PUT, "/app.log"));
+                Optional.empty()),
+            Locality.UNKNOWN));
+    assertThat(world.get(world.operator.getClient(key)).getHoldingsList())
+        .containsExactly(Clients.holding(HOLDING_KIND_PUT, "/app.log"));
   }
 
   @Test
