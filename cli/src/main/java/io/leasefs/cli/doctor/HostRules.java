@@ -154,7 +154,8 @@ final class HostRules {
     }
     List<Finding> findings = new ArrayList<>();
     type(name, mount).ifPresent(findings::add);
-    for (String option : mount.getOptionsList()) {
+    List<String> options = mount.getOptionsList();
+    for (String option : options) {
       if (option.equals("ro") || option.equals("emergency_ro")) {
         findings.add(
             Check.FILE_SYSTEMS.error(
