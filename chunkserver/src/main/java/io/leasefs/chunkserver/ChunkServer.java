@@ -246,7 +246,7 @@ public final class ChunkServer implements ChunkApi {
             peers,
             copier,
             repair::repairBlocks,
-            chunk -> inspect(chunk, true),
+            chunk -> inspect(chunk, /* verify= */ true),
             edges.scheduler,
             config.forgetNanos(),
             this::joined,

@@ -89,7 +89,9 @@ public final class ClientRegistry {
   public synchronized void greeted(
       ClientKey client, ClientDescription description, Origin origin, long now) {
     long due = now + MISSED * Clients.FIRST_ANNOUNCEMENT_NANOS;
-    record(client, new Entry(description, "", origin, now, due, false, false));
+    record(
+        client,
+        new Entry(description, "", origin, now, due, /* lasting= */ false, /* closed= */ false));
   }
 
   /** Records an announcement, and returns the time until the next one. */
@@ -104,7 +106,7 @@ public final class ClientRegistry {
             origin,
             now,
             due,
-            true,
+            /* lasting= */ true,
             said.getClosing()));
     return interval;
   }
@@ -112,7 +114,16 @@ public final class ClientRegistry {
   /** Records the renewal of a session, which may reach a new leader before an announcement. */
   public synchronized void renewed(ClientKey client, Origin origin, long intervalNanos, long now) {
     long due = now + MISSED * intervalNanos;
-    record(client, new Entry(ClientDescription.UNKNOWN, "", origin, now, due, true, false));
+    record(
+        client,
+        new Entry(
+            ClientDescription.UNKNOWN,
+            "",
+            origin,
+            now,
+            due,
+            /* lasting= */ true,
+            /* closed= */ false));
   }
 
   /** Records the name of a cache or delegation session, even if the session is refused. */
@@ -121,7 +132,15 @@ public final class ClientRegistry {
       return;
     }
     record(
-        client, new Entry(ClientDescription.UNKNOWN, sessionName, origin, now, now, false, false));
+        client,
+        new Entry(
+            ClientDescription.UNKNOWN,
+            sessionName,
+            origin,
+            now,
+            now,
+            /* lasting= */ false,
+            /* closed= */ false));
   }
 
   public synchronized Optional<Entry> find(ClientKey client, long now) {

@@ -172,7 +172,7 @@ public final class HeartbeatService {
       // Another master may have become leader and sent those entries.
       log.afterBarrier((good, failure) -> {
         if (good) {
-          received(stream, request, true);
+          received(stream, request, /* fresh= */ true);
         }
       });
       if (request.highestTerm() <= term.withGeneration()) {
@@ -188,7 +188,7 @@ public final class HeartbeatService {
       // A newer leader may know the session, and a wrong refusal would end its leases.
       log.afterBarrier((good, failure) -> {
         if (good) {
-          received(stream, request, true);
+          received(stream, request, /* fresh= */ true);
         }
       });
       return;

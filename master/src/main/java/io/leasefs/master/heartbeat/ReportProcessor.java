@@ -94,8 +94,8 @@ public final class ReportProcessor {
     registry.clockReported(server, request.observations().wallMillis());
     slowServers.reported(id, request.copies().peerRates(), clock.nanos());
     List<ReplicaReport> reported = applyReplicas(request);
-    leases.givenBack(id, server, request.released(), false);
-    leases.givenBack(id, server, request.revocationsAcknowledged(), true);
+    leases.givenBack(id, server, request.released(), /* revoked= */ false);
+    leases.givenBack(id, server, request.revocationsAcknowledged(), /* revoked= */ true);
     // A server that has not seen this term may still accept a grant of an older one.
     if (request.heldInFull().isPresent() && request.highestTerm() == term.withGeneration()) {
       List<HeldLease> held = request.heldInFull().get();

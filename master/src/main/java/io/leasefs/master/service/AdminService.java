@@ -463,7 +463,7 @@ public final class AdminService implements AdminApi {
             .gate()
             .beforeLookup(
                 Optional.empty(),
-                new Scope(path, false),
+                Scope.ofPath(path),
                 reply,
                 () ->
                     serveLong(

@@ -65,7 +65,7 @@ import java.util.stream.Stream;
  * non-blocking.
  */
 public final class ClientService implements MasterApi {
-  private static final Scope EVERYTHING = new Scope(FilePath.ROOT, true);
+  private static final Scope EVERYTHING = Scope.ofSubtree(FilePath.ROOT);
 
   private final ControlLoop loop;
   private final Recalls recalls;
@@ -146,8 +146,8 @@ public final class ClientService implements MasterApi {
           settings.terms().ttlNanos(),
           settings.chunkBytes(),
           settings.replication(),
-          true,
-          true,
+          /* smallFiles= */ true,
+          /* fileDetails= */ true,
           view.featureLevel(),
           view.hosts().rackOf(locality).orElse(""));
     });
@@ -276,7 +276,7 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Boolean> isFileClosed(FilePath path) {
     return names.of(
         requests.lookUp(
-            new Scope(path, false),
+            Scope.ofPath(path),
             Requests.checked(
                 access -> access.check(path, 0),
                 view -> ExclusiveWriterService.isClosed(view, path))),
@@ -292,7 +292,8 @@ public final class ClientService implements MasterApi {
                 id,
                 (_, call) -> {
                   Concatenation.checkSize(sources);
-                  return new Operation.Concat(call, target, sources, wallMillis.getAsLong(), true);
+                  return new Operation.Concat(
+                      call, target, sources, wallMillis.getAsLong(), /* countsMoves= */ true);
                 })),
         Stream.concat(Stream.of(target), sources.stream()).toArray(FilePath[]::new));
   }
@@ -509,7 +510,7 @@ public final class ClientService implements MasterApi {
     Optional<Identity> caller = Caller.current();
     return names.of(
         requests.lookUpUnderLease(
-            new Scope(path, false),
+            Scope.ofPath(path),
             view -> {
               FileAccess access = view.access(caller);
               access.check(path, 0);
@@ -550,14 +551,20 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Void> delete(
       RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
     return names.of(
-        changes.changeWithoutStatus(id, path, new PathChange.Delete(recursive, skipTrash, false)),
+        changes.changeWithoutStatus(
+            id, path, new PathChange.Delete(recursive, skipTrash, /* expendable= */ false)),
         path);
   }
 
   @Override
   public CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
     return names.of(
-        changes.changeWithoutStatus(id, path, new PathChange.Delete(false, false, true)), path);
+        changes.changeWithoutStatus(
+            id,
+            path,
+            new PathChange.Delete(
+                /* recursive= */ false, /* skipTrash= */ false, /* expendable= */ true)),
+        path);
   }
 
   @Override
@@ -586,7 +593,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     Optional<Identity> caller = Caller.current();
-    return requests.lookUp(new Scope(query.path(), true), view -> view.versions(query, caller));
+    return requests.lookUp(Scope.ofSubtree(query.path()), view -> view.versions(query, caller));
   }
 
   @Override
@@ -614,7 +621,7 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Usage> usage(FilePath path) {
     return names.of(
         requests.lookUp(
-            new Scope(path, true),
+            Scope.ofSubtree(path),
             Requests.checked(
                 access -> access.checkUsage(path), view -> view.usageWithOpenChunks(path))),
         path);
@@ -633,7 +640,7 @@ public final class ClientService implements MasterApi {
             ? Requests.invalid("access is 0 to 7, not " + bits)
             : requests
                 .lookUp(
-                    new Scope(path, false),
+                    Scope.ofPath(path),
                     Requests.checked(
                         access -> access.check(path, bits),
                         view -> {
@@ -651,7 +658,7 @@ public final class ClientService implements MasterApi {
     return names.of(
         requests
             .lookUp(
-                new Scope(path, true),
+                Scope.ofSubtree(path),
                 Requests.checked(access -> access.checkDelete(path), _ -> true))
             .thenAccept(_ -> {}),
         path);
