@@ -1,41 +1,34 @@
 package io.leasefs.cluster;
 
+import io.leasefs.chunkserver.ChunkServerMain;
 import io.leasefs.cli.Cli;
 import io.leasefs.cli.CommandCatalogue;
 import io.leasefs.cli.CommandCatalogue.Group;
 import io.leasefs.cli.ProcessArguments;
 import io.leasefs.cli.command.Streams;
+import io.leasefs.master.MasterMain;
 import io.leasefs.server.start.InstalledFiles;
 import io.leasefs.server.start.LogSetup;
-import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Set;
 
 /** The entry point of {@code leasefs}, which runs one command. */
 public final class LeaseFsMain {
-  /**
-   * The main classes of the services, which parse their own settings. They are given by name so
-   * that other commands do not load them.
-   */
-  private static final Map<String, String> SERVICES =
-      Map.of(
-          "master", "io.leasefs.master.MasterMain",
-          "chunkserver", "io.leasefs.chunkserver.ChunkServerMain");
-
   private static final Set<String> LONG_RUNNING =
       Set.of("master", "chunkserver", "mount", "s3", "csi", "mini", "mirror");
 
   private LeaseFsMain() {}
 
-  public static void main(String[] arguments) throws Exception {
+  public static void main(String[] arguments) {
     prepareIfLongRunning(arguments);
-    String service = arguments.length == 0 ? null : SERVICES.get(arguments[0]);
-    if (service != null) {
-      runService(service, Arrays.copyOfRange(arguments, 1, arguments.length));
-      return;
+    // The services parse their own settings.
+    switch (arguments.length == 0 ? "" : arguments[0]) {
+      case "master" -> MasterMain.main(Arrays.copyOfRange(arguments, 1, arguments.length));
+      case "chunkserver" ->
+          ChunkServerMain.main(Arrays.copyOfRange(arguments, 1, arguments.length));
+      default ->
+          System.exit(cli(Streams.ofProcess()).run(ProcessArguments.markUndecoded(arguments)));
     }
-    System.exit(cli(Streams.ofProcess()).run(ProcessArguments.markUndecoded(arguments)));
   }
 
   /** Returns the CLI with all commands, using these streams. */
@@ -72,17 +65,6 @@ public final class LeaseFsMain {
       if (!arguments[0].startsWith("-")) {
         return;
       }
-    }
-  }
-
-  private static void runService(String main, String[] arguments) throws Exception {
-    try {
-      Class.forName(main).getMethod("main", String[].class).invoke(null, (Object) arguments);
-    } catch (InvocationTargetException e) {
-      if (e.getCause() instanceof Exception cause) {
-        throw cause;
-      }
-      throw e;
     }
   }
 }

@@ -14,8 +14,6 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.common.text.Printable;
 import io.leasefs.server.certs.CertificateAuthority;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +21,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,12 +56,8 @@ public final class CertsCommand extends CommandGroup {
     abstract void runIn(Path directory);
 
     @Override
-    protected final int run() throws IOException {
-      try {
-        runIn(localPath(directory));
-      } catch (UncheckedIOException e) {
-        throw Objects.requireNonNull(e.getCause());
-      }
+    protected final int run() {
+      runIn(localPath(directory));
       return ExitCode.DONE;
     }
   }

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -80,24 +81,15 @@ public final class MiniCommand extends BaseCommand {
   @Option(names = "--s3", description = "Also serve S3, and print its endpoint and keys.")
   private boolean s3;
 
-  @Option(
-      names = "--ttl",
-      paramLabel = "DURATION",
-      defaultValue = "10s",
-      description = "Lease duration. Default: 10s.")
+  @Option(names = "--ttl", paramLabel = "DURATION", description = "Lease duration. Default: 10s.")
   private String ttl = "10s";
 
-  @Option(
-      names = "--chunk-size",
-      paramLabel = "SIZE",
-      defaultValue = "64MiB",
-      description = "Chunk size. Default: 64MiB.")
+  @Option(names = "--chunk-size", paramLabel = "SIZE", description = "Chunk size. Default: 64MiB.")
   private String chunkSize = "64MiB";
 
   @Option(
       names = "--replication",
       paramLabel = "N",
-      defaultValue = "3",
       description = "Number of replicas. Default: 3.")
   private int replication = 3;
 
@@ -197,19 +189,6 @@ public final class MiniCommand extends BaseCommand {
   }
 
   private void announce(MiniCluster cluster, MiniConfig config, String context, long tookNanos) {
-    List<Object> servers = new ArrayList<>();
-    for (ServerChild server : cluster.chunkServers()) {
-      servers.add(
-          Json.object(
-              "name",
-              server.name(),
-              "address",
-              server.address().toString(),
-              "admin",
-              server.fact("admin"),
-              "pid",
-              server.pid()));
-    }
     List<String> consoles =
         cluster.masters().stream()
             .map(master -> (config.secure() ? "https://" : "http://") + master.fact("admin") + "/")
@@ -228,22 +207,11 @@ public final class MiniCommand extends BaseCommand {
                 "console",
                 consoles.getFirst(),
                 "masters",
-                cluster.masters().stream()
-                    .map(master ->
-                        Json.object(
-                            "name",
-                            master.name(),
-                            "address",
-                            master.address().toString(),
-                            "admin",
-                            master.fact("admin"),
-                            "pid",
-                            master.pid()))
-                    .toList(),
+                json(cluster.masters()),
                 "masterPid",
                 cluster.master().pid(),
                 "chunkservers",
-                servers,
+                json(cluster.chunkServers()),
                 "folder",
                 cluster.folder().toString(),
                 "millis",
@@ -267,6 +235,21 @@ public final class MiniCommand extends BaseCommand {
                         + cluster.folder().resolve("certs")
                         + "\n"
                     : ""));
+  }
+
+  private static List<Map<String, Object>> json(List<ServerChild> servers) {
+    return servers.stream()
+        .map(server ->
+            Json.object(
+                "name",
+                server.name(),
+                "address",
+                server.address().toString(),
+                "admin",
+                server.fact("admin"),
+                "pid",
+                server.pid()))
+        .toList();
   }
 
   private int watch(MiniCluster cluster) throws Exception {

@@ -17,7 +17,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.text.Printable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -100,12 +99,8 @@ public final class InitCommand extends BaseCommand {
 
   @Override
   protected int run() throws IOException {
-    try {
-      checkOptions();
-      update(new ClusterDirectory(localPath(directory)));
-    } catch (UncheckedIOException e) {
-      throw Objects.requireNonNull(e.getCause());
-    }
+    checkOptions();
+    update(new ClusterDirectory(localPath(directory)));
     return ExitCode.DONE;
   }
 

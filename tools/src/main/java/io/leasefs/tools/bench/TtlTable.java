@@ -6,7 +6,6 @@ import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.demo.Demo;
 import io.leasefs.tools.demo.DemoStage;
-import io.leasefs.tools.demo.Demos;
 import io.leasefs.tools.demo.Verdict;
 import java.io.IOException;
 import java.util.List;
@@ -77,7 +76,7 @@ public final class TtlTable {
     Verdict verdict;
     try (DemoStage stage =
         new DemoStage(DemoStage.config(ttlNanos, false, DemoStage.NODES), ttlNanos, progress)) {
-      verdict = new Demos(progress, null, null).onOwn(Demo.Kind.FAILOVER, stage);
+      verdict = Verdict.of(Demo.onOwn(Demo.Kind.FAILOVER, stage, null));
     }
     return new Row(ttlNanos, load[0], load[1], verdict);
   }

@@ -85,14 +85,12 @@ public final class BenchCommand extends BaseCommand {
   @Option(
       names = "--size",
       paramLabel = "SIZE",
-      defaultValue = "1GiB",
       description = "Total of sequential writes and reads. Default: 1GiB.")
   private String size = "1GiB";
 
   @Option(
       names = "--operations",
       paramLabel = "N",
-      defaultValue = "5000",
       description = "Positional reads and appends. Default: 5000.")
   private int operations = 5000;
 
@@ -136,7 +134,6 @@ public final class BenchCommand extends BaseCommand {
   @Option(
       names = "--replication",
       paramLabel = "N",
-      defaultValue = "0",
       description = "Replicas. Default: the cluster's.")
   private int replication;
 

@@ -10,13 +10,14 @@ import io.leasefs.tools.demo.DelegationDemo;
 import io.leasefs.tools.demo.Demo;
 import io.leasefs.tools.demo.DemoResult;
 import io.leasefs.tools.demo.DemoStage;
-import io.leasefs.tools.demo.Demos;
 import io.leasefs.tools.demo.ErasureDemo;
+import io.leasefs.tools.demo.EvidenceDirectory;
 import io.leasefs.tools.demo.LockDemo;
 import io.leasefs.tools.demo.MasterDemo;
 import io.leasefs.tools.demo.SiteDemo;
 import io.leasefs.tools.demo.SnapshotDemo;
 import io.leasefs.tools.demo.Verdict;
+import io.leasefs.tools.evidence.Evidence;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -83,10 +84,17 @@ public final class DemoCommand extends CommandGroup {
       this.kinds = List.of(kinds);
     }
 
-    private Verdict onOwnCluster(Demos demos, Demo.Kind kind)
-        throws IOException, InterruptedException {
+    private Evidence gather(Demo.Kind kind) throws IOException, InterruptedException {
+      if (here) {
+        return Demo.onRunning(
+            kind,
+            settings().clientConfig(),
+            settings().miniFolder().map(Path::of),
+            this::say,
+            file);
+      }
       try (DemoStage stage = startStage()) {
-        return demos.onOwn(kind, stage);
+        return Demo.onOwn(kind, stage, file);
       }
     }
 
@@ -94,19 +102,14 @@ public final class DemoCommand extends CommandGroup {
     protected int run() throws Exception {
       boolean passed = true;
       for (Demo.Kind kind : kinds) {
-        Demos demos =
-            new Demos(
-                this::say,
-                file,
-                kinds.size() > 1 && evidence != null
-                    ? evidence.resolve(kind.name().toLowerCase(Locale.ROOT))
-                    : evidence);
-        Verdict verdict =
-            here
-                ? demos.onRunning(
-                    kind, settings().clientConfig(), settings().miniFolder().map(Path::of))
-                : onOwnCluster(demos, kind);
-        print(this, kind.name().toLowerCase(Locale.ROOT), verdict);
+        Evidence gathered = gather(kind);
+        String name = gathered.facts().demo();
+        if (evidence != null) {
+          new EvidenceDirectory(kinds.size() > 1 ? evidence.resolve(name) : evidence)
+              .write(gathered);
+        }
+        Verdict verdict = Verdict.of(gathered);
+        print(this, name, verdict);
         passed &= verdict.passed();
       }
       return passed ? ExitCode.DONE : ExitCode.CHECK_FAILED;
@@ -388,9 +391,10 @@ public final class DemoCommand extends CommandGroup {
 
     @Override
     protected int run() throws Exception {
-      Demos.Judged judged = Demos.judge(directory);
-      print(this, judged.demo(), judged.verdict());
-      return judged.verdict().passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
+      Evidence saved = new EvidenceDirectory(directory).read();
+      Verdict verdict = Verdict.of(saved);
+      print(this, saved.facts().demo(), verdict);
+      return verdict.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
     }
   }
 }

@@ -12,7 +12,6 @@ abstract class NarratedCommand extends BaseCommand {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      defaultValue = "10s",
       description = "Lease duration of the demo's own cluster. Default: 10s.")
   private String ttl = "10s";
 

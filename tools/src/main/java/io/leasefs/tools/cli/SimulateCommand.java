@@ -159,22 +159,15 @@ public final class SimulateCommand extends BaseCommand {
     if (faults < 0 || events < 0) {
       throw invalid("--faults and --events cannot be negative");
     }
-    Sum sum = new Sum(newTally());
+    Sum sum = new Sum();
     if (trace() || jobs == 1) {
       for (long left = last - first; left >= 0; left--) {
-        long each = last - left;
-        Outcome outcome = simulate(each);
-        take(sum, outcome);
+        take(sum, simulate(last - left));
       }
     } else {
       runInParallel(first, last, sum);
     }
-    if (!liveness
-        && !mirror
-        && !storm
-        && !trace()
-        && faults == Integer.MAX_VALUE
-        && events == Long.MAX_VALUE) {
+    if (!liveness && !mirror && !storm && !trace() && runsWholeSeeds()) {
       sum.failures.forEach(this::shorten);
     }
     if (last > first) {
@@ -186,6 +179,10 @@ public final class SimulateCommand extends BaseCommand {
             && sum.missedRemovals().isEmpty()
         ? ExitCode.DONE
         : ExitCode.CHECK_FAILED;
+  }
+
+  private boolean runsWholeSeeds() {
+    return faults == Integer.MAX_VALUE && events == Long.MAX_VALUE;
   }
 
   private ExemptionTally newTally() {
@@ -397,13 +394,9 @@ public final class SimulateCommand extends BaseCommand {
     private final Map<String, Integer> faults = new TreeMap<>();
     private final Map<String, Integer> stops = new TreeMap<>();
     private final Coverage coverage = new Coverage();
-    private final ExemptionTally exemptions;
+    private final ExemptionTally exemptions = newTally();
     private final RemovalTally removals = new RemovalTally();
     private long digest;
-
-    Sum(ExemptionTally exemptions) {
-      this.exemptions = exemptions;
-    }
 
     void add(Outcome outcome) {
       runs++;
@@ -433,11 +426,7 @@ public final class SimulateCommand extends BaseCommand {
 
     /** Only whole storm runs aim at every reason. */
     List<String> missedRemovals() {
-      return storm
-              && SimulateCommand.this.faults == Integer.MAX_VALUE
-              && SimulateCommand.this.events == Long.MAX_VALUE
-          ? removals.missed()
-          : List.of();
+      return storm && runsWholeSeeds() ? removals.missed() : List.of();
     }
 
     /** Returns whether at most 1% of the histories are undecided. */

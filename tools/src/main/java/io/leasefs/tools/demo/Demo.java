@@ -6,6 +6,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -81,13 +82,7 @@ public final class Demo {
   private final @Nullable Path file;
   private String directory = "";
 
-  /**
-   * Creates a demo on this cluster.
-   *
-   * @param lines receives the narration, from several threads
-   * @param file a local file to write and read back, or null for random content
-   */
-  Demo(Kind kind, DemoCluster cluster, Consumer<String> lines, @Nullable Path file) {
+  private Demo(Kind kind, DemoCluster cluster, Consumer<String> lines, @Nullable Path file) {
     this.kind = kind;
     this.cluster = cluster;
     this.client = LeaseFs.connect(cluster.clientConfig());
@@ -96,8 +91,34 @@ public final class Demo {
     this.file = file;
   }
 
-  /** Runs the demo and returns the evidence for a {@link Verdict}. */
-  Evidence run() throws IOException, InterruptedException {
+  /**
+   * Runs a demo on its own cluster, and returns the evidence for a {@link Verdict}.
+   *
+   * @param file a local file to write and read back, or null for random content
+   */
+  public static Evidence onOwn(Kind kind, DemoStage stage, @Nullable Path file)
+      throws IOException, InterruptedException {
+    return new Demo(kind, new MiniDemoCluster(stage.cluster()), stage::say, file).run();
+  }
+
+  /**
+   * Like {@link #onOwn}, on a cluster that is already running.
+   *
+   * @param lines receives the narration, from several threads
+   */
+  public static Evidence onRunning(
+      Kind kind,
+      LeaseFsConfig config,
+      Optional<Path> directory,
+      Consumer<String> lines,
+      @Nullable Path file)
+      throws IOException, InterruptedException {
+    try (RunningDemoCluster cluster = new RunningDemoCluster(config, directory, lines)) {
+      return new Demo(kind, cluster, lines, file).run();
+    }
+  }
+
+  private Evidence run() throws IOException, InterruptedException {
     try {
       return runWith(LeaseTerms.ofTtl(client.greeting().leaseTtlNanos()));
     } finally {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The cluster that a demo acts on. May be called from any thread. */
-interface DemoCluster extends AutoCloseable {
+interface DemoCluster {
   LeaseFsConfig clientConfig();
 
   /**
@@ -38,7 +38,4 @@ interface DemoCluster extends AutoCloseable {
 
   /** Returns the events of all servers, including dead ones. */
   List<ClusterEvent> recordedEvents() throws IOException;
-
-  @Override
-  void close();
 }

@@ -27,16 +27,16 @@ import java.util.function.Function;
  * Stores evidence in a directory: {@code facts.json}, and JSON lines in {@code acknowledged.jsonl},
  * {@code refused.jsonl}, {@code found.jsonl}, {@code copies.jsonl} and {@code events.jsonl}.
  */
-final class EvidenceDirectory {
+public final class EvidenceDirectory {
   private static final Gson GSON = new Gson();
 
   private final Path directory;
 
-  EvidenceDirectory(Path directory) {
+  public EvidenceDirectory(Path directory) {
     this.directory = directory;
   }
 
-  void write(Evidence evidence) throws IOException {
+  public void write(Evidence evidence) throws IOException {
     Files.createDirectories(directory);
     Files.writeString(directory.resolve("facts.json"), GSON.toJson(evidence.facts()) + "\n");
     lines("acknowledged.jsonl", evidence.acknowledged(), GSON::toJson);
@@ -56,7 +56,7 @@ final class EvidenceDirectory {
    *
    * @throws LeaseFsException if a file is missing or a line is malformed
    */
-  Evidence read() throws IOException {
+  public Evidence read() throws IOException {
     List<Facts> facts = parse("facts.json", text -> of(text, Facts.class));
     if (facts.size() != 1) {
       throw unreadable(directory.resolve("facts.json"), 1, facts.size() + " lines, not one");

@@ -84,9 +84,4 @@ public final class MiniDemoCluster implements DemoCluster {
     }
     return events;
   }
-
-  @Override
-  public void close() {
-    cluster.close();
-  }
 }

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  * events are fetched over the network. For a local mini-cluster they are read from its directory,
  * which includes those of dead servers.
  */
-final class RunningDemoCluster implements DemoCluster {
+final class RunningDemoCluster implements DemoCluster, AutoCloseable {
   private static final int EVENTS_PAGE = 10_000;
   private static final long THAW_NANOS = 30_000_000_000L;
   private static final long POLL_NANOS = 100_000_000;

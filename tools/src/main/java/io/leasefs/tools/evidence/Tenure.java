@@ -6,7 +6,6 @@ import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -17,18 +16,10 @@ import java.util.TreeMap;
  * @param grantedNanos when the master recorded the grant
  * @param holderEndNanos the last instant at which the holder considered itself primary: the expiry
  *     of its newest renewal, or the earlier time at which it recorded that it stopped
- * @param masterEndNanos when the master recorded the end of the lease, if it did
- * @param released whether the holder released the lease before it expired
  * @param held whether the holder recorded the grant, which may have been lost
  */
 public record Tenure(
-    ServerId holder,
-    long version,
-    long grantedNanos,
-    long holderEndNanos,
-    Optional<Long> masterEndNanos,
-    boolean released,
-    boolean held) {
+    ServerId holder, long version, long grantedNanos, long holderEndNanos, boolean held) {
 
   /** All tenures of a chunk, in the order of their versions. */
   public static List<Tenure> of(String chunk, List<ClusterEvent> events) {
@@ -49,8 +40,6 @@ public record Tenure(
     long holderEnd = grant.monotonicNanos();
     long stopped = Long.MAX_VALUE;
     boolean held = false;
-    boolean released = false;
-    Optional<Long> masterEnd = Optional.empty();
     for (ClusterEvent event : events) {
       boolean thisLease = isOf(event, chunk) && event.version() == version;
       boolean ofHolder = event.recorder().equals(holder);
@@ -72,23 +61,10 @@ public record Tenure(
             stopped = Math.min(stopped, event.monotonicNanos());
           }
         }
-        case LEASE_RELEASED, LEASE_EXPIRED, LEASE_REVOKED -> {
-          if (thisLease && masterEnd.isEmpty()) {
-            masterEnd = Optional.of(event.monotonicNanos());
-            released = event.kind() == EventKind.LEASE_RELEASED;
-          }
-        }
         default -> {}
       }
     }
-    return new Tenure(
-        holder,
-        version,
-        grant.monotonicNanos(),
-        Math.min(holderEnd, stopped),
-        masterEnd,
-        released,
-        held);
+    return new Tenure(holder, version, grant.monotonicNanos(), Math.min(holderEnd, stopped), held);
   }
 
   static boolean isOf(ClusterEvent event, String chunk) {

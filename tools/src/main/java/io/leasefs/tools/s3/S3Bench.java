@@ -1,6 +1,5 @@
 package io.leasefs.tools.s3;
 
-import com.google.common.base.Throwables;
 import com.google.common.collect.Streams;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
@@ -9,21 +8,16 @@ import io.leasefs.client.ObjectVersions.Name;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Versioning;
+import io.leasefs.tools.bench.Parallel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
@@ -205,8 +199,8 @@ final class S3Bench {
 
   private static double seconds(int count, int parallelism, Step step) throws IOException {
     AtomicInteger next = new AtomicInteger();
-    Callable<Boolean> worker =
-        () -> {
+    Parallel.Task<Boolean> worker =
+        _ -> {
           try {
             for (int i = next.getAndIncrement(); i < count; i = next.getAndIncrement()) {
               step.run(i);
@@ -217,14 +211,8 @@ final class S3Bench {
           }
         };
     long start = System.nanoTime();
-    try (ExecutorService pool = Executors.newFixedThreadPool(parallelism)) {
-      for (Future<Boolean> result : pool.invokeAll(Collections.nCopies(parallelism, worker))) {
-        result.get();
-      }
-    } catch (ExecutionException e) {
-      Throwable cause = Objects.requireNonNull(e.getCause());
-      Throwables.throwIfUnchecked(cause);
-      throw new IOException(cause.getMessage(), cause);
+    try {
+      var _ = Parallel.run(parallelism, parallelism, worker);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted");

@@ -16,7 +16,6 @@ import java.util.Optional;
 
 /** Uses extended attributes, times, symbolic links and conditional puts. */
 final class AttributeWorkload implements Workload {
-  static final String NAME = "attributes";
   private static final int FILE_BYTES = 32 << 10;
   private static final int VALUE_BYTES = 200;
 

@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Replaces the second disk of a running chunkserver. The other workloads check the data. */
 final class DiskWorkload implements Workload {
-  static final String NAME = "disks";
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   private final MiniCluster cluster;
@@ -76,9 +75,8 @@ final class DiskWorkload implements Workload {
 
   private void replaceAt(String server) throws InterruptedException {
     int number = numbers.getOrDefault(server, 2);
-    if (!Waiting.until(LIMIT, () -> send(server, DiskChange.ADD, number + 1))) {
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, server + " cannot add a disk yet");
-    }
+    Waiting.require(
+        LIMIT, () -> send(server, DiskChange.ADD, number + 1), server + " cannot add a disk yet");
     if (!draining.contains(server)
         && Waiting.until(LIMIT, () -> send(server, DiskChange.DRAIN, number))) {
       draining.add(server);

@@ -10,7 +10,6 @@ import java.util.List;
 
 /** Overwrites, truncates, appends to and concatenates onto one file of a few chunks. */
 final class EditWorkload implements Workload {
-  static final String NAME = "edits";
   private static final Duration SEAL_LIMIT = Duration.ofSeconds(20);
 
   @Override

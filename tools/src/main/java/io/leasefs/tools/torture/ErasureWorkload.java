@@ -1,7 +1,5 @@
 package io.leasefs.tools.torture;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import java.time.Duration;
@@ -14,8 +12,6 @@ import java.util.stream.Stream;
  * covers all workloads, so theirs are coded too.
  */
 final class ErasureWorkload implements Workload {
-  static final String NAME = "erasure";
-
   /** Leaves one of five servers free for drains and rebuilds. */
   private static final ErasureScheme SCHEME = new ErasureScheme(2, 2);
 
@@ -37,11 +33,10 @@ final class ErasureWorkload implements Workload {
     List<String> names =
         Stream.generate(() -> directory.newFile(FILE_BYTES)).limit(2L * SCHEME.data()).toList();
     List<String> coded = new ArrayList<>();
-    if (!Waiting.until(
+    Waiting.require(
         LIMIT,
-        () -> coded.addAll(names.stream().filter(name -> isCoded(directory, name)).toList()))) {
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "no file is erasure coded yet");
-    }
+        () -> coded.addAll(names.stream().filter(name -> isCoded(directory, name)).toList()),
+        "no file is erasure coded yet");
     directory.verify();
     return coded.getFirst();
   }

@@ -12,7 +12,6 @@ import java.util.List;
 
 /** Uses files by their ids, as a mount does: after a rename, and held after their deletion. */
 final class FileIdWorkload implements Workload {
-  static final String NAME = "file-ids";
   private static final int FILE_BYTES = 16 << 10;
 
   /** How long a deleted file is kept, so that faults and garbage collection occur meanwhile. */

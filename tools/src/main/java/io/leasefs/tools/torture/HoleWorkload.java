@@ -11,8 +11,6 @@ import java.util.List;
 
 /** Extends files, fills their holes behind a clone, and punches new ones. */
 final class HoleWorkload implements Workload {
-  static final String NAME = "holes";
-
   @Override
   public List<Step> steps() {
     return List.of(new Step("extend", this::extend), new Step("punch-hole", this::punch));

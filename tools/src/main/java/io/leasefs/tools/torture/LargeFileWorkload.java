@@ -17,7 +17,6 @@ import java.util.random.RandomGenerator;
  * chunk size.
  */
 final class LargeFileWorkload implements Workload {
-  static final String NAME = "large-file";
   private static final int CHUNK_BYTES = 2 * MIB;
   private static final int FILE_BYTES = 8 * CHUNK_BYTES;
   private static final int PAGE_BYTES = 8 << 10;

@@ -4,8 +4,6 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.Rebalance;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerId;
 import java.time.Duration;
 import java.util.List;
@@ -16,8 +14,6 @@ import java.util.Optional;
  * that the other workloads check.
  */
 final class MaintenanceWorkload implements Workload {
-  static final String NAME = "maintenance";
-
   /** Longer than a new leader's wall clock can be ahead of the old one's. */
   private static final long LONG_MAINTENANCE_MILLIS = Duration.ofDays(3).toMillis();
 
@@ -61,9 +57,7 @@ final class MaintenanceWorkload implements Workload {
     ServerId server = nodes.get(directory.random().nextInt(nodes.size())).server();
     try {
       LeaseFs.join(admin.admin().drain(server, false));
-      if (!Waiting.until(DRAIN_LIMIT, () -> isDrained(server))) {
-        throw new LeaseFsException(ErrorCode.TIMED_OUT, server + " is not drained yet");
-      }
+      Waiting.require(DRAIN_LIMIT, () -> isDrained(server), server + " is not drained yet");
     } finally {
       Waiting.retryRun(() -> LeaseFs.join(admin.admin().drain(server, true)));
     }
@@ -98,9 +92,8 @@ final class MaintenanceWorkload implements Workload {
   private void rebalance() throws InterruptedException {
     try {
       var _ = send(START);
-      if (!Waiting.until(REBALANCE_LIMIT, this::hasMovedReplicas)) {
-        throw new LeaseFsException(ErrorCode.TIMED_OUT, "the rebalance has moved nothing yet");
-      }
+      Waiting.require(
+          REBALANCE_LIMIT, this::hasMovedReplicas, "the rebalance has moved nothing yet");
       Thread.sleep(REBALANCE_TIME);
     } finally {
       var _ = Waiting.retry(() -> send(Rebalance.Request.STOP));

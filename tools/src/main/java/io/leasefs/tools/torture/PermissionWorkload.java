@@ -11,7 +11,6 @@ import java.util.List;
 
 /** Checks that a second user can do exactly what a file's mode and ACL allow. Needs secure mode. */
 final class PermissionWorkload implements Workload {
-  static final String NAME = "permissions";
   private static final String GUEST = "guest";
   private static final int WRITE_BYTES = 8 << 10;
 

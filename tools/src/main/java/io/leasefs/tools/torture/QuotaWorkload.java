@@ -12,7 +12,6 @@ import java.util.List;
  * reaches the limit on retained bytes.
  */
 final class QuotaWorkload implements Workload {
-  static final String NAME = "quotas";
   private static final int FILE_BYTES = 16 << 10;
 
   private final LeaseFs admin;

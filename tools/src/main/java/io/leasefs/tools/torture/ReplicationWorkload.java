@@ -6,7 +6,6 @@ import java.util.Optional;
 
 /** Raises and lowers replication goals, including to more than the number of servers. */
 final class ReplicationWorkload implements Workload {
-  static final String NAME = "replication";
   private static final int FILE_BYTES = 512 << 10;
 
   private final int servers;

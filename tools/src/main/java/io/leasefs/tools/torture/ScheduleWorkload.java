@@ -3,8 +3,6 @@ package io.leasefs.tools.torture;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.testkit.MiniConfig;
@@ -17,12 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 
 /** Waits for the masters to take and expire scheduled snapshots, and to write a backup. */
 public final class ScheduleWorkload implements Workload {
-  static final String NAME = "schedules";
-
   /** The first snapshot serves both tiers, so it must outlive those that follow it. */
   private static final SnapshotTiers TIERS =
       SnapshotTiers.of(new SnapshotSchedule(1_000, 2_000), new SnapshotSchedule(60_000, 3_600_000));
@@ -55,7 +50,9 @@ public final class ScheduleWorkload implements Workload {
   public List<Step> steps() {
     return List.of(
         new Step("scheduled-snapshot", this::takeAndExpire),
-        new Step("scheduled-backup", _ -> await("a backup", this::hasBackup)));
+        new Step(
+            "scheduled-backup",
+            _ -> Waiting.require(LIMIT, this::hasBackup, "still waiting for a backup")));
   }
 
   private void takeAndExpire(CheckedDirectory directory) throws InterruptedException {
@@ -68,8 +65,8 @@ public final class ScheduleWorkload implements Workload {
       snapshots.setTiers(root, TIERS);
       Set<String> seen = new HashSet<>();
       Set<String> seenFirst = new HashSet<>();
-      await(
-          "an expiry",
+      Waiting.require(
+          LIMIT,
           () -> {
             List<String> names = snapshots.list(root).stream().map(SnapshotStatus::name).toList();
             if (seen.isEmpty()) {
@@ -77,7 +74,8 @@ public final class ScheduleWorkload implements Workload {
             }
             seen.addAll(names);
             return seen.size() > names.size();
-          });
+          },
+          "still waiting for an expiry");
       // The first snapshot stays, so the one that has expired was taken after the call above.
       Violation.unless(
           System.nanoTime() - begunNanos >= TIERS.tiers().getFirst().expiryMillis() * 1_000_000,
@@ -102,11 +100,5 @@ public final class ScheduleWorkload implements Workload {
   private boolean hasBackup() {
     return LeaseFs.join(admin.admin().masters().list()).stream()
         .anyMatch(master -> master.backups().newestMillis() > 0);
-  }
-
-  private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    if (!Waiting.until(LIMIT, condition)) {
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "still waiting for " + what);
-    }
   }
 }

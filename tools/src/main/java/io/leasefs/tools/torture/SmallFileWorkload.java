@@ -12,8 +12,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** Writes batches of small files and deletes most of them, so that packs are compacted. */
 final class SmallFileWorkload implements Workload {
-  static final String NAME = "small-files";
-
   /** Each file with an unknown outcome doubles the model's states. */
   private static final int BATCH = 8;
 

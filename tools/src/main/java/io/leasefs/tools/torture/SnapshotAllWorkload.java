@@ -16,7 +16,6 @@ import java.util.random.RandomGenerator;
  * snapshot are read twice, while their sources change.
  */
 final class SnapshotAllWorkload implements Workload {
-  static final String NAME = "snapshot-all";
   private static final Duration KEEP = Duration.ofSeconds(4);
   private static final int FILES_READ = 6;
   private static final int MAX_FILE_BYTES = 2 * MIB;

@@ -22,7 +22,6 @@ import java.util.stream.Stream;
 
 /** Takes, locks, restores and deletes snapshots, and changes files that share chunks. */
 final class SnapshotWorkload implements Workload {
-  static final String NAME = "snapshots";
   private static final int FILE_BYTES = 2 * MIB;
   private static final int SMALL_FILE_BYTES = 16 << 10;
   private static final Duration LOCK = Duration.ofSeconds(2);

@@ -9,8 +9,6 @@ import java.util.List;
 
 /** Writes streams whose frames are large enough for {@code O_DIRECT}, and reopens files. */
 final class StreamWorkload implements Workload {
-  static final String NAME = "streams";
-
   @Override
   public List<Step> steps() {
     return List.of(new Step("stream", this::stream), new Step("reopen", this::reopen));

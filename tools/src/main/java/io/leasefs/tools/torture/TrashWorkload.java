@@ -6,7 +6,6 @@ import java.util.List;
 
 /** Deletes, replaces, restores and purges. No other workload may empty the shared trash. */
 final class TrashWorkload implements Workload {
-  static final String NAME = "trash";
   private static final int FILE_BYTES = 512 << 10;
 
   @Override

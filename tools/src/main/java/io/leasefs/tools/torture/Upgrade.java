@@ -19,9 +19,7 @@ final class Upgrade {
 
   /** The first success raises the level, which must then outlast every fault. */
   void finish() throws InterruptedException {
-    if (!Waiting.until(LIMIT, this::tryToFinalize)) {
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "the upgrade waits for a server");
-    }
+    Waiting.require(LIMIT, this::tryToFinalize, "the upgrade waits for a server");
   }
 
   private boolean tryToFinalize() {

@@ -23,7 +23,6 @@ import java.util.Optional;
  * steps read the old versions again, and delete them once their locks have ended.
  */
 final class VersioningWorkload implements Workload {
-  static final String NAME = "versioning";
   private static final String BUCKET = "/versioned";
   private static final int FILE_BYTES = 512 << 10;
   private static final int PAGE = 1_000;

@@ -50,6 +50,14 @@ final class Waiting {
     return true;
   }
 
+  /** Throws TIMED_OUT, so that the step is repeated, unless the condition becomes true in time. */
+  static void require(Duration limit, BooleanSupplier condition, String otherwise)
+      throws InterruptedException {
+    if (!until(limit, condition)) {
+      throw new LeaseFsException(ErrorCode.TIMED_OUT, otherwise);
+    }
+  }
+
   /**
    * Repeats an idempotent request while it fails with temporary errors.
    *

@@ -83,34 +83,34 @@ public final class WorkloadMix implements AutoCloseable {
 
   private Map<String, Workload> workloadsByName() {
     Map<String, Workload> workloads = new LinkedHashMap<>();
-    workloads.put(StreamWorkload.NAME, new StreamWorkload());
-    workloads.put(SmallFileWorkload.NAME, new SmallFileWorkload());
-    workloads.put(EditWorkload.NAME, new EditWorkload());
-    workloads.put(HoleWorkload.NAME, new HoleWorkload());
-    workloads.put(LargeFileWorkload.NAME, new LargeFileWorkload());
-    workloads.put(ErasureWorkload.NAME, new ErasureWorkload());
+    workloads.put("streams", new StreamWorkload());
+    workloads.put("small-files", new SmallFileWorkload());
+    workloads.put("edits", new EditWorkload());
+    workloads.put("holes", new HoleWorkload());
+    workloads.put("large-file", new LargeFileWorkload());
+    workloads.put("erasure", new ErasureWorkload());
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
     workloads.put(RenameWorkload.NAME, new RenameWorkload(clients));
-    workloads.put(TrashWorkload.NAME, new TrashWorkload());
-    workloads.put(VersioningWorkload.NAME, new VersioningWorkload(clients, upgrade));
-    workloads.put(SnapshotWorkload.NAME, new SnapshotWorkload(clients, upgrade));
-    workloads.put(SnapshotAllWorkload.NAME, new SnapshotAllWorkload(clients, root));
-    workloads.put(ScheduleWorkload.NAME, new ScheduleWorkload(clients, upgrade));
+    workloads.put("trash", new TrashWorkload());
+    workloads.put("versioning", new VersioningWorkload(clients, upgrade));
+    workloads.put("snapshots", new SnapshotWorkload(clients, upgrade));
+    workloads.put("snapshot-all", new SnapshotAllWorkload(clients, root));
+    workloads.put("schedules", new ScheduleWorkload(clients, upgrade));
     workloads.put(MirrorWorkload.NAME, mirror);
-    workloads.put(AttributeWorkload.NAME, new AttributeWorkload());
-    workloads.put(FileIdWorkload.NAME, new FileIdWorkload());
+    workloads.put("attributes", new AttributeWorkload());
+    workloads.put("file-ids", new FileIdWorkload());
     workloads.put(PublishRaceWorkload.NAME, new PublishRaceWorkload(clients));
-    workloads.put(QuotaWorkload.NAME, new QuotaWorkload(clients));
+    workloads.put("quotas", new QuotaWorkload(clients));
     workloads.put(LockWorkload.NAME, new LockWorkload(clients));
     workloads.put(RangeLockWorkload.NAME, new RangeLockWorkload(clients));
     workloads.put(EvictionWorkload.NAME, new EvictionWorkload(clients, upgrade));
     workloads.put(CacheWorkload.NAME, new CacheWorkload(clients));
-    workloads.put(ReplicationWorkload.NAME, new ReplicationWorkload(cluster.chunkServers().size()));
-    workloads.put(MaintenanceWorkload.NAME, new MaintenanceWorkload(clients, upgrade));
-    workloads.put(DiskWorkload.NAME, new DiskWorkload(cluster, clients));
+    workloads.put("replication", new ReplicationWorkload(cluster.chunkServers().size()));
+    workloads.put("maintenance", new MaintenanceWorkload(clients, upgrade));
+    workloads.put("disks", new DiskWorkload(cluster, clients));
     workloads.putAll(InterfaceWorkload.all(frontends, clients.admin()));
     if (clients.isSecure()) {
-      workloads.put(PermissionWorkload.NAME, new PermissionWorkload(clients, upgrade));
+      workloads.put("permissions", new PermissionWorkload(clients, upgrade));
     }
     return workloads;
   }

@@ -170,27 +170,24 @@ public final class Torture {
     }
     MiniConfig config =
         new MiniConfig(
-                disk.isPresent()
-                    ? disk.get().directory().resolve("cluster")
-                    : Files.createTempDirectory("leasefs-torture-"),
-                !keep,
-                NODES,
-                Stream.of(
-                        MiniConfig.leaseTtl(terms.ttlNanos()),
-                        WorkloadMix.MASTER_FLAGS,
-                        List.of("--allow-faults"))
-                    .flatMap(List::stream)
-                    .toList(),
-                directPort
-                    ? List.of("--allow-faults")
-                    : List.of("--allow-faults", "--direct-read-connections", "0"),
-                Map.of(),
-                List.of("-XX:TieredStopAtLevel=1"),
-                1,
-                /* secure= */ false)
-            .withMasters(masterCount)
-            .withSecure(secure)
-            .withOwnFlags(clocks.flags());
+            disk.isPresent()
+                ? disk.get().directory().resolve("cluster")
+                : Files.createTempDirectory("leasefs-torture-"),
+            !keep,
+            NODES,
+            Stream.of(
+                    MiniConfig.leaseTtl(terms.ttlNanos()),
+                    WorkloadMix.MASTER_FLAGS,
+                    List.of("--allow-faults"))
+                .flatMap(List::stream)
+                .toList(),
+            directPort
+                ? List.of("--allow-faults")
+                : List.of("--allow-faults", "--direct-read-connections", "0"),
+            clocks.flags(),
+            List.of("-XX:TieredStopAtLevel=1"),
+            masterCount,
+            secure);
     config = ScheduleWorkload.withBackups(config);
     tell(
         "starting "

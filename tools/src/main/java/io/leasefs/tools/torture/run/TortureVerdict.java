@@ -210,14 +210,7 @@ public record TortureVerdict(
         end = Math.min(end, death.atNanos());
       }
     }
-    return new Tenure(
-        tenure.holder(),
-        tenure.version(),
-        tenure.grantedNanos(),
-        end,
-        tenure.masterEndNanos(),
-        tenure.released(),
-        tenure.held());
+    return new Tenure(tenure.holder(), tenure.version(), tenure.grantedNanos(), end, tenure.held());
   }
 
   /**
