@@ -55,7 +55,7 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
         (value, _, _) ->
             value < (1L << 53) ? new JsonPrimitive(value) : new JsonPrimitive(value.toString());
     return MessageJsonCodec.addTo(JsonText.builder())
-        .registerTypeAdapter(long.class, exact)
+        .registerTypeAdapter(Long.class, exact)
         .create();
   }
 }

@@ -20,6 +20,15 @@ class JsonPageTest {
     assertThat(status(ErrorCode.INVALID_PATH)).isEqualTo(400);
   }
 
+  @Test
+  void numberThatJavaScriptWouldRoundIsSentAsText() {
+    record Tokens(long small, long large) {}
+    JsonPage page = new JsonPage("GET", _ -> new Tokens((1L << 53) - 1, (1L << 53) + 1));
+
+    assertThat(page.answer(request()).body())
+        .isEqualTo("{\"small\":9007199254740991,\"large\":\"9007199254740993\"}");
+  }
+
   private static int status(ErrorCode code) {
     JsonPage page =
         new JsonPage(
@@ -27,7 +36,10 @@ class JsonPageTest {
             _ -> {
               throw new LeaseFsException(code, "failed");
             });
-    return page.answer(new AdminRequest("GET", "/console/files", Map.of(), "", Optional.empty()))
-        .status();
+    return page.answer(request()).status();
+  }
+
+  private static AdminRequest request() {
+    return new AdminRequest("GET", "/console/files", Map.of(), "", Optional.empty());
   }
 }
