@@ -2,15 +2,12 @@ package io.leasefs.simulator;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.simulator.log.SimulatedGroup;
-import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -94,32 +91,7 @@ abstract class DirectedRun {
   }
 
   final Outcome outcome(Workload workload, long acknowledged, String drawn) {
-    Checks checks = world.checks();
-    return new Outcome(
-        seed,
-        loop.digest(),
-        loop.steps(),
-        loop.sinceTheBeginning(),
-        acknowledged,
-        /* unknown= */ 0,
-        checks.leases.grants(),
-        checks.acknowledgements.tenures(),
-        checks.leases.failovers(),
-        List.of(workload.name()),
-        world.masters().hosts().size(),
-        world.masters().elections(),
-        checks.leases.handOverNanos(),
-        checks.leases.earlyHandOverNanos(),
-        /* faultsByKind= */ Map.of(),
-        /* struck= */ List.of(),
-        /* stops= */ Map.of(),
-        loop.coverage(),
-        /* histories= */ 0,
-        /* undecided= */ 0,
-        /* convergeNanos= */ 0,
-        /* unavailable= */ false,
-        Optional.ofNullable(loop.violation()),
-        loop.violation() == null ? List.of() : loop.newest(),
-        drawn);
+    return Outcome.of(
+        seed, world, List.of(workload.name()), acknowledged, /* struck= */ List.of(), drawn);
   }
 }

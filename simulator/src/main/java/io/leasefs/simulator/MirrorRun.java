@@ -4,7 +4,6 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.simulator.fault.Chaos;
 import io.leasefs.simulator.mirror.Hazards;
 import io.leasefs.simulator.mirror.MirrorScenario;
-import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +68,7 @@ public final class MirrorRun {
   }
 
   private Outcome runWithFaults(int maxFaults) {
-    Chaos chaos = new Chaos(loop, world, world.swarm(), maxFaults, null, () -> {});
+    Chaos chaos = new Chaos(world, maxFaults, null, () -> {});
     world.startAll();
     mirror.start(this::pass);
     chaos.begin();
@@ -102,36 +100,16 @@ public final class MirrorRun {
   }
 
   private Outcome outcome(Chaos chaos, long convergeNanos) {
-    Checks checks = world.checks();
     Map<String, Integer> faults = mirror.counts();
     chaos.counts().forEach((kind, count) -> faults.merge(kind.name(), count, Integer::sum));
-    Map<String, Integer> stops = new TreeMap<>();
-    loop.stops().forEach((point, count) -> stops.put(point.name(), count));
-    return new Outcome(
+    return Outcome.of(
         seed,
-        loop.digest(),
-        loop.steps(),
-        loop.sinceTheBeginning(),
-        mirror.acknowledged(),
-        /* unknown= */ 0,
-        checks.leases.grants(),
-        checks.acknowledgements.tenures(),
-        checks.leases.failovers(),
+        world,
         List.of(Workload.MIRROR.name()),
-        world.masters().hosts().size(),
-        world.masters().elections(),
-        checks.leases.handOverNanos(),
-        checks.leases.earlyHandOverNanos(),
+        mirror.acknowledged(),
         faults,
         chaos.injected(),
-        stops,
-        loop.coverage(),
-        /* histories= */ 0,
-        /* undecided= */ 0,
-        convergeNanos,
-        /* unavailable= */ false,
-        Optional.ofNullable(loop.violation()),
-        loop.violation() == null ? List.of() : loop.newest(),
+        Outcome.Ending.after(convergeNanos),
         world.swarm() + ", " + mirror);
   }
 }

@@ -2,7 +2,9 @@ package io.leasefs.simulator;
 
 import io.leasefs.simulator.rules.LeaseRules;
 import io.leasefs.simulator.runtime.Coverage;
+import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Violation;
+import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +76,68 @@ public record Outcome(
     struck = List.copyOf(struck);
     stops = Collections.unmodifiableMap(new TreeMap<>(stops));
     faultsByKind = Collections.unmodifiableMap(new TreeMap<>(faultsByKind));
+  }
+
+  /** The components that only the runs under random faults measure. */
+  record Ending(
+      long unknown, long histories, long undecided, long convergeNanos, boolean unavailable) {
+    static Ending after(long convergeNanos) {
+      return new Ending(0, 0, 0, convergeNanos, /* unavailable= */ false);
+    }
+  }
+
+  /** The outcome of a run that chooses its own faults, and has just ended in this world. */
+  public static Outcome of(
+      long seed,
+      SimulatedWorld world,
+      List<String> workloads,
+      long acknowledged,
+      List<String> struck,
+      String drawn) {
+    Map<String, Integer> counts = new TreeMap<>();
+    struck.forEach(fault -> counts.merge(fault, 1, Integer::sum));
+    return of(seed, world, workloads, acknowledged, counts, struck, Ending.after(0), drawn);
+  }
+
+  static Outcome of(
+      long seed,
+      SimulatedWorld world,
+      List<String> workloads,
+      long acknowledged,
+      Map<String, Integer> faultsByKind,
+      List<String> struck,
+      Ending ending,
+      String drawn) {
+    EventLoop loop = world.loop();
+    LeaseRules leases = world.checks().leases;
+    Map<String, Integer> stops = new TreeMap<>();
+    loop.stops().forEach((point, count) -> stops.put(point.name(), count));
+    return new Outcome(
+        seed,
+        loop.digest(),
+        loop.steps(),
+        loop.sinceTheBeginning(),
+        acknowledged,
+        ending.unknown(),
+        leases.grants(),
+        world.checks().acknowledgements.tenures(),
+        leases.failovers(),
+        workloads,
+        world.masters().hosts().size(),
+        world.masters().elections(),
+        leases.handOverNanos(),
+        leases.earlyHandOverNanos(),
+        faultsByKind,
+        struck,
+        stops,
+        loop.coverage(),
+        ending.histories(),
+        ending.undecided(),
+        ending.convergeNanos(),
+        ending.unavailable(),
+        Optional.ofNullable(loop.violation()),
+        loop.violation() == null ? List.of() : loop.newest(),
+        drawn);
   }
 
   /** Returns the total number of faults. */

@@ -172,9 +172,8 @@ final class Scenario {
     this.masters = SimulatedGroup.size(seed);
     this.world = new SimulatedWorld(loop, swarm, masters);
     this.records = new RecordLedger(loop);
-    this.locks = new LockWorkload(loop, world, swarm.clocksInBound(), new SplitMixRandom(~seed));
-    this.rangeLocks =
-        new RangeLockWorkload(loop, world, swarm.clocksInBound(), streamOf(RANGE_LOCKS));
+    this.locks = new LockWorkload(world, new SplitMixRandom(~seed));
+    this.rangeLocks = new RangeLockWorkload(world, streamOf(RANGE_LOCKS));
     this.cacheRules = new CacheRules(loop, world.masters());
     this.fencing = new SplitMixRandom(seed ^ FENCES);
     this.keepsReaders = fencing.nextInt(3) == 0 || !swarm.clocksInBound();

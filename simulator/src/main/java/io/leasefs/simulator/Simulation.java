@@ -6,14 +6,11 @@ import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.Swarm;
-import io.leasefs.simulator.runtime.Violation;
 import io.leasefs.simulator.workload.EvictionWorkload;
 import io.leasefs.simulator.workload.RestoreWorkload;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -47,9 +44,7 @@ public final class Simulation {
     this.restore =
         scenario.runs(Workload.RESTORE)
             ? new RestoreWorkload(
-                loop,
                 world,
-                scenario.swarm,
                 scenario.records,
                 scenario.ledgers.values(),
                 scenario.snapshots,
@@ -116,9 +111,7 @@ public final class Simulation {
   private Outcome run(int maxFaults) {
     Chaos chaos =
         new Chaos(
-            loop,
             world,
-            scenario.swarm,
             maxFaults,
             scenario.spares == null ? null : scenario.deleting,
             scenario::killClient);
@@ -172,12 +165,6 @@ public final class Simulation {
     return outcome(chaos);
   }
 
-  private Map<String, Integer> stops() {
-    Map<String, Integer> stops = new TreeMap<>();
-    loop.stops().forEach((point, count) -> stops.put(point.name(), count));
-    return stops;
-  }
-
   private Outcome outcome(Chaos chaos) {
     loop.note(
         "END acknowledged="
@@ -193,32 +180,21 @@ public final class Simulation {
     Map<String, Integer> faults =
         scenario.mirror.map(MirrorScenario::counts).orElseGet(TreeMap::new);
     chaos.counts().forEach((kind, count) -> faults.merge(kind.name(), count, Integer::sum));
-    Optional<Violation> violation = Optional.ofNullable(loop.violation());
-    return new Outcome(
+    var ending =
+        new Outcome.Ending(
+            scenario.records.unknown(),
+            checked.histories,
+            checked.undecided,
+            recovery.converged,
+            recovery.unrecoverable);
+    return Outcome.of(
         scenario.seed,
-        loop.digest(),
-        loop.steps(),
-        loop.sinceTheBeginning(),
-        scenario.records.acknowledged(),
-        scenario.records.unknown(),
-        world.checks().leases.grants(),
-        world.checks().acknowledgements.tenures(),
-        world.checks().leases.failovers(),
+        world,
         scenario.workloads.stream().map(Workload::name).toList(),
-        scenario.masters,
-        world.masters().elections(),
-        world.checks().leases.handOverNanos(),
-        world.checks().leases.earlyHandOverNanos(),
+        scenario.records.acknowledged(),
         faults,
         chaos.injected(),
-        stops(),
-        loop.coverage(),
-        checked.histories,
-        checked.undecided,
-        recovery.converged,
-        recovery.unrecoverable,
-        violation,
-        violation.isPresent() ? loop.newest() : List.of(),
+        ending,
         scenario.swarm
             + ", "
             + scenario.workloads

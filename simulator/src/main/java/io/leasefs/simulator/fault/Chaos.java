@@ -41,23 +41,18 @@ public final class Chaos {
    * @param killClient kills a client and starts a replacement later
    */
   public Chaos(
-      EventLoop loop,
-      SimulatedWorld world,
-      Swarm swarm,
-      int maxFaults,
-      @Nullable Random pauseRandom,
-      Runnable killClient) {
+      SimulatedWorld world, int maxFaults, @Nullable Random pauseRandom, Runnable killClient) {
     this.pauseRandom = pauseRandom;
-    this.loop = loop;
+    this.loop = world.loop();
     this.world = world;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.killClient = killClient;
     this.kinds = new ArrayList<>(swarm.faults());
     this.schedule = new FaultSchedule(loop, swarm, maxFaults);
     this.targets = new FaultTargets(loop, world);
-    this.processes = new ProcessFaults(loop, world, swarm, schedule, targets);
-    this.links = new NetworkFaults(loop, world, swarm, schedule, targets);
-    this.timed = new TimedFaults(loop, world, swarm, schedule, processes, links);
+    this.processes = new ProcessFaults(world, schedule, targets);
+    this.links = new NetworkFaults(world, schedule, targets);
+    this.timed = new TimedFaults(world, schedule, processes, links);
   }
 
   /** Returns the number of injected faults by kind. */

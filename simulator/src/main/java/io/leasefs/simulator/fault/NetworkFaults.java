@@ -19,15 +19,10 @@ final class NetworkFaults {
   private final FaultSchedule schedule;
   private final FaultTargets targets;
 
-  NetworkFaults(
-      EventLoop loop,
-      SimulatedWorld world,
-      Swarm swarm,
-      FaultSchedule schedule,
-      FaultTargets targets) {
-    this.loop = loop;
+  NetworkFaults(SimulatedWorld world, FaultSchedule schedule, FaultTargets targets) {
+    this.loop = world.loop();
     this.world = world;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.schedule = schedule;
     this.targets = targets;
   }

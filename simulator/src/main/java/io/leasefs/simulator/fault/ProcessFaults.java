@@ -24,15 +24,10 @@ final class ProcessFaults {
   private final FaultSchedule schedule;
   private final FaultTargets targets;
 
-  ProcessFaults(
-      EventLoop loop,
-      SimulatedWorld world,
-      Swarm swarm,
-      FaultSchedule schedule,
-      FaultTargets targets) {
-    this.loop = loop;
+  ProcessFaults(SimulatedWorld world, FaultSchedule schedule, FaultTargets targets) {
+    this.loop = world.loop();
     this.world = world;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.schedule = schedule;
     this.targets = targets;
   }

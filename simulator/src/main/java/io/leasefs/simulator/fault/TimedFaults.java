@@ -41,15 +41,10 @@ final class TimedFaults {
   private int overwriteFaults = 2;
 
   TimedFaults(
-      EventLoop loop,
-      SimulatedWorld world,
-      Swarm swarm,
-      FaultSchedule schedule,
-      ProcessFaults processes,
-      NetworkFaults links) {
-    this.loop = loop;
+      SimulatedWorld world, FaultSchedule schedule, ProcessFaults processes, NetworkFaults links) {
+    this.loop = world.loop();
     this.world = world;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.schedule = schedule;
     this.processes = processes;
     this.links = links;

@@ -5,7 +5,6 @@ import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.Outcome;
 import io.leasefs.simulator.disk.SimulatedDisk;
-import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SplitMixRandom;
@@ -17,10 +16,7 @@ import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -200,34 +196,7 @@ public final class LivenessRun {
   }
 
   private Outcome outcome() {
-    Checks checks = world.checks();
-    Map<String, Integer> counts = new TreeMap<>();
-    taken.forEach(step -> counts.merge(step, 1, Integer::sum));
-    return new Outcome(
-        seed,
-        loop.digest(),
-        loop.steps(),
-        loop.sinceTheBeginning(),
-        files.entries().size(),
-        /* unknown= */ 0,
-        checks.leases.grants(),
-        checks.acknowledgements.tenures(),
-        checks.leases.failovers(),
-        List.of("LIVENESS"),
-        plan.masters(),
-        world.masters().elections(),
-        checks.leases.handOverNanos(),
-        checks.leases.earlyHandOverNanos(),
-        counts,
-        taken,
-        /* stops= */ Map.of(),
-        loop.coverage(),
-        /* histories= */ 0,
-        /* undecided= */ 0,
-        /* convergeNanos= */ 0,
-        /* unavailable= */ false,
-        Optional.ofNullable(loop.violation()),
-        loop.violation() == null ? List.of() : loop.newest(),
-        plan.toString());
+    return Outcome.of(
+        seed, world, List.of("LIVENESS"), files.entries().size(), taken, plan.toString());
   }
 }

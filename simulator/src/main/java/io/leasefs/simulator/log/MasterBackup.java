@@ -17,13 +17,7 @@ public final class MasterBackup {
    * @param step the number of the event in which the backup is taken
    */
   public MasterBackup(ReplicatedState state, long term, long step) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try {
-      state.writeCheckpoint(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    this.checkpoint = out.toByteArray();
+    this.checkpoint = checkpointOf(state);
     this.term = term;
     this.step = step;
   }
@@ -37,6 +31,20 @@ public final class MasterBackup {
   }
 
   public void loadInto(ReplicatedState state) {
+    load(checkpoint, state);
+  }
+
+  static byte[] checkpointOf(ReplicatedState state) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      state.writeCheckpoint(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return out.toByteArray();
+  }
+
+  static void load(byte[] checkpoint, ReplicatedState state) {
     try {
       state.readCheckpoint(new ByteArrayInputStream(checkpoint));
     } catch (IOException e) {

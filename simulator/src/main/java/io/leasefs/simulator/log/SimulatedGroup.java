@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.log.BarrierBatch;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationLog;
@@ -15,10 +14,6 @@ import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,17 +50,6 @@ public final class SimulatedGroup {
 
   /** The average number of entries between a master's checkpoints. */
   private static final int CHECKPOINT_EVERY = 60;
-
-  /** A committed entry. Null bytes mark the no-op that starts a term. */
-  private static final class Entry {
-    private final long term;
-    private final byte @Nullable [] bytes;
-
-    Entry(long term, byte @Nullable [] bytes) {
-      this.term = term;
-      this.bytes = bytes;
-    }
-  }
 
   /** An entry that a leader has proposed. */
   private static final class Proposal {
@@ -123,7 +107,7 @@ public final class SimulatedGroup {
   private final int replaceLeaderOneIn;
 
   private final Map<String, MasterState> seats = new TreeMap<>();
-  private final List<Entry> entries = new ArrayList<>();
+  private final List<LogEntry> entries = new ArrayList<>();
 
   /** When the newest committed entry of each term was proposed. */
   private final Map<Long, Long> newestProposed = new HashMap<>();
@@ -464,7 +448,7 @@ public final class SimulatedGroup {
       if (survivors-- <= 0) {
         break;
       }
-      entries.add(new Entry(old.leadsTerm, proposal.bytes));
+      entries.add(new LogEntry(old.leadsTerm, proposal.bytes));
       proposal.decided = true;
     }
     if (!old.process.isAlive() || !old.role.leading()) {
@@ -473,9 +457,8 @@ public final class SimulatedGroup {
   }
 
   /** The log as seen by one master process. */
-  final class Member implements OperationLog {
+  final class Member extends MemoryLog {
     private final MasterState seat;
-    private final ReplicatedState state;
     private final SimulatedProcess process;
     private final ServerId self;
     private final ArrayDeque<Proposal> pending = new ArrayDeque<>();
@@ -483,9 +466,6 @@ public final class SimulatedGroup {
     /** Proposals from an earlier term that may still commit. */
     private final ArrayDeque<Proposal> strays = new ArrayDeque<>();
 
-    private final List<RoleListener> listeners = new ArrayList<>();
-    private final BarrierBatch barriers = new BarrierBatch(() -> append(new Operation.Barrier()));
-    private Role role;
     private int applied;
     private int lookedAt = -1;
     private long leadsTerm;
@@ -499,11 +479,10 @@ public final class SimulatedGroup {
     private long isolationTimeoutNanos;
 
     private Member(MasterState seat, ReplicatedState state, SimulatedProcess process) {
+      super(state, seat.term);
       this.seat = seat;
-      this.state = state;
       this.process = process;
       this.self = new ServerId(seat.host.name());
-      this.role = new Role(seat.term, false, false, Optional.empty());
       byte[] checkpoint = seat.checkpoint;
       if (checkpoint != null && loop.random().nextInt(4) > 0) {
         install(checkpoint, seat.covered);
@@ -516,35 +495,20 @@ public final class SimulatedGroup {
     // ---- entries ----------------------------------------------------------------------------
 
     private void install(byte[] checkpoint, int entriesInIt) {
-      try {
-        state.readCheckpoint(new ByteArrayInputStream(checkpoint));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      MasterBackup.load(checkpoint, state);
       applied = entriesInIt;
       seat.held = Math.max(seat.held, applied);
     }
 
     private byte[] checkpoint() {
-      ByteArrayOutputStream out = new ByteArrayOutputStream();
-      try {
-        state.writeCheckpoint(out);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      return out.toByteArray();
+      return MasterBackup.checkpointOf(state);
     }
 
     private @Nullable Committed applyNext() {
-      Entry entry = entries.get(applied);
+      LogEntry entry = entries.get(applied);
       applied++;
       seat.held = Math.max(seat.held, applied);
-      Committed committed = null;
-      if (entry.bytes == null) {
-        state.skip(applied);
-      } else {
-        committed = state.apply(applied, entry.term, OperationCodec.decode(entry.bytes));
-      }
+      Committed committed = entry.applyTo(state, applied);
       if (loop.random().nextInt(CHECKPOINT_EVERY) == 0) {
         seat.checkpoint = checkpoint();
         seat.covered = applied;
@@ -680,23 +644,8 @@ public final class SimulatedGroup {
       }
     }
 
-    private void become(Role next) {
-      role = next;
-      listeners.forEach(listener -> listener.changed(next));
-    }
-
     @Override
-    public CompletableFuture<Committed> append(Operation operation) {
-      if (!role.leading()) {
-        return CompletableFuture.failedFuture(
-            new LeaseFsException(ErrorCode.NOT_LEADER, "this master does not lead"));
-      }
-      CompletableFuture<Committed> answer = new CompletableFuture<>();
-      submit(OperationCodec.encode(operation), answer);
-      return answer;
-    }
-
-    private void submit(byte @Nullable [] bytes, CompletableFuture<Committed> answer) {
+    void submit(byte @Nullable [] bytes, CompletableFuture<Committed> answer) {
       pending.addLast(new Proposal(bytes, answer, loop.now(), leader == this && reachesAny()));
       commitSoon(100_000 + (long) (loop.random().nextDouble() * slowestNanos));
     }
@@ -750,7 +699,7 @@ public final class SimulatedGroup {
         Operation operation = OperationCodec.decode(requireNonNull(stray.bytes));
         loop.note("STRAY entry in the log of " + this + ": " + operation);
         strayed.accept(operation);
-        entries.add(new Entry(leadsTerm, stray.bytes));
+        entries.add(new LogEntry(leadsTerm, stray.bytes));
         Committed committed = applyNext();
         if (committed != null) {
           var _ = stray.answer.complete(committed);
@@ -767,7 +716,7 @@ public final class SimulatedGroup {
     }
 
     private void agreed(Proposal proposal) {
-      entries.add(new Entry(leadsTerm, proposal.bytes));
+      entries.add(new LogEntry(leadsTerm, proposal.bytes));
       newestProposed.merge(leadsTerm, proposal.submitted, Math::max);
       loop.mix(proposal.bytes == null ? 0 : proposal.bytes.length);
       Committed committed = applyNext();
@@ -779,29 +728,8 @@ public final class SimulatedGroup {
     }
 
     @Override
-    public CompletableFuture<Committed> barrier() {
-      return barriers.barrier();
-    }
-
-    @Override
-    public Role role() {
-      return role;
-    }
-
-    @Override
-    public void onRole(RoleListener listener) {
-      listeners.add(listener);
-      listener.changed(role);
-    }
-
-    @Override
     public boolean alone() {
       return false;
-    }
-
-    @Override
-    public long lastApplied() {
-      return state.lastApplied();
     }
 
     @Override

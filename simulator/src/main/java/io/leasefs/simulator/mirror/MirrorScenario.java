@@ -125,7 +125,7 @@ public final class MirrorScenario {
 
   /** Injects at most this many faults into the second cluster, and as many into the mirror. */
   public void beginFaults(int maxFaults) {
-    chaos = Optional.of(new Chaos(loop, second, second.swarm(), maxFaults, null, () -> {}));
+    chaos = Optional.of(new Chaos(second, maxFaults, null, () -> {}));
     chaos.get().begin();
     faults.begin(maxFaults);
     if (hazards.filter(Hazards::corrupts).isPresent()) {

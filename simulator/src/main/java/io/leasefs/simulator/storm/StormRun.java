@@ -4,7 +4,6 @@ import static io.leasefs.simulator.workload.Driver.MILLI;
 
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.simulator.Outcome;
-import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.SecondDisk;
@@ -13,10 +12,8 @@ import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -157,34 +154,8 @@ public final class StormRun {
   }
 
   private Outcome outcome() {
-    Checks checks = world.checks();
-    Map<String, Integer> counts = new TreeMap<>();
-    storm.struck().forEach(fault -> counts.merge(fault, 1, Integer::sum));
-    return new Outcome(
-        seed,
-        loop.digest(),
-        loop.steps(),
-        loop.sinceTheBeginning(),
-        writers.acknowledged(),
-        /* unknown= */ 0,
-        checks.leases.grants(),
-        checks.acknowledgements.tenures(),
-        checks.leases.failovers(),
-        Stream.concat(Stream.of("STORM"), plan.situation().stream().map(Situation::name)).toList(),
-        plan.masters(),
-        world.masters().elections(),
-        checks.leases.handOverNanos(),
-        checks.leases.earlyHandOverNanos(),
-        counts,
-        storm.struck(),
-        /* stops= */ Map.of(),
-        loop.coverage(),
-        /* histories= */ 0,
-        /* undecided= */ 0,
-        /* convergeNanos= */ 0,
-        /* unavailable= */ false,
-        Optional.ofNullable(loop.violation()),
-        loop.violation() == null ? List.of() : loop.newest(),
-        plan.toString());
+    List<String> names =
+        Stream.concat(Stream.of("STORM"), plan.situation().stream().map(Situation::name)).toList();
+    return Outcome.of(seed, world, names, writers.acknowledged(), storm.struck(), plan.toString());
   }
 }

@@ -8,9 +8,7 @@ import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
-import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +24,11 @@ import java.util.stream.Collectors;
  * it sees, and then what another client sees, must equal an {@link AclModel}. It also sets the ACLs
  * of cached paths, where {@link CacheRules} and {@link SnapshotRules} see them.
  */
-public final class AclWorkload extends SteppedWorkload {
+public final class AclWorkload extends MountWorkload {
   static final String NAME = "ACLS";
   static final FilePath ROOT = new FilePath("/acls");
   static final String GROUP = "staff";
   private static final int STEPS = 4;
-  private static final int CHANGES = 10;
 
   /** A file or directory with the permissions that it should have. */
   private static final class Entry {
@@ -44,26 +41,19 @@ public final class AclWorkload extends SteppedWorkload {
     }
   }
 
-  private final EventLoop loop;
-  private final DelegatingClient mount;
-  private final boolean leasesHold;
   private final List<Entry> entries = new ArrayList<>();
-
-  /** Whether a change has failed or was lost, so that the next step needs a new tree. */
-  private boolean uncertain = true;
 
   public AclWorkload(
       SimulatedWorld world, ClientStack client, DelegationRules rules, Random random) {
-    super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED));
-    SimulatedProcess process = client.process;
-    ClientStack own =
-        new ClientStack(
-            world, process, client.swarm, world.clientNetwork(process), new HostClock(process));
-    this.mount =
-        new DelegatingClient(
-            own, pick(List.of(DelegationWorkload.Mode.values())), _ -> uncertain = true);
-    this.loop = process.host().loop();
-    this.leasesHold = rules.leasesHold;
+    super(
+        NAME,
+        world,
+        client,
+        rules,
+        random,
+        STEPS,
+        Set.of(ErrorCode.FENCED),
+        Exemption.ACLS_UNCERTAIN);
   }
 
   @Override
@@ -84,37 +74,19 @@ public final class AclWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> step() {
-    CompletableFuture<?> done = uncertain ? prepare() : CompletableFuture.allOf();
-    for (int i = 0; i < CHANGES; i++) {
-      done = done.thenCompose(_ -> change());
-    }
-    return done.thenCompose(_ -> mount.sync(entries.getFirst().status))
-        .thenCompose(_ ->
-            CompletableFuture.allOf(
-                entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
-        .exceptionallyCompose(this::abandon)
-        .thenCompose(_ -> changeCachedPath());
+    return changeAndObserve(prepareIfUncertain()).thenCompose(_ -> changeCachedPath());
   }
 
   @Override
-  protected CompletableFuture<?> end() {
-    return mount.close();
-  }
-
-  /**
-   * After a loss, or a lookup under a lease that the clocks have broken, any refusal is possible.
-   */
-  private CompletableFuture<Void> abandon(Throwable failure) {
-    boolean excused = isExempt();
-    uncertain = true;
-    return excused ? CompletableFuture.allOf() : CompletableFuture.failedFuture(failure);
+  protected CompletableFuture<?> syncAndObserve() {
+    return mount
+        .sync(entries.getFirst().status)
+        .thenCompose(_ -> ClientStack.forAll(entries, this::observe));
   }
 
   /** Half of the changes are to the newest entry, whose creation a holder may not have sent. */
-  private CompletableFuture<?> change() {
-    if (uncertain || isFinishing()) {
-      return CompletableFuture.allOf();
-    }
+  @Override
+  protected CompletableFuture<?> change() {
     Entry entry = random.nextBoolean() ? entries.getLast() : pick(entries);
     if (entry.status.isDirectory() && random.nextInt(5) < 3) {
       return create(entry);
@@ -177,10 +149,6 @@ public final class AclWorkload extends SteppedWorkload {
     if (!AclModel.of(seen).equals(entry.expected) && !isExempt()) {
       client.violated(NAME, reader + " sees " + seen + " instead of " + entry.expected);
     }
-  }
-
-  private boolean isExempt() {
-    return loop.exempts(Exemption.ACLS_UNCERTAIN, uncertain || !leasesHold);
   }
 
   /** Other clients change these paths too, so the request may be refused. */

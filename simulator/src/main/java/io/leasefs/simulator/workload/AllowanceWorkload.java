@@ -45,9 +45,7 @@ public final class AllowanceWorkload extends SteppedWorkload {
       AllowanceRules rules,
       Random random) {
     // The holder reads the clock under its lock, where it must not be paused.
-    var holder =
-        new ClientStack(
-            world, process, swarm, world.clientNetwork(process), new HostClock(process));
+    var holder = ClientStack.withHostClock(world, process, swarm);
     return new AllowanceWorkload(
         holder, new ClientStack(world, process, swarm), nested, rules, random);
   }

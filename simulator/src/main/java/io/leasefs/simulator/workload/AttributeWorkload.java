@@ -56,14 +56,16 @@ public final class AttributeWorkload extends SteppedWorkload {
     FilePath cached = pick(CacheWorkload.READ);
     return switch (random.nextInt(10)) {
       case 0, 1 -> change(cached, setXattr());
-      case 2 -> stat(cached).thenCompose(found -> change(FilePath.ofId(found.id()), setXattr()));
+      case 2 ->
+          client.stat(cached).thenCompose(found -> change(FilePath.ofId(found.id()), setXattr()));
       case 3 -> change(cached, new PathChange.RemoveXattr("user.tag"));
       case 4 -> change(ROOT.child(newName()), new PathChange.CreateSymlink(cached.text()));
       case 5 ->
-          stat(CONTESTED)
+          client
+              .stat(CONTESTED)
               .thenCompose(seen -> replace(seen).thenAcceptBoth(replace(seen), (_, _) -> {}));
-      case 6, 7 -> stat(CONTESTED).thenCompose(seen -> group(seen, cached));
-      default -> stat(CONTESTED).thenCompose(this::replace);
+      case 6, 7 -> client.stat(CONTESTED).thenCompose(seen -> group(seen, cached));
+      default -> client.stat(CONTESTED).thenCompose(this::replace);
     };
   }
 
@@ -91,7 +93,8 @@ public final class AttributeWorkload extends SteppedWorkload {
     return client
         .router
         .change("group " + directory, (master, id) -> master.writeFiles(id, batch))
-        .thenCompose(result -> stat(directory).thenAccept(found -> checkWhole(found, result)));
+        .thenCompose(
+            result -> client.stat(directory).thenAccept(found -> checkWhole(found, result)));
   }
 
   /** The directory exists, so the whole group must have been applied. */
@@ -106,10 +109,6 @@ public final class AttributeWorkload extends SteppedWorkload {
     ByteBuffer content = StandardCharsets.UTF_8.encode(newName());
     return smallFiles.put(
         client.smallFile(CONTESTED), content, replace, Optional.empty(), options.withXattrs(tag()));
-  }
-
-  private CompletableFuture<FileStatus> stat(FilePath path) {
-    return client.router.ask("stat " + path, master -> master.stat(path));
   }
 
   private CompletableFuture<?> change(FilePath path, PathChange change) {

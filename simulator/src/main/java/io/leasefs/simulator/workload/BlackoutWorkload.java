@@ -120,7 +120,8 @@ public final class BlackoutWorkload extends SteppedWorkload {
   private CompletableFuture<?> save() {
     String draft = newName();
     String name = newName();
-    return stat(directory)
+    return client
+        .stat(directory)
         .thenCompose(parent ->
             mount
                 .namespace
@@ -197,10 +198,6 @@ public final class BlackoutWorkload extends SteppedWorkload {
   private void completed(Saved file) {
     finished.hasContent(file.path(), file.content());
     saved.add(file);
-  }
-
-  private CompletableFuture<FileStatus> stat(FilePath path) {
-    return client.router.ask("stat " + path, master -> master.stat(path));
   }
 
   private SmallFiles.Create newFile(FilePath path) {

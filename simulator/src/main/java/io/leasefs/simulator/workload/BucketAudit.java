@@ -1,6 +1,6 @@
 package io.leasefs.simulator.workload;
 
-import static io.leasefs.simulator.workload.BucketClient.forAll;
+import static io.leasefs.simulator.workload.ClientStack.forAll;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.KeyVersions;
@@ -38,7 +38,7 @@ public final class BucketAudit {
 
   public BucketAudit(SimulatedWorld world, ClientStack client) {
     this.world = world;
-    this.loop = client.process.host().loop();
+    this.loop = client.loop;
     this.client = client;
     this.requests = new BucketClient(client);
   }

@@ -17,11 +17,9 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** The requests of the workloads in versioned buckets. */
 final class BucketClient {
@@ -31,12 +29,6 @@ final class BucketClient {
   BucketClient(ClientStack client) {
     this.client = client;
     this.smallFiles = client.newSmallFileClient();
-  }
-
-  static <T> CompletableFuture<Void> forAll(
-      Collection<T> items, Function<T, CompletableFuture<?>> request) {
-    return CompletableFuture.allOf(
-        items.stream().map(request).toArray(CompletableFuture<?>[]::new));
   }
 
   CompletableFuture<FileStatus> put(FilePath path, String content, PublishOptions options) {

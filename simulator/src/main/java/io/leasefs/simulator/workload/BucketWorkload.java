@@ -17,7 +17,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning.State;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.workload.BucketModel.Version;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +36,6 @@ public final class BucketWorkload extends SteppedWorkload {
   private static final int CHANGES_PER_STEP = 4;
   private static final long EVICTION_NANOS = 500_000_000;
 
-  private final EventLoop loop;
   private final Buckets buckets;
   private final BucketClient requests;
   private final Consumer<LeaseFsException> openingFailed;
@@ -50,7 +48,6 @@ public final class BucketWorkload extends SteppedWorkload {
       Random random,
       Consumer<LeaseFsException> openingFailed) {
     super(NAME, client, random, STEPS, Set.of());
-    this.loop = client.process.host().loop();
     this.buckets = buckets;
     this.requests = new BucketClient(client);
     this.openingFailed = openingFailed;

@@ -6,7 +6,6 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -66,9 +65,8 @@ public final class CacheWorkload {
     this.rules = rules;
     this.random =
         new SplitMixRandom(seeds.nextLong()); // Consecutive seeds give overlapping streams.
-    // The checks read this clock from a master's task, which must not be paused by the read.
-    Clock clock = new HostClock(process);
-    ClientStack stack = new ClientStack(world, process, swarm, world.clientNetwork(process), clock);
+    // The checks read its clock from a master's task, which must not be paused by the read.
+    ClientStack stack = ClientStack.withHostClock(world, process, swarm);
     masters = world.masters().addresses().stream().map(stack.uncheckedNetwork::master).toList();
     router = stack.router;
     namespace = stack.newNamespaceClient();

@@ -41,6 +41,7 @@ import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -51,6 +52,7 @@ import java.util.function.Function;
 public final class ClientStack {
   static final long TIMEOUT_NANOS = 20_000_000_000L;
 
+  final EventLoop loop;
   final SimulatedProcess process;
   final Swarm swarm;
   final ClientEdges edges;
@@ -86,7 +88,7 @@ public final class ClientStack {
       long timeoutNanos) {
     this.process = process;
     this.swarm = swarm;
-    EventLoop loop = process.host().loop();
+    this.loop = process.host().loop();
     Random random = loop.random();
     uncheckedNetwork = network;
     edges =
@@ -117,6 +119,12 @@ public final class ClientStack {
             swarm.ttlNanos(),
             timeoutNanos,
             /* metadata= */ null);
+  }
+
+  /** A client that reads its clock where it must not be paused, such as under a lock. */
+  static ClientStack withHostClock(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
+    return new ClientStack(
+        world, process, swarm, world.clientNetwork(process), new HostClock(process));
   }
 
   /** A source with its own cache of one layout. */
@@ -174,14 +182,14 @@ public final class ClientStack {
 
           @Override
           public void lost(FileId file, LeaseFsException cause) {
-            process.host().loop().note(process.host() + " loses writes to " + file + ": " + cause);
+            loop.note(process.host() + " loses writes to " + file + ": " + cause);
           }
         });
   }
 
   /** Reports a broken invariant. */
   void violated(String invariant, String message) {
-    process.host().loop().violated(invariant, message);
+    loop.violated(invariant, message);
   }
 
   /** Default reads are only safe while clocks keep their bound. */
@@ -224,6 +232,10 @@ public final class ClientStack {
             _ -> window.take(target) < 0 ? CompletableFuture.allOf() : fill(window, target));
   }
 
+  CompletableFuture<FileStatus> stat(FilePath path) {
+    return router.ask("stat " + path, master -> master.stat(path));
+  }
+
   CompletableFuture<FileStatus> mkdirs(FilePath path) {
     return router.change("mkdir " + path, (master, id) -> master.mkdir(id, path, true, 0755));
   }
@@ -258,10 +270,21 @@ public final class ClientStack {
         Optional.empty());
   }
 
+  CompletableFuture<AsyncEditor> openEditor(FilePath path) {
+    return AsyncEditor.open(edges, router.forSpareClient(), path, 0, router.timeoutNanos());
+  }
+
   /** Opens an editor, runs the change, and closes the editor even if the change fails. */
   CompletableFuture<?> edit(FilePath path, Function<AsyncEditor, CompletableFuture<?>> change) {
-    return AsyncEditor.open(edges, router.forSpareClient(), path, 0, router.timeoutNanos())
+    return openEditor(path)
         .thenCompose(editor -> andFinally(change.apply(editor), _ -> editor.close()));
+  }
+
+  /** Makes a request for each item at once. */
+  static <T> CompletableFuture<Void> forAll(
+      Collection<T> items, Function<T, CompletableFuture<?>> request) {
+    return CompletableFuture.allOf(
+        items.stream().map(request).toArray(CompletableFuture<?>[]::new));
   }
 
   /** Runs {@code last} with the result of {@code first}, if any, and fails if either does. */

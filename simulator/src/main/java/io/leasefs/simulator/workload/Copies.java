@@ -158,7 +158,7 @@ final class Copies {
 
   /** Reads and checks a file of a {@link CloneWorkload}. */
   CompletableFuture<?> readWritable(FileStatus file) {
-    long start = client.process.host().loop().now();
+    long start = client.loop.now();
     return client
         .readAll(file.id(), file.path())
         .thenAccept(content -> rules.readWritable(file, content, start));

@@ -57,7 +57,7 @@ final class DelegatingClient {
       namespace.use(client);
       client.whenDropped(_ -> drops++);
       client.whenLost((cause, changes) -> {
-        stack.process.host().loop().note(this + " loses " + changes + " changes: " + cause);
+        stack.loop.note(this + " loses " + changes + " changes: " + cause);
         onLoss.accept(cause);
       });
     });
@@ -89,7 +89,7 @@ final class DelegatingClient {
   /** Borrows the name for a kernel that is slow to take the reply. */
   private FileStatus borrowName(FileStatus entry) {
     long loan = delegations.map(client -> client.lendName(entry, false)).orElse(0L);
-    long end = stack.process.host().loop().now() + KERNEL_DELAY_NANOS + loan;
+    long end = stack.loop.now() + KERNEL_DELAY_NANOS + loan;
     delegated().stream()
         .filter(root -> loan > 0 && entry.path().isWithin(root))
         .forEach(root -> loanEndByRoot.put(root, end));

@@ -9,7 +9,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
@@ -51,7 +50,6 @@ public final class DelegationWorkload extends SteppedWorkload {
           DelegationRules.ROOT);
 
   private final SimulatedWorld world;
-  private final EventLoop loop;
   private final DelegationRules rules;
   private final FaultyNetwork network;
   private final DelegatingClient mount;
@@ -112,7 +110,6 @@ public final class DelegationWorkload extends SteppedWorkload {
         STEPS,
         Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE));
     this.world = world;
-    this.loop = client.process.host().loop();
     this.rules = rules;
     this.network = network;
     this.clock = clock;

@@ -112,7 +112,7 @@ public final class DeletionWorkload {
   DeletionWorkload(
       SimulatedClient client, RecordLedger records, List<Spare> shared, Random random) {
     this.stack = client.stack();
-    this.loop = stack.process.host().loop();
+    this.loop = stack.loop;
     this.process = stack.process;
     this.records = records;
     this.client = client;
@@ -338,7 +338,7 @@ public final class DeletionWorkload {
 
   private void checkAbsent(Spare spare) {
     Futures.onDone(
-        stack.router.ask("stat " + spare.path, master -> master.stat(spare.path)),
+        stack.stat(spare.path),
         status -> loop.violated("I9", spare + " was deleted and is there: " + status),
         failure -> {});
   }

@@ -128,7 +128,7 @@ public final class EditWorkload {
   EditWorkload(SimulatedClient client, Shared shared, Random random) {
     this.stack = client.stack();
     this.process = stack.process;
-    this.loop = stack.process.host().loop();
+    this.loop = stack.loop;
     this.shared = shared;
     this.history = shared.history;
     this.source = stack.newSource(0, ClientStack.TIMEOUT_NANOS);

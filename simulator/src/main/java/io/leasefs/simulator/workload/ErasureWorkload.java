@@ -57,8 +57,7 @@ public final class ErasureWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> end() {
-    return CompletableFuture.allOf(
-        files.stream().map(this::read).toArray(CompletableFuture<?>[]::new));
+    return ClientStack.forAll(files, this::read);
   }
 
   private CompletableFuture<?> setPolicy() {

@@ -11,9 +11,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
-import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -28,11 +26,10 @@ import java.util.concurrent.CompletableFuture;
  * and files. Every new entry must have the settings that its creator chose, and otherwise those of
  * its directory, or else those of the cluster.
  */
-public final class FileDefaultsWorkload extends SteppedWorkload {
+public final class FileDefaultsWorkload extends MountWorkload {
   private static final String NAME = "FILE_DEFAULTS";
   private static final FilePath ROOT = new FilePath("/defaults");
   private static final int STEPS = 3;
-  private static final int CHANGES = 10;
 
   /** A file with the settings that it should have, or a directory with its defaults. */
   private static final class Entry {
@@ -45,17 +42,11 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
     }
   }
 
-  private final EventLoop loop;
-  private final DelegatingClient mount;
   private final SmallFileClient smallFiles;
   private final NamespaceClient other;
-  private final boolean leasesHold;
   private final boolean upgrading;
   private final List<Entry> entries = new ArrayList<>();
   private FileDefaults cluster = FileDefaults.NONE;
-
-  /** Whether a change has failed or was lost, so that the next step needs a new tree. */
-  private boolean uncertain = true;
 
   /**
    * @param upgrading whether the cluster starts at a feature level that has no durability on-close
@@ -66,18 +57,17 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
       DelegationRules rules,
       Random random,
       boolean upgrading) {
-    super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED));
-    SimulatedProcess process = client.process;
-    ClientStack own =
-        new ClientStack(
-            world, process, client.swarm, world.clientNetwork(process), new HostClock(process));
-    this.mount =
-        new DelegatingClient(
-            own, pick(List.of(DelegationWorkload.Mode.values())), _ -> uncertain = true);
+    super(
+        NAME,
+        world,
+        client,
+        rules,
+        random,
+        STEPS,
+        Set.of(ErrorCode.FENCED),
+        Exemption.FILE_DEFAULTS_UNCERTAIN);
     this.smallFiles = client.newSmallFileClient();
     this.other = client.newNamespaceClient();
-    this.loop = process.host().loop();
-    this.leasesHold = rules.leasesHold;
     this.upgrading = upgrading;
   }
 
@@ -100,37 +90,19 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> step() {
-    CompletableFuture<?> done = uncertain ? prepare() : CompletableFuture.allOf();
-    done = done.thenCompose(_ -> set(anyDirectory()));
-    for (int i = 0; i < CHANGES; i++) {
-      done = done.thenCompose(_ -> change());
-    }
-    return done.thenCompose(_ -> mount.sync(entries.getFirst().status))
-        .thenCompose(_ ->
-            CompletableFuture.allOf(
-                entries.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
-        .exceptionallyCompose(this::abandon);
+    return changeAndObserve(prepareIfUncertain().thenCompose(_ -> set(anyDirectory())));
   }
 
   @Override
-  protected CompletableFuture<?> end() {
-    return mount.close();
-  }
-
-  /**
-   * After a loss, or a lookup under a lease that the clocks have broken, any refusal is possible.
-   */
-  private CompletableFuture<Void> abandon(Throwable failure) {
-    boolean excused = isExempt();
-    uncertain = true;
-    return excused ? CompletableFuture.allOf() : CompletableFuture.failedFuture(failure);
+  protected CompletableFuture<?> syncAndObserve() {
+    return mount
+        .sync(entries.getFirst().status)
+        .thenCompose(_ -> ClientStack.forAll(entries, this::observe));
   }
 
   /** Most changes are the mount's, because each of the others recalls its delegation. */
-  private CompletableFuture<?> change() {
-    if (uncertain || isFinishing()) {
-      return CompletableFuture.allOf();
-    }
+  @Override
+  protected CompletableFuture<?> change() {
     Entry directory = anyDirectory();
     return switch (random.nextInt(12)) {
       case 0 -> set(directory);
@@ -251,9 +223,5 @@ public final class FileDefaultsWorkload extends SteppedWorkload {
   /** Until the upgrade is finalized, the cluster does not distinguish on-close from replicated. */
   private FileDefaults comparable(FileDefaults settings) {
     return upgrading ? settings.withDurability(settings.durability().ofChunks()) : settings;
-  }
-
-  private boolean isExempt() {
-    return loop.exempts(Exemption.FILE_DEFAULTS_UNCERTAIN, uncertain || !leasesHold);
   }
 }

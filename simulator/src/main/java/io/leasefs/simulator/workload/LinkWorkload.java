@@ -2,6 +2,7 @@ package io.leasefs.simulator.workload;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
@@ -9,9 +10,7 @@ import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
-import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,10 +28,9 @@ import java.util.concurrent.CompletableFuture;
  * own. What it sees, and then what another client sees, must equal a model. It also changes cached
  * paths through other names, where {@link CacheRules} sees them.
  */
-public final class LinkWorkload extends SteppedWorkload {
+public final class LinkWorkload extends MountWorkload {
   static final String NAME = "LINKS";
   private static final int STEPS = 4;
-  private static final int CHANGES = 10;
   static final FilePath ROOT = new FilePath("/links");
   private static final Set<ErrorCode> REFUSALS =
       Set.of(
@@ -44,30 +42,23 @@ public final class LinkWorkload extends SteppedWorkload {
 
   private record Name(FileStatus directory, String name) {}
 
-  private final EventLoop loop;
-  private final DelegatingClient mount;
   private final DelegatingClient observer;
-  private final boolean leasesHold;
   private final List<Name> names = new ArrayList<>();
   private final Map<Name, FileId> files = new HashMap<>();
   private final Map<FileId, String> contents = new HashMap<>();
 
-  /** Whether a change has failed or was lost, so that the next step needs new directories. */
-  private boolean uncertain = true;
-
   public LinkWorkload(
       SimulatedWorld world, ClientStack client, DelegationRules rules, Random random) {
-    super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE));
-    SimulatedProcess process = client.process;
-    ClientStack own =
-        new ClientStack(
-            world, process, client.swarm, world.clientNetwork(process), new HostClock(process));
-    this.mount =
-        new DelegatingClient(
-            own, pick(List.of(DelegationWorkload.Mode.values())), _ -> uncertain = true);
+    super(
+        NAME,
+        world,
+        client,
+        rules,
+        random,
+        STEPS,
+        Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE),
+        Exemption.LINKS_UNCERTAIN);
     this.observer = new DelegatingClient(client, DelegationWorkload.Mode.PLAIN, _ -> {});
-    this.loop = process.host().loop();
-    this.leasesHold = rules.leasesHold;
   }
 
   @Override
@@ -88,16 +79,14 @@ public final class LinkWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> step() {
-    CompletableFuture<?> done = uncertain ? prepare() : nothing();
-    for (int i = 0; i < CHANGES; i++) {
-      done = done.thenCompose(_ -> change());
-    }
-    return done.thenCompose(_ -> mount.sync(names.getFirst().directory()))
-        .thenCompose(_ ->
-            CompletableFuture.allOf(
-                names.stream().map(this::observe).toArray(CompletableFuture<?>[]::new)))
-        .exceptionallyCompose(this::abandon)
-        .thenCompose(_ -> changeCachedPath());
+    return changeAndObserve(prepareIfUncertain()).thenCompose(_ -> changeCachedPath());
+  }
+
+  @Override
+  protected CompletableFuture<?> syncAndObserve() {
+    return mount
+        .sync(names.getFirst().directory())
+        .thenCompose(_ -> ClientStack.forAll(names, this::observe));
   }
 
   @Override
@@ -108,8 +97,8 @@ public final class LinkWorkload extends SteppedWorkload {
   /** A name that stays in the trash until it expires is no link either. */
   private CompletableFuture<?> trashLink() {
     Name name = names.stream().filter(files::containsKey).findFirst().orElse(null);
-    if (name == null || uncertain || !leasesHold) {
-      return nothing();
+    if (name == null || !modelHolds()) {
+      return Futures.done();
     }
     FilePath link = ROOT.child(newName());
     return observer
@@ -120,21 +109,8 @@ public final class LinkWorkload extends SteppedWorkload {
         .thenCompose(_ -> lookUp(observer, name));
   }
 
-  /**
-   * After a loss, or a lookup under a lease that the clocks have broken, any refusal is possible.
-   */
-  private CompletableFuture<Void> abandon(Throwable failure) {
-    boolean excused = isExempt();
-    uncertain = true;
-    return excused
-        ? CompletableFuture.completedFuture(null)
-        : CompletableFuture.failedFuture(failure);
-  }
-
-  private CompletableFuture<?> change() {
-    if (uncertain || isFinishing()) {
-      return nothing();
-    }
+  @Override
+  protected CompletableFuture<?> change() {
     Name name =
         pick(names.stream().filter(one -> files.isEmpty() || files.containsKey(one)).toList());
     Name other = pick(names);
@@ -198,7 +174,7 @@ public final class LinkWorkload extends SteppedWorkload {
     return lookUp(observer, name)
         .thenCompose(found ->
             found.isEmpty() || isFinishing()
-                ? nothing()
+                ? Futures.done()
                 : observer
                     .read(found.get())
                     .thenAccept(read ->
@@ -232,14 +208,10 @@ public final class LinkWorkload extends SteppedWorkload {
     }
   }
 
-  private boolean isExempt() {
-    return loop.exempts(Exemption.LINKS_UNCERTAIN, uncertain || !leasesHold);
-  }
-
   /** Other clients change these paths too, so any of the requests may be refused. */
   private CompletableFuture<?> changeCachedPath() {
     if (isFinishing()) {
-      return nothing();
+      return Futures.done();
     }
     FilePath cached = pick(CacheWorkload.CHANGED);
     FilePath other = ROOT.child(newName());
@@ -256,9 +228,5 @@ public final class LinkWorkload extends SteppedWorkload {
                 .thenCompose(_ ->
                     observer.namespace.apply(other, new PathChange.Delete(false, true, false)));
     return ClientStack.tolerate(done, REFUSALS);
-  }
-
-  private static CompletableFuture<Void> nothing() {
-    return CompletableFuture.completedFuture(null);
   }
 }

@@ -1,66 +1,41 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.lock.LockClaim;
 import io.leasefs.client.lock.LockClient;
-import io.leasefs.client.meta.MasterRouter;
-import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ClientId;
-import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.SimulatedWorld;
-import java.util.LinkedHashSet;
 import java.util.NavigableMap;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * Clients compete for one lock. They release it, revoke it, stop waiting, or disconnect permanently
  * while they hold it. Each grant is checked against all earlier holders, dead ones included.
  */
-public final class LockWorkload {
+public final class LockWorkload extends LockContest {
   static final String NAME = "lock";
-  private static final long MILLI = 1_000_000;
-  private static final int CONTENDERS = 3;
 
   private record Holder(LockClaim claim, long token, Host host, HostClock clock) {}
 
-  private final EventLoop loop;
-  private final SimulatedWorld world;
-  private final boolean clocksInBound;
-  private final Random random;
   private final NavigableMap<Long, Holder> holders = new TreeMap<>();
-  private final Set<SimulatedProcess> active = new LinkedHashSet<>();
-  private boolean finishing;
 
-  public LockWorkload(EventLoop loop, SimulatedWorld world, boolean clocksInBound, Random random) {
-    this.loop = loop;
-    this.world = world;
-    this.clocksInBound = clocksInBound;
-    this.random = random;
+  public LockWorkload(SimulatedWorld world, Random random) {
+    super(world, random);
   }
 
-  public void start(SimulatedProcess process) {
-    active.removeIf(other -> !other.isAlive());
-    if (active.size() < CONTENDERS) {
-      active.add(process);
-      new Contender(process).next();
-    }
+  @Override
+  void compete(SimulatedProcess process) {
+    new Contender(process).next();
   }
 
-  public void finish() {
-    finishing = true;
-  }
-
-  /** Whether every waiter has been served and the lock is free. */
-  public boolean isDone() {
-    return active.stream().noneMatch(SimulatedProcess::isAlive)
-        && world.state().read(view -> view.locks().heldCount()) == 0;
+  @Override
+  long heldCount(StateView view) {
+    return view.locks().heldCount();
   }
 
   private void check(Holder holder) {
@@ -80,25 +55,11 @@ public final class LockWorkload {
     }
   }
 
-  private final class Contender {
-    private final SimulatedProcess process;
-    private final MasterRouter router;
-    private final LockClient client;
+  private final class Contender extends LockingClient {
     private final LockClient.Settings settings;
-    private final HostClock clock;
 
     Contender(SimulatedProcess process) {
-      this.process = process;
-      clock = new HostClock(process);
-      ClientEdges edges = new ClientEdges(clock, process, process, world.clientNetwork(process));
-      router =
-          new MasterRouter(
-              world.masters().addresses(),
-              new ClientId(random.nextLong(), random.nextLong()),
-              edges,
-              RetryPolicy.DEFAULT,
-              20_000 * MILLI);
-      client = new LockClient(edges, router);
+      super(process);
       settings = new LockClient.Settings(process.host().name(), 1_000 * MILLI + upTo(2_000), false);
     }
 
@@ -158,10 +119,6 @@ public final class LockWorkload {
             Futures.ignore(claim.release());
             next();
           });
-    }
-
-    private long upTo(int millis) {
-      return random.nextInt(millis) * MILLI;
     }
   }
 }

@@ -82,15 +82,13 @@ public final class MarkWriter {
   }
 
   private CompletableFuture<AsyncEditor> openEditor(FilePath file) {
-    ClientStack stack = client.stack;
+
     cells = 0;
     return client
         .mkdirs(directory)
         .thenCompose(
             _ -> client.put(file, ByteBuffer.allocate(MARKS_PER_OVERWRITTEN_FILE * Long.BYTES)))
-        .thenCompose(_ ->
-            AsyncEditor.open(
-                stack.edges, stack.router.forSpareClient(), file, 0, ClientStack.TIMEOUT_NANOS));
+        .thenCompose(_ -> client.openEditor(file));
   }
 
   private CompletableFuture<FilePath> overwrite(AsyncEditor editor, long mark) {

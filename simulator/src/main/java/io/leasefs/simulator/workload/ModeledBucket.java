@@ -123,7 +123,7 @@ final class ModeledBucket {
                   .flatMap(key -> model.versions(key).stream())
                   .filter(one -> !one.isMarker() && (readAll || !known.containsKey(one.number())))
                   .toList();
-          return BucketClient.forAll(files, file -> read(requests, file));
+          return ClientStack.forAll(files, file -> read(requests, file));
         });
   }
 
@@ -151,7 +151,7 @@ final class ModeledBucket {
     List<ObjectVersion> all = new ArrayList<>(listed);
     List<FilePath> others =
         KEYS.stream().map(this::path).filter(path -> at(path, listed).isEmpty()).toList();
-    return BucketClient.forAll(
+    return ClientStack.forAll(
             others,
             path ->
                 requests.find(path, Optional.empty()).thenAccept(one -> one.ifPresent(all::add)))

@@ -45,7 +45,7 @@ final class ModeledEdits {
     this.client = model.writer;
     this.rules = rules;
     this.random = random;
-    this.loop = client.stack.process.host().loop();
+    this.loop = client.stack.loop;
   }
 
   CompletableFuture<?> makeOne() {

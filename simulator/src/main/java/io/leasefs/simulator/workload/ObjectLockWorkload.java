@@ -21,7 +21,6 @@ import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.RetentionMode;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning.State;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.ObjectLockRules.Lock;
@@ -84,7 +83,6 @@ public final class ObjectLockWorkload extends SteppedWorkload {
   }
 
   private final SimulatedWorld world;
-  private final EventLoop loop;
   private final ObjectLockRules rules;
   private final BucketClient requests;
   private final Consumer<LeaseFsException> openingFailed;
@@ -98,7 +96,6 @@ public final class ObjectLockWorkload extends SteppedWorkload {
       Consumer<LeaseFsException> openingFailed) {
     super(NAME, client, random, STEPS, EXPECTED);
     this.world = world;
-    this.loop = client.process.host().loop();
     this.rules = buckets.locks;
     this.requests = new BucketClient(client);
     this.openingFailed = openingFailed;

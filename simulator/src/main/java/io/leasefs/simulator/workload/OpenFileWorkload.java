@@ -105,7 +105,7 @@ public final class OpenFileWorkload extends SteppedWorkload {
         .router
         .change("touch " + path, (master, id) -> master.setAttributes(id, path, time))
         .thenCompose(_ -> descriptor.writeThrough(offset, newBytesAt(offset)))
-        .thenCompose(_ -> client.router.ask("stat " + path, master -> master.stat(path)))
+        .thenCompose(_ -> client.stat(path))
         .thenAccept(status -> {
           if (status.details().timeSetSinceWrite()) {
             client.violated(NAME, file.path() + " keeps a time that was set before its last write");

@@ -49,10 +49,6 @@ public final class PlainClient {
     return stack.openFiles.create(stack.streamedFile(path, /* parents= */ true, CHUNK_BYTES));
   }
 
-  public CompletableFuture<AsyncAppender> openForAppend(FilePath path) {
-    return stack.openFiles.openForWrite(path, 0);
-  }
-
   /** Opens a file as a mount does, applies writes of any size and offset, and closes it. */
   public CompletableFuture<?> edit(
       FilePath path, Function<Descriptor, CompletableFuture<?>> writes) {
@@ -65,8 +61,7 @@ public final class PlainClient {
 
   /** Opens a file for overwrites, each of which is sent at once. */
   public CompletableFuture<AsyncEditor> openEditor(FilePath path) {
-    return AsyncEditor.open(
-        stack.edges, stack.router.forSpareClient(), path, 0, ClientStack.TIMEOUT_NANOS);
+    return stack.openEditor(path);
   }
 
   /** Permanently deletes a file, a directory tree or a snapshot. */
@@ -75,7 +70,7 @@ public final class PlainClient {
   }
 
   public CompletableFuture<FileStatus> stat(FilePath path) {
-    return stack.router.ask("stat " + path, master -> master.stat(path));
+    return stack.stat(path);
   }
 
   /** Has the file's replicas forced to disk. */

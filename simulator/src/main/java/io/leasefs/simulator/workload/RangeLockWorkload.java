@@ -2,24 +2,18 @@ package io.leasefs.simulator.workload;
 
 import static io.leasefs.simulator.workload.RangeLockRules.OFFSETS;
 
-import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.lock.RangeSession;
-import io.leasefs.client.meta.MasterRouter;
-import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.LockRange.Mode;
-import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.SimulatedWorld;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -28,73 +22,35 @@ import java.util.function.Consumer;
  * close their sessions, or disconnect permanently while they hold ranges. At the end every owner
  * must obtain the whole range, so the ranges of dead holders must have become free.
  */
-public final class RangeLockWorkload {
+public final class RangeLockWorkload extends LockContest {
   private static final String NAME = "ranges";
-  private static final long MILLI = 1_000_000;
-  private static final int CONTENDERS = 3;
   private static final int OWNERS = 2;
   private static final List<Mode> MODES = List.of(Mode.values());
 
-  private final EventLoop loop;
-  private final SimulatedWorld world;
-  private final boolean clocksInBound;
-  private final Random random;
   private final RangeLockRules rules;
-  private final Set<SimulatedProcess> active = new LinkedHashSet<>();
-  private boolean finishing;
 
-  public RangeLockWorkload(
-      EventLoop loop, SimulatedWorld world, boolean clocksInBound, Random random) {
-    this.loop = loop;
-    this.world = world;
-    this.clocksInBound = clocksInBound;
-    this.random = random;
+  public RangeLockWorkload(SimulatedWorld world, Random random) {
+    super(world, random);
     this.rules = new RangeLockRules(loop);
   }
 
-  public void start(SimulatedProcess process) {
-    active.removeIf(other -> !other.isAlive());
-    if (active.size() < CONTENDERS) {
-      active.add(process);
-      new Contender(process).open();
-    }
+  @Override
+  void compete(SimulatedProcess process) {
+    new Contender(process).open();
   }
 
-  public void finish() {
-    finishing = true;
-  }
-
-  /** Whether every owner has had the whole range, and no range is held. */
-  public boolean isDone() {
-    return active.stream().noneMatch(SimulatedProcess::isAlive)
-        && world.state().read(view -> view.locks().ranges().count()) == 0;
-  }
-
-  private long upTo(int millis) {
-    return random.nextInt(millis) * MILLI;
+  @Override
+  long heldCount(StateView view) {
+    return view.locks().ranges().count();
   }
 
   /** A client with one session. When the session ends, a new contender takes its place. */
-  private final class Contender {
-    private final SimulatedProcess process;
-    private final HostClock clock;
-    private final MasterRouter router;
-    private final LockClient client;
+  private final class Contender extends LockingClient {
     private int finishedOwners;
     private boolean replaced;
 
     Contender(SimulatedProcess process) {
-      this.process = process;
-      clock = new HostClock(process);
-      ClientEdges edges = new ClientEdges(clock, process, process, world.clientNetwork(process));
-      router =
-          new MasterRouter(
-              world.masters().addresses(),
-              new ClientId(random.nextLong(), random.nextLong()),
-              edges,
-              RetryPolicy.DEFAULT,
-              ClientStack.TIMEOUT_NANOS);
-      client = new LockClient(edges, router);
+      super(process);
     }
 
     void open() {

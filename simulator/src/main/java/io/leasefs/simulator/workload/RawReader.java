@@ -53,21 +53,13 @@ final class RawReader implements ChunkWrites.Listener {
    * @param files the files of all clients
    * @param random a separate random source
    */
-  RawReader(
-      EventLoop loop,
-      SimulatedProcess process,
-      Swarm swarm,
-      MasterRouter router,
-      AsyncReader.Source source,
-      ChunkWrites streams,
-      List<RawFile> files,
-      Random random) {
-    this.loop = loop;
-    this.process = process;
-    this.swarm = swarm;
-    this.router = router;
-    this.source = source;
-    this.streams = streams;
+  RawReader(ClientStack client, List<RawFile> files, Random random) {
+    this.loop = client.loop;
+    this.process = client.process;
+    this.swarm = client.swarm;
+    this.router = client.router;
+    this.source = client.source;
+    this.streams = new ChunkWrites(client.uncheckedNetwork, process);
     this.files = files;
     this.random = random;
   }
@@ -138,12 +130,10 @@ final class RawReader implements ChunkWrites.Listener {
           if (layout.chunks().stream().allMatch(chunk -> chunk.seal().isPresent())) {
             query(file, layout, List.copyOf(file.toAudit()), 0, 0, done);
           } else {
-            var _ = process.after(200 * MILLI, () -> audit(file, done));
+            retry(() -> audit(file, done));
           }
         },
-        failure -> {
-          var _ = process.after(200 * MILLI, () -> audit(file, done));
-        });
+        failure -> retry(() -> audit(file, done)));
   }
 
   /** Queries the operations one at a time, trying each member in turn until one answers. */
@@ -163,7 +153,7 @@ final class RawReader implements ChunkWrites.Listener {
     }
     List<Location> members = in.get().locations();
     if (members.isEmpty()) {
-      var _ = process.after(200 * MILLI, () -> audit(file, done));
+      retry(() -> audit(file, done));
       return;
     }
     audited = op;
@@ -222,9 +212,7 @@ final class RawReader implements ChunkWrites.Listener {
     Futures.onDone(
         AsyncReader.open(file.path(), source, ReadMode.DEFAULT),
         reader -> readAll(reader, file, ByteBuffer.allocate((int) file.reach() + 1), done),
-        failure -> {
-          var _ = process.after(200 * MILLI, () -> readAll(file, done));
-        });
+        failure -> retry(() -> readAll(file, done)));
   }
 
   private void readAll(AsyncReader reader, RawFile file, ByteBuffer target, Runnable done) {
@@ -241,8 +229,10 @@ final class RawReader implements ChunkWrites.Listener {
             done.run();
           }
         },
-        failure -> {
-          var _ = process.after(200 * MILLI, () -> readAll(file, done));
-        });
+        failure -> retry(() -> readAll(file, done)));
+  }
+
+  private void retry(Runnable task) {
+    var _ = process.after(200 * MILLI, task);
   }
 }

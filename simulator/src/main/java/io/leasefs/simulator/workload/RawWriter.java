@@ -25,7 +25,6 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.RawFile.Op;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +33,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,9 +107,8 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private final EventLoop loop;
   private final SimulatedProcess process;
-  private final Swarm swarm;
+  private final ClientStack client;
   private final MasterRouter router;
-  private final Consumer<SessionId> seen;
   private final ChunkWrites streams;
   private final RawFile file;
   private final Random random;
@@ -155,24 +152,14 @@ final class RawWriter implements ChunkWrites.Listener {
   private long heardAt;
 
   /**
-   * @param seen receives each session that the master returns
    * @param random a separate random source
    */
-  RawWriter(
-      EventLoop loop,
-      SimulatedProcess process,
-      Swarm swarm,
-      MasterRouter router,
-      Consumer<SessionId> seen,
-      ChunkWrites streams,
-      RawFile file,
-      Random random) {
-    this.loop = loop;
-    this.process = process;
-    this.swarm = swarm;
-    this.router = router;
-    this.seen = seen;
-    this.streams = streams;
+  RawWriter(ClientStack client, RawFile file, Random random) {
+    this.loop = client.loop;
+    this.process = client.process;
+    this.client = client;
+    this.router = client.router;
+    this.streams = new ChunkWrites(client.uncheckedNetwork, process);
     this.file = file;
     this.random = random;
     this.width = 1 + random.nextInt(8);
@@ -648,7 +635,7 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   private void reportSilent(boolean reset) {
-    if (swarm.writesOn()) {
+    if (client.swarm.writesOn()) {
       ChunkLayout silent = currentChunk();
       Futures.ignore(
           router.ask(
@@ -753,16 +740,7 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   private void create() {
-    CreateFile request =
-        new CreateFile(
-            file.path(),
-            true,
-            swarm.replication(),
-            1 << 20,
-            swarm.durability(),
-            0644,
-            true,
-            Optional.empty());
+    CreateFile request = client.streamedFile(file.path(), true, CellFiles.CHUNK_BYTES);
     Futures.onDone(
         router.change(
             "create " + file.path(), (master, id) -> master.create(id, request, Locality.UNKNOWN)),
@@ -772,7 +750,7 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private void opened(OpenFile open, boolean isNew) {
     file.isThere();
-    seen.accept(open.session());
+    client.session.seen(open.session());
     if (!open.session().equals(session)) {
       openings.clear();
       session = open.session();

@@ -79,17 +79,15 @@ public final class RestoreWorkload {
   private @Nullable MasterBackup backup;
 
   public RestoreWorkload(
-      EventLoop loop,
       SimulatedWorld world,
-      Swarm swarm,
       RecordLedger records,
       Collection<CellLedger> ledgers,
       @Nullable SnapshotRules snapshots,
       Random random,
       Driver driver) {
-    this.loop = loop;
+    this.loop = world.loop();
     this.world = world;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.random = random;
     this.driver = driver;
     this.rules = new RestoreRules(loop, records, ledgers, snapshots);
@@ -338,12 +336,13 @@ public final class RestoreWorkload {
                 + (rules.isIntact(file) ? "intact: " : "not reported: ")
                 + await("fsck", admin(client, master -> master.check(file.path(), "", PAGE))));
       }
-      var reads =
-          open.stream()
-              .map(file ->
-                  read(client, file).handle((_, failure) -> failure == null && readable.add(file)))
-              .toArray(CompletableFuture<?>[]::new);
-      await("reading the files", CompletableFuture.allOf(reads));
+      await(
+          "reading the files",
+          ClientStack.forAll(
+              open,
+              file ->
+                  read(client, file)
+                      .handle((_, failure) -> failure == null && readable.add(file))));
       open.removeAll(readable);
       reported.addAll(reportedAmong(client, open));
       open.removeAll(reported);

@@ -9,7 +9,6 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.OpenFiles;
-import io.leasefs.client.write.frame.ChunkWrites;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -181,29 +180,10 @@ public final class SimulatedClient {
    * @param random a separate random source
    */
   public void workRaw(List<RawFile> files, @Nullable RawFile own, Random random) {
-    ChunkWrites streams = new ChunkWrites(stack.uncheckedNetwork, process);
-    rawReader =
-        new RawReader(
-            loop,
-            process,
-            swarm,
-            router,
-            source,
-            streams,
-            files,
-            new SplitMixRandom(random.nextLong()));
+    rawReader = new RawReader(stack, files, new SplitMixRandom(random.nextLong()));
     rawReader.begin();
     if (own != null) {
-      rawWriter =
-          new RawWriter(
-              loop,
-              process,
-              swarm,
-              router,
-              session::seen,
-              new ChunkWrites(stack.uncheckedNetwork, process),
-              own,
-              new SplitMixRandom(random.nextLong()));
+      rawWriter = new RawWriter(stack, own, new SplitMixRandom(random.nextLong()));
       session.whenEnded(rawWriter::sessionEnded);
       rawWriter.begin();
     }
@@ -291,16 +271,7 @@ public final class SimulatedClient {
   }
 
   private void open(Work work) {
-    CreateFile request =
-        new CreateFile(
-            work.path,
-            true,
-            swarm.replication(),
-            1 << 20,
-            swarm.durability(),
-            0644,
-            true,
-            Optional.empty());
+    CreateFile request = stack.streamedFile(work.path, true, CellFiles.CHUNK_BYTES);
     Futures.onDone(
         openFiles.openForWrite(work.path, work.token),
         appender -> opened(work, appender),

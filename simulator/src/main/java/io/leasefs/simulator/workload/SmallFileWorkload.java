@@ -35,7 +35,7 @@ final class SmallFileWorkload {
   SmallFileWorkload(
       SimulatedClient client, RecordLedger records, SmallFileClient files, Random random) {
     this.stack = client.stack();
-    this.loop = stack.process.host().loop();
+    this.loop = stack.loop;
     this.process = stack.process;
     this.records = records;
     this.files = files;

@@ -53,9 +53,7 @@ public final class SnapshotAudit {
 
   /** Deletes all copies that must still exist, so that their chunks have to be freed. */
   public void deleteCopies(Runnable done) {
-    CompletableFuture<?>[] deletions =
-        rules.kept().stream().map(this::delete).toArray(CompletableFuture<?>[]::new);
-    Futures.onDone(CompletableFuture.allOf(deletions), _ -> done.run(), _ -> {});
+    Futures.onDone(ClientStack.forAll(rules.kept(), this::delete), _ -> done.run(), _ -> {});
   }
 
   /** Retries until the copy is gone. It may be within another copy that is being deleted. */

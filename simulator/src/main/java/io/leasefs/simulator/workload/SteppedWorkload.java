@@ -3,7 +3,7 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.EventLoop;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** A client's workload that takes a bounded number of random steps, one after another. */
 abstract class SteppedWorkload {
+  protected final EventLoop loop;
   protected final ClientStack client;
   protected final Random random;
   private final String name;
@@ -27,6 +28,7 @@ abstract class SteppedWorkload {
   SteppedWorkload(
       String name, ClientStack client, Random random, int steps, Set<ErrorCode> expected) {
     this.name = name;
+    this.loop = client.loop;
     this.client = client;
     this.random = random;
     this.stepsLeft = steps;
@@ -96,20 +98,19 @@ abstract class SteppedWorkload {
 
   private void failed(LeaseFsException failure) {
     report(failure);
-    if (!client.process.host().loop().isEnding()) {
+    if (!loop.isEnding()) {
       pause();
     }
   }
 
   private void report(LeaseFsException failure) {
-    Host host = client.process.host();
-    if (host.loop().isEnding()) {
+    if (loop.isEnding()) {
       return; // the client was killed inside a paused task
     }
-    host.loop().note(host + " " + name + " step failed: " + failure);
+    loop.note(client.process.host() + " " + name + " step failed: " + failure);
     if (failure.code().reaction() == ErrorCode.Reaction.TELL
         && !expected.contains(failure.code())) {
-      host.loop().violated(name, "a step failed with " + failure.code() + ": " + failure);
+      loop.violated(name, "a step failed with " + failure.code() + ": " + failure);
     }
   }
 

@@ -97,13 +97,7 @@ public final class StoredFiles {
         .thenAccept(open::add)
         .thenCompose(_ -> write(client, database))
         .thenAccept(open::add)
-        .thenCompose(_ ->
-            AsyncEditor.open(
-                client.edges,
-                client.router.forSpareClient(),
-                database,
-                0,
-                ClientStack.TIMEOUT_NANOS))
+        .thenCompose(_ -> client.openEditor(database))
         .thenCompose(editor -> overwrite(editor).thenRun(() -> idleEditor = editor));
   }
 

@@ -177,7 +177,7 @@ public final class StreamWorkload extends SteppedWorkload {
 
     private void check(LongBuffer content) {
       if (content.hasRemaining()) {
-        client.process.host().loop().evaluated("I27");
+        client.loop.evaluated("I27");
       }
       boolean truncated = interference == Interference.TRUNCATE;
       boolean fenced = false;

@@ -12,7 +12,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Swarm;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +38,6 @@ public final class VersionWorkload extends SteppedWorkload {
 
   private record Entry(long ordinal, File file, boolean mayVanish) {}
 
-  private final EventLoop loop;
   private final SmallFileClient smallFiles;
 
   /** A step of the wall clock can be longer than the trash keeps an entry. */
@@ -56,7 +54,6 @@ public final class VersionWorkload extends SteppedWorkload {
 
   public VersionWorkload(ClientStack client, Random random) {
     super(NAME, client, random, STEPS, Set.of());
-    this.loop = client.process.host().loop();
     this.smallFiles = client.newSmallFileClient();
     this.mayExpire = client.swarm.faults().contains(Swarm.Fault.WALL_STEP);
   }
@@ -206,14 +203,12 @@ public final class VersionWorkload extends SteppedWorkload {
   }
 
   private CompletableFuture<?> read() {
-    return CompletableFuture.allOf(
-        present.values().stream().map(this::read).toArray(CompletableFuture<?>[]::new));
+    return ClientStack.forAll(present.values(), this::read);
   }
 
   private CompletableFuture<?> read(File file) {
     return client
-        .router
-        .ask("stat " + file.path(), master -> master.stat(file.path()))
+        .stat(file.path())
         .thenCompose(status ->
             client
                 .readAll(status.id(), file.path())

@@ -6,7 +6,6 @@ import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.write.append.AsyncAppender;
-import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.model.FileId;
@@ -37,7 +36,6 @@ final class Victim {
   final ClientStack stack;
   private final EventLoop loop;
   private final Random random;
-  private final HostClock clock;
   private final FilePath home;
   private final MetadataCache cache;
   private @Nullable DelegatingClient mount;
@@ -55,9 +53,7 @@ final class Victim {
     this.loop = process.host().loop();
     this.random = random;
     this.home = home;
-    this.clock = new HostClock(process);
-    this.stack =
-        new ClientStack(world, process, world.swarm(), world.clientNetwork(process), clock);
+    this.stack = ClientStack.withHostClock(world, process, world.swarm());
     this.key = ClientKey.of(stack.router.client());
     this.cache = new MetadataCache(stack.edges, stack.router, "victim", 4);
   }
@@ -126,8 +122,8 @@ final class Victim {
 
   private void overwrite(FilePath path) {
     Futures.ignore(
-        AsyncEditor.open(
-                stack.edges, stack.router.forSpareClient(), path, 0, ClientStack.TIMEOUT_NANOS)
+        stack
+            .openEditor(path)
             .thenAccept(
                 editor -> repeat(() -> editor.write(0, ByteBuffer.allocate(RECORD_BYTES)))));
   }

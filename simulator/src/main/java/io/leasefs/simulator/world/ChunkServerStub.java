@@ -19,7 +19,7 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.simulator.rules.MessageObserver;
+import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.rules.ReadRules;
 import io.leasefs.simulator.rules.SuccessObserver;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
@@ -43,7 +43,7 @@ final class ChunkServerStub implements ChunkApi {
   private final SimulatedNetwork network;
   private final SimulatedProcess from;
   private final ServerAddress address;
-  private final MessageObserver watch;
+  private final Checks watch;
   private final BooleanSupplier refusesRead;
   private final Consumer<ReadRequest> readSent;
 
@@ -55,7 +55,7 @@ final class ChunkServerStub implements ChunkApi {
       SimulatedNetwork network,
       SimulatedProcess from,
       ServerAddress address,
-      MessageObserver watch,
+      Checks watch,
       BooleanSupplier refusesRead,
       Consumer<ReadRequest> readSent) {
     this.readSent = readSent;
@@ -272,7 +272,7 @@ final class ChunkServerStub implements ChunkApi {
       ServerId server,
       ReadRequest request,
       Sink<ReadPart> sink,
-      MessageObserver watch,
+      Checks watch,
       BooleanSupplier isEnding) {
     ReadRules.ReadArrival read = watch.arrives(server, request);
     return chunks
@@ -439,100 +439,50 @@ final class ChunkServerStub implements ChunkApi {
 
   @Override
   public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> caller) {
-    return network.call(
-        from,
-        address,
-        ChunkApi.class,
-        "probe",
-        CALL_NANOS,
-        (ChunkApi chunks) -> chunks.probe(caller));
+    return call("probe", chunks -> chunks.probe(caller));
   }
 
   @Override
   public CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
-    return network.call(
-        from,
-        address,
-        ChunkApi.class,
-        "inspect",
-        CALL_NANOS,
-        (ChunkApi chunks) -> chunks.inspect(chunk, verify));
+    return call("inspect", chunks -> chunks.inspect(chunk, verify));
   }
 
   @Override
   public CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
-    return network.call(
-        from,
-        address,
-        ChunkApi.class,
-        "events",
-        CALL_NANOS,
-        (ChunkApi chunks) -> chunks.events(after, limit));
+    return call("events", chunks -> chunks.events(after, limit));
   }
 
   @Override
   public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
-    return network.call(
-        from,
-        address,
-        ChunkApi.class,
-        "fault",
-        CALL_NANOS,
-        (ChunkApi chunks) -> chunks.fault(command, arguments));
+    return call("fault", chunks -> chunks.fault(command, arguments));
   }
 
   @Override
   public CompletableFuture<Void> scrub(DiskId disk) {
-    return network.call(
-        from,
-        address,
-        ChunkApi.class,
-        "scrub",
-        CALL_NANOS,
-        (ChunkApi chunks) -> chunks.scrub(disk));
+    return call("scrub", chunks -> chunks.scrub(disk));
   }
 
   @Override
   public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
-    return network.call(
-        from,
-        address,
-        ChunkApi.class,
-        "changeDisk",
-        CALL_NANOS,
-        (ChunkApi chunks) -> chunks.changeDisk(change, disk));
+    return call("changeDisk", chunks -> chunks.changeDisk(change, disk));
   }
 
   @Override
   public CompletableFuture<Void> syncForPeer(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    return network
-        .monitoredCall(
-            from,
-            address,
-            ChunkApi.class,
-            "sync",
-            CALL_NANOS,
-            (ChunkApi chunks) -> chunks.syncForPeer(chunk, version, seal).thenApply(_ -> true))
-        .thenAccept(_ -> {});
+    return monitoredCall("sync", CALL_NANOS, chunks -> chunks.syncForPeer(chunk, version, seal));
   }
 
   @Override
   public CompletableFuture<Void> sync(
       ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
-    return network
-        .monitoredCall(
-            from,
-            address,
-            ChunkApi.class,
-            "sync",
-            CALL_NANOS,
-            (ChunkApi chunks) ->
-                chunks
-                    .sync(chunk, version, seal, follows)
-                    .thenRun(() -> succeeds(observer -> observer.synced(chunk)))
-                    .thenApply(_ -> true))
-        .thenAccept(_ -> {});
+    return monitoredCall(
+        "sync",
+        CALL_NANOS,
+        chunks ->
+            chunks
+                .sync(chunk, version, seal, follows)
+                .thenRun(() -> succeeds(observer -> observer.synced(chunk))));
   }
 
   @Override
@@ -546,27 +496,33 @@ final class ChunkServerStub implements ChunkApi {
 
   private CompletableFuture<Void> storeUploaded(
       DiskId disk, List<SmallFiles.Chunk> batch, List<ServerId> chain) {
+    return monitoredCall(
+        "storeChunks",
+        CALL_NANOS * (1 + chain.size()),
+        chunks ->
+            chunks.storeChunks(
+                disk, batch.stream().map(ChunkServerStub::readOnly).toList(), chain));
+  }
+
+  private static SmallFiles.Chunk readOnly(SmallFiles.Chunk chunk) {
+    return new SmallFiles.Chunk(
+        chunk.spec(), chunk.checksum(), chunk.content().asReadOnlyBuffer(), chunk.sync());
+  }
+
+  private <T> CompletableFuture<T> call(String what, SimulatedNetwork.Served<ChunkApi, T> served) {
+    return network.call(from, address, ChunkApi.class, what, CALL_NANOS, served);
+  }
+
+  private CompletableFuture<Void> monitoredCall(
+      String what, long timeoutNanos, SimulatedNetwork.Served<ChunkApi, Void> served) {
     return network
         .monitoredCall(
             from,
             address,
             ChunkApi.class,
-            "storeChunks",
-            CALL_NANOS * (1 + chain.size()),
-            (ChunkApi chunks) ->
-                chunks
-                    .storeChunks(
-                        disk,
-                        batch.stream()
-                            .map(one ->
-                                new SmallFiles.Chunk(
-                                    one.spec(),
-                                    one.checksum(),
-                                    one.content().asReadOnlyBuffer(),
-                                    one.sync()))
-                            .toList(),
-                        chain)
-                    .thenApply(stored -> true))
-        .thenAccept(stored -> {});
+            what,
+            timeoutNanos,
+            (ChunkApi chunks) -> served.apply(chunks).thenApply(_ -> true))
+        .thenAccept(_ -> {});
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.world;
 
+import com.google.common.reflect.Reflection;
 import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
@@ -13,12 +14,11 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.simulator.rules.MessageObserver;
+import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.ProcessDied;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -40,15 +40,11 @@ final class MasterStub implements ClusterApi {
   private final SimulatedNetwork network;
   private final SimulatedProcess from;
   private final ServerAddress address;
-  private final MessageObserver watch;
+  private final Checks watch;
   private final MasterApi clients;
   private final AdminApi operators;
 
-  MasterStub(
-      SimulatedNetwork network,
-      SimulatedProcess from,
-      ServerAddress address,
-      MessageObserver watch) {
+  MasterStub(SimulatedNetwork network, SimulatedProcess from, ServerAddress address, Checks watch) {
     this.network = network;
     this.from = from;
     this.address = address;
@@ -74,53 +70,48 @@ final class MasterStub implements ClusterApi {
 
   /** Creates a stub for an interface whose methods are all unary calls. */
   private <A> A proxy(Class<A> api) {
-    Object proxy =
-        Proxy.newProxyInstance(
-            MasterStub.class.getClassLoader(),
-            new Class<?>[] {api},
-            (self, method, arguments) -> {
-              Object[] given = arguments == null ? new Object[0] : arguments;
-              if (method.getName().equals("layout")) {
-                watch.asksForLayout(from.host());
-              }
-              boolean waits = method.getName().equals("chunkLayout");
-              long extra = waits ? (Long) given[given.length - 1] : 0;
-              SimulatedNetwork.Served<Services, Object> served =
-                  services -> {
-                    Object target =
-                        api.equals(MasterApi.class) ? services.clients() : services.operators();
-                    try {
-                      long term = watch.sessions().newestServingTerm();
-                      CompletableFuture<Object> answer = answer(method.invoke(target, given));
-                      if (method.getName().equals("stat")
-                          && answer.state() == Future.State.SUCCESS) {
-                        watch.sessions().answeredUnderLease(new ServerId(address.host()), term);
-                      }
-                      if (given.length > 0 && given[0] instanceof RequestId id) {
-                        var _ =
-                            answer.whenComplete((reply, failure) -> {
-                              if (!ProcessDied.caused(failure)) {
-                                watch.replies().replied(method.getName(), id, reply, failure);
-                              }
-                              if (failure == null) {
-                                watch.replies().succeeded(from.host(), id);
-                              }
-                            });
-                      }
-                      return answer;
-                    } catch (InvocationTargetException e) {
-                      if (e.getCause() instanceof LeaseFsException refused) {
-                        throw refused;
-                      }
-                      throw new IllegalStateException(method.getName(), e.getCause());
-                    } catch (IllegalAccessException e) {
-                      throw new IllegalStateException(method.getName(), e);
-                    }
-                  };
-              return network.call(
-                  from, address, Services.class, method.getName(), CALL_NANOS + extra, served);
-            });
-    return api.cast(proxy);
+    return Reflection.newProxy(
+        api,
+        (_, method, given) -> {
+          if (method.getName().equals("layout")) {
+            watch.asksForLayout(from.host());
+          }
+          boolean waits = method.getName().equals("chunkLayout");
+          long extra = waits ? (Long) given[given.length - 1] : 0;
+          SimulatedNetwork.Served<Services, Object> served =
+              services -> {
+                Object target =
+                    api.equals(MasterApi.class) ? services.clients() : services.operators();
+                try {
+                  long term = watch.sessions().newestServingTerm();
+                  CompletableFuture<Object> answer = answer(method.invoke(target, given));
+                  if (method.getName().equals("stat") && answer.state() == Future.State.SUCCESS) {
+                    watch.sessions().answeredUnderLease(new ServerId(address.host()), term);
+                  }
+                  if (given.length > 0 && given[0] instanceof RequestId id) {
+                    var _ =
+                        answer.whenComplete((reply, failure) -> {
+                          if (!ProcessDied.caused(failure)) {
+                            watch.replies().replied(method.getName(), id, reply, failure);
+                          }
+                          if (failure == null) {
+                            watch.replies().succeeded(from.host(), id);
+                          }
+                        });
+                  }
+                  return answer;
+                } catch (InvocationTargetException e) {
+                  if (e.getCause() instanceof LeaseFsException refused) {
+                    throw refused;
+                  }
+                  throw new IllegalStateException(method.getName(), e.getCause());
+                } catch (IllegalAccessException e) {
+                  throw new IllegalStateException(method.getName(), e);
+                }
+              };
+          return network.call(
+              from, address, Services.class, method.getName(), CALL_NANOS + extra, served);
+        });
   }
 
   @SuppressWarnings("unchecked") // every method of these interfaces returns a future
@@ -131,13 +122,18 @@ final class MasterStub implements ClusterApi {
   @Override
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
     watch.sessions().registers(request);
+    return call("register", REGISTER_NANOS, master -> master.register(request));
+  }
+
+  private <T> CompletableFuture<T> call(
+      String what, long timeoutNanos, SimulatedNetwork.Served<ClusterApi, T> served) {
     return network.call(
         from,
         address,
         Services.class,
-        "register",
-        REGISTER_NANOS,
-        (Services services) -> services.chunkservers().register(request));
+        what,
+        timeoutNanos,
+        (Services services) -> served.apply(services.chunkservers()));
   }
 
   private static @Nullable Set<ChunkHandle> both(
@@ -153,36 +149,18 @@ final class MasterStub implements ClusterApi {
   @Override
   public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
     watch.asksForPermit(new ServerId(from.host().name()), acknowledgement);
-    return network.call(
-        from,
-        address,
-        Services.class,
-        "permit",
-        CALL_NANOS,
-        (Services services) -> services.chunkservers().permit(acknowledgement));
+    return call("permit", CALL_NANOS, master -> master.permit(acknowledgement));
   }
 
   @Override
   public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
-    return network.call(
-        from,
-        address,
-        Services.class,
-        "findReservation",
-        CALL_NANOS,
-        (Services services) -> services.chunkservers().findReservation(chunk));
+    return call("findReservation", CALL_NANOS, master -> master.findReservation(chunk));
   }
 
   @Override
   public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
       ChunkHandle chunk, ServerId server) {
-    return network.call(
-        from,
-        address,
-        Services.class,
-        "reconstruction",
-        CALL_NANOS,
-        (Services services) -> services.chunkservers().reconstruction(chunk, server));
+    return call("reconstruction", CALL_NANOS, master -> master.reconstruction(chunk, server));
   }
 
   @Override

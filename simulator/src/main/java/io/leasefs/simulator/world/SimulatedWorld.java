@@ -101,6 +101,10 @@ public final class SimulatedWorld {
     }
   }
 
+  public EventLoop loop() {
+    return loop;
+  }
+
   public SimulatedMasters masters() {
     return masters;
   }
