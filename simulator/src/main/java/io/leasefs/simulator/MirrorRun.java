@@ -39,7 +39,7 @@ public final class MirrorRun {
     this.seed = seed;
     this.loop = loop;
     this.world = new SimulatedWorld(loop, swarm, random.nextBoolean() ? 1 : 3);
-    this.mirror = new MirrorScenario(loop, world, random, MAX_STEPS, Optional.of(hazards));
+    this.mirror = new MirrorScenario(world, random, MAX_STEPS, Optional.of(hazards));
     world.masters().letProposalsStray(random);
     world.masters().setCopySlice(random.nextBoolean() ? 0 : random.nextInt(4, 30));
     loop.note(swarm.toString());

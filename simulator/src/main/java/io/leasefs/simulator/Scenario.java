@@ -260,8 +260,7 @@ final class Scenario {
     this.mirror =
         runs(Workload.MIRROR)
             ? Optional.of(
-                new MirrorScenario(
-                    loop, world, streamOf(MIRROR), /* maxSteps= */ 1, Optional.empty()))
+                new MirrorScenario(world, streamOf(MIRROR), /* maxSteps= */ 1, Optional.empty()))
             : Optional.empty();
   }
 
@@ -302,7 +301,7 @@ final class Scenario {
 
   void startClient(Host host) {
     writers++;
-    SimulatedProcess process = host.begin(this);
+    SimulatedProcess process = host.begin();
     SimulatedClient client =
         new SimulatedClient(loop, world, process, swarm, records, writers, keepsReaders, spares);
     clients.put(host.name(), client);
@@ -362,34 +361,31 @@ final class Scenario {
     }
     CellLedger concat = ledgers.get(Workload.CONCAT);
     if (concat != null && position < 3) {
-      client.run(
-          new ConcatWorkload(client.stack(), concat, streamOf(CONCAT), client::gaveUpOpening));
+      client.run(new ConcatWorkload(client.stack(), concat, streamOf(CONCAT)));
     }
     CellLedger quotas = ledgers.get(Workload.QUOTAS);
     if (quotas != null && position < 2) {
-      client.run(
-          new QuotaWorkload(client.stack(), quotas, streamOf(QUOTAS), client::gaveUpOpening));
+      client.run(new QuotaWorkload(client.stack(), quotas, streamOf(QUOTAS)));
     }
     if (runs(Workload.ATTRIBUTES) && position < 2) {
       client.run(
           new AttributeWorkload(client.stack(), conditionallyReplaced, streamOf(ATTRIBUTES)));
     }
     if (runs(Workload.OPEN_FILES) && position < 2) {
-      client.run(new OpenFileWorkload(client.stack(), streamOf(OPEN_FILES), client::gaveUpOpening));
+      client.run(new OpenFileWorkload(client.stack(), streamOf(OPEN_FILES)));
     }
     if (runs(Workload.DELEGATIONS) && position < 3) {
       Random random = streamOf(DELEGATIONS);
       for (DelegationWorkload.Mode mode : DelegationWorkload.modesOn(position, random)) {
         client.run(
-            DelegationWorkload.create(
-                    world, process, swarm, delegations, mode, new SplitMixRandom(random.nextLong()))
+            new DelegationWorkload(
+                    world, process, delegations, mode, new SplitMixRandom(random.nextLong()))
                 .withCachingReaders(runs(Workload.CACHING_READERS)));
       }
     }
     if (runs(Workload.DELEGATIONS) && position < 2) {
       client.run(
-          AllowanceWorkload.create(
-              world, process, swarm, position == 0, allowances, streamOf(ALLOWANCES)));
+          new AllowanceWorkload(world, process, position == 0, allowances, streamOf(ALLOWANCES)));
     }
     if (runs(Workload.LINKS) && position < 2) {
       client.run(new LinkWorkload(world, client.stack(), delegations, streamOf(LINKS)));
@@ -409,13 +405,10 @@ final class Scenario {
               world, client.stack(), delegations, streamOf(FILE_DEFAULTS), runs(Workload.UPGRADE)));
     }
     if (buckets != null && position == 0) {
-      client.run(
-          new BucketWorkload(client.stack(), buckets, streamOf(BUCKETS), client::gaveUpOpening));
+      client.run(new BucketWorkload(client.stack(), buckets, streamOf(BUCKETS)));
     }
     if (buckets != null && position < 2) {
-      client.run(
-          new ObjectLockWorkload(
-              world, client.stack(), buckets, streamOf(OBJECT_LOCKS), client::gaveUpOpening));
+      client.run(new ObjectLockWorkload(world, client.stack(), buckets, streamOf(OBJECT_LOCKS)));
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));
@@ -423,9 +416,7 @@ final class Scenario {
     if (snapshots != null && position < 2) {
       client.run(
           new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS), streamOf(TIERS)));
-      client.run(
-          new CloneWorkload(
-              world, client.stack(), snapshots, streamOf(CLONES), client::gaveUpOpening));
+      client.run(new CloneWorkload(world, client.stack(), snapshots, streamOf(CLONES)));
     }
   }
 

@@ -207,7 +207,7 @@ class CacheScenariosTest {
     return new CacheWorkload(
         script.world,
         rules,
-        script.clientHost(host).begin(this),
+        script.clientHost(host).begin(),
         script.swarm,
         10_000,
         new SplitMixRandom(host));

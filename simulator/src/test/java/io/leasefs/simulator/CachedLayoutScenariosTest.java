@@ -190,7 +190,7 @@ class CachedLayoutScenariosTest {
     private final ClientEdges edges;
 
     Client(int host) {
-      SimulatedProcess process = script.clientHost(host).begin(script);
+      SimulatedProcess process = script.clientHost(host).begin();
       edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
     }
 

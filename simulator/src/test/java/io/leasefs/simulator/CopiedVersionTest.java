@@ -21,7 +21,7 @@ class CopiedVersionTest {
   @Test
   void copyKeepsItsDataAfterTheEntryIsPurged() {
     script.world.kill(script.clientHost(1));
-    PlainClient client = new PlainClient(script.world, script.clientHost(1).begin(this));
+    PlainClient client = new PlainClient(script.world, script.clientHost(1).begin());
     await(client.put(FILE, UTF_8.encode("old")));
     await(client.put(FILE, UTF_8.encode("new")));
     var query = new Versions.Query(Versions.Listing.TRASH, FILE, 0, "");

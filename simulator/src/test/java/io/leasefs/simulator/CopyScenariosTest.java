@@ -36,7 +36,7 @@ class CopyScenariosTest {
   private final Script script = new Script(1, 4);
   private final List<ChunkNode> nodes = script.world.chunkServers().nodes();
   private final ChunkNode target = nodes.getLast();
-  private final SimulatedProcess client = script.clientHost(2).begin(this);
+  private final SimulatedProcess client = script.clientHost(2).begin();
   private final ClientEdges edges =
       new ClientEdges(client, client, client, script.world.clientNetwork(client));
   private final MasterRouter router =

@@ -145,7 +145,7 @@ class CorruptionAfterRestartTest {
     creator.kill();
     byte[] content = new byte[length];
     new Random(1).nextBytes(content);
-    SimulatedProcess process = script.clientHost(2).begin(this);
+    SimulatedProcess process = script.clientHost(2).begin();
     var edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
     var router =
         new MasterRouter(

@@ -18,7 +18,7 @@ class DeletedOpenChunkTest {
       script.pass(5 * SECOND);
       assertThat(script.chunk().pending()).isEmpty();
 
-      PlainClient other = new PlainClient(script.world, script.clientHost(2).begin(this));
+      PlainClient other = new PlainClient(script.world, script.clientHost(2).begin());
       var _ = other.deleteTree(Script.FILE);
 
       script.until(30 * SECOND, "the purge", () -> script.chunks().isEmpty());

@@ -194,7 +194,7 @@ class DiskReturnTest {
       List<ChunkNode> nodes = script.world.chunkServers().nodes();
       ChunkNode node = nodes.getFirst();
       ChunkStore disk = node.stores().getFirst();
-      PlainClient client = new PlainClient(script.world, script.clientHost(2).begin(this));
+      PlainClient client = new PlainClient(script.world, script.clientHost(2).begin());
       var _ =
           client.openEditor(Script.FILE).thenCompose(file -> file.write(0, ByteBuffer.allocate(1)));
       script.until(5 * SECOND, "the replica has files", () -> disk.chunk(chunk).isPresent());

@@ -888,7 +888,7 @@ class ErasureScenariosTest {
 
   private void start(int servers) {
     script = badBlocks ? Script.withBadBlocks(1, servers) : new Script(1, servers);
-    SimulatedProcess process = script.clientHost(2).begin(this);
+    SimulatedProcess process = script.clientHost(2).begin();
     edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
     router =
         new MasterRouter(

@@ -32,8 +32,7 @@ class LateAcknowledgementsTest {
   private static final Round ROUND = new Round(1, "round", 0);
 
   @AutoClose private final Script script = new Script(1, 3);
-  private final PlainClient client =
-      new PlainClient(script.world, script.clientHost(3).begin(this));
+  private final PlainClient client = new PlainClient(script.world, script.clientHost(3).begin());
   private final RoutedMirrors mirrors = new RoutedMirrors(client.stack.router);
   private State source;
 

@@ -36,7 +36,7 @@ class LateTicketsTest {
   private final SimulatedMasters masters = world.masters();
   private final PlainClient user = script.client(script.main);
   private final ScriptedMount mount =
-      new ScriptedMount(world, script.main.clientHost(1).begin(this), script.main.swarm);
+      new ScriptedMount(world, script.main.clientHost(1).begin(), script.main.swarm);
   private final FileStatus directory = script.await(mount.mkdir(DATA));
   private Host mirrorHost;
   private int rounds;

@@ -84,7 +84,7 @@ class LostDiskAndRestoreTest {
   private void restoreAndStartServer(MasterBackup backup) {
     world.masters().restore(backup);
     script.pass(2 * world.terms().grantorValidityNanos());
-    var client = new ClientStack(world, script.clientHost(1).begin(this), script.swarm);
+    var client = new ClientStack(world, script.clientHost(1).begin(), script.swarm);
     var raised = client.router.askAdmin("raise the generation", 0, AdminApi::raiseGeneration);
     script.until(20 * SECOND, "the generation is raised", raised::isDone);
     assertThat(raised).isCompleted();

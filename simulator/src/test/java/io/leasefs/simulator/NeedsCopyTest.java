@@ -127,7 +127,7 @@ class NeedsCopyTest {
     world.startAll();
     passUntil(10 * SECOND, "three servers", () -> live() == 3);
     pass(2 * SECOND);
-    SimulatedProcess process = world.clientHosts().get(0).begin(this);
+    SimulatedProcess process = world.clientHosts().get(0).begin();
     ClientEdges edges = new ClientEdges(process, process, process, world.clientNetwork(process));
     MasterRouter router =
         new MasterRouter(

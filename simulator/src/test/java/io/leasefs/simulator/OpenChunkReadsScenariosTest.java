@@ -246,7 +246,7 @@ class OpenChunkReadsScenariosTest {
   }
 
   private ClientEdges edges(int host) {
-    SimulatedProcess process = script.clientHost(host).begin(script);
+    SimulatedProcess process = script.clientHost(host).begin();
     return new ClientEdges(process, process, process, script.world.clientNetwork(process));
   }
 

@@ -111,7 +111,7 @@ class PartialCopyTest {
     creator.kill();
     content = new byte[length];
     new Random(1).nextBytes(content);
-    SimulatedProcess process = script.clientHost(2).begin(this);
+    SimulatedProcess process = script.clientHost(2).begin();
     var edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
     var router =
         new MasterRouter(

@@ -43,7 +43,7 @@ class RebalanceScenariosTest {
     }
     script.world.masters().drain(empty, true);
     script.pass(2 * SECOND);
-    SimulatedProcess process = script.clientHost(2).begin(this);
+    SimulatedProcess process = script.clientHost(2).begin();
     router =
         new MasterRouter(
             script.world.masters().addresses(),

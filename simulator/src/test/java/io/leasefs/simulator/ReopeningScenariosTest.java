@@ -103,7 +103,7 @@ class ReopeningScenariosTest {
   }
 
   private static CompletableFuture<AsyncEditor> openEditor(Script script) {
-    SimulatedProcess process = script.clientHost(2).begin(script);
+    SimulatedProcess process = script.clientHost(2).begin();
     ClientEdges edges =
         new ClientEdges(process, process, process, script.world.clientNetwork(process));
     MasterRouter router =

@@ -56,7 +56,7 @@ class RestoredTruncationTest {
 
   private PlainClient newClient() {
     world.kill(script.clientHost(1));
-    return new PlainClient(world, script.clientHost(1).begin(this));
+    return new PlainClient(world, script.clientHost(1).begin());
   }
 
   private <T> T await(CompletableFuture<T> call) {

@@ -360,8 +360,7 @@ final class Script implements AutoCloseable {
   <T> T admin(Function<AdminApi, CompletableFuture<T>> call) {
     Host host = clientHost(CLIENTS);
     CompletableFuture<T> reply =
-        call.apply(
-            world.clientNetwork(host.begin(this)).admin(world.masters().addresses().getFirst()));
+        call.apply(world.clientNetwork(host.begin()).admin(world.masters().addresses().getFirst()));
     until(10 * SECOND, "a reply", reply::isDone);
     world.kill(host);
     return reply.join();
@@ -461,7 +460,7 @@ final class Script implements AutoCloseable {
       this.path = path;
       this.token = token;
       this.identity = identity;
-      process = host.begin(this);
+      process = host.begin();
       ClientEdges edges = new ClientEdges(process, process, process, world.clientNetwork(process));
       MasterRouter router =
           new MasterRouter(
@@ -579,7 +578,7 @@ final class Script implements AutoCloseable {
   /** Reads the file from its start, by a process of its own, and has every record checked. */
   void readWhole(FilePath path, ReadMode mode, boolean whole) {
     Host host = clientHost(CLIENTS);
-    SimulatedProcess process = host.begin(this);
+    SimulatedProcess process = host.begin();
     boolean[] read = {false};
     new SimulatedClient(loop, world, process, swarm, records, 1_000, false, null)
         .read(path, mode, whole, () -> read[0] = true);

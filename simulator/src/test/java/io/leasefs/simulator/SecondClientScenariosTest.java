@@ -44,7 +44,7 @@ class SecondClientScenariosTest {
     script.pass(SECOND); // until the master knows of all disks
     first = script.writer(1);
     first.appendAndWait(5 * SECOND);
-    SimulatedProcess process = script.clientHost(2).begin(script);
+    SimulatedProcess process = script.clientHost(2).begin();
     edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
     router = router(new ClientId(1, 2));
   }

@@ -114,7 +114,7 @@ class SeveralMastersScenariosTest {
       writer.appendAndWait(10 * SECOND);
       script.writer(2, LATE, 0).appendAndWait(10 * SECOND);
 
-      SimulatedProcess process = readers.begin(script);
+      SimulatedProcess process = readers.begin();
       List<CompletableFuture<?>> answers =
           List.of(
               ask(script, process, old, master -> master.layout(FILE, 0, 10)),
@@ -165,7 +165,7 @@ class SeveralMastersScenariosTest {
 
       group.hold(true);
       group.elect(next);
-      SimulatedProcess process = script.clientHost(3).begin(script);
+      SimulatedProcess process = script.clientHost(3).begin();
       CompletableFuture<FileStatus> direct =
           ask(script, process, next, master -> master.stat(LATE));
       CompletableFuture<FileStatus> patient =
@@ -290,7 +290,7 @@ class SeveralMastersScenariosTest {
       Host third = otherMasters(script, first).getLast();
       script.cut(first, third);
       int elections = script.world.masters().elections();
-      SimulatedProcess process = script.clientHost(3).begin(script);
+      SimulatedProcess process = script.clientHost(3).begin();
       Maker maker = new Maker(script, process);
       int rounds = 200;
       List<Appended> records = new ArrayList<>();

@@ -29,8 +29,7 @@ class SiteLeaseWritersTest {
   private static final long LEASE = 12 * SECOND;
 
   @AutoClose private final Script script = Script.withThreeMasters(1, 3);
-  private final PlainClient client =
-      new PlainClient(script.world, script.clientHost(3).begin(this));
+  private final PlainClient client = new PlainClient(script.world, script.clientHost(3).begin());
   private final RoutedMirrors mirrors = new RoutedMirrors(client.stack.router);
   private long endNanos;
 

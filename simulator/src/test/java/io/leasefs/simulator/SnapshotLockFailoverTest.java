@@ -19,7 +19,7 @@ class SnapshotLockFailoverTest {
 
   @AutoClose private final Script script = Script.withThreeMasters(1, 3);
   private final ClientStack client =
-      new ClientStack(script.world, script.clientHost(1).begin(this), script.swarm);
+      new ClientStack(script.world, script.clientHost(1).begin(), script.swarm);
 
   @Test
   void aLockOutlastsItsLeaderAndAJumpOfAllClocksAndThenEnds() {

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StallScenariosTest {
   @AutoClose private final Script script = Script.withTtl(1, 3, 10 * SECOND);
   private final ScriptedMount mount =
-      new ScriptedMount(script.world, script.clientHost(1).begin(this), script.swarm);
+      new ScriptedMount(script.world, script.clientHost(1).begin(), script.swarm);
   private final FileStatus directory = await(mount.mkdir(new FilePath("/d")));
 
   @ParameterizedTest

@@ -102,7 +102,7 @@ class SyncOnCloseTest {
     final Script script = new Script(1, 3, Durability.ON_CLOSE, true);
     final ScriptedMount mount =
         new ScriptedMount(
-            script.world, script.clientHost(1).begin(this), script.swarm, 20 * SECOND, false);
+            script.world, script.clientHost(1).begin(), script.swarm, 20 * SECOND, false);
     final FileStatus file;
     final Descriptor descriptor;
     private final Route route;

@@ -40,12 +40,12 @@ final class TwoSiteScript implements AutoCloseable {
 
   /** Starts a process on a new host that reaches both sites, unless one is cut off later. */
   SimulatedProcess sharedProcess() {
-    return sites.addSharedHost("shared" + ++hosts).begin(this);
+    return sites.addSharedHost("shared" + ++hosts).begin();
   }
 
   /** A client inside a site, which it reaches even while that is cut off. */
   PlainClient client(Script site) {
-    return client(site, site.world.addClientHost("user" + ++hosts).begin(this));
+    return client(site, site.world.addClientHost("user" + ++hosts).begin());
   }
 
   PlainClient client(Script site, SimulatedProcess process) {

@@ -2,6 +2,7 @@ package io.leasefs.simulator.log;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.BarrierBatch;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
@@ -9,6 +10,7 @@ import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +19,12 @@ import org.jspecify.annotations.Nullable;
 abstract class MemoryLog implements OperationLog {
   final ReplicatedState state;
   Role role;
+  private final LogWatcher watcher;
   private final List<RoleListener> listeners = new ArrayList<>();
-  private final BarrierBatch barriers = new BarrierBatch(() -> append(new Operation.Barrier()));
+  private final BarrierBatch barriers = new BarrierBatch(() -> propose(new Operation.Barrier()));
 
-  MemoryLog(ReplicatedState state, long term) {
+  MemoryLog(ReplicatedState state, long term, LogWatcher watcher) {
+    this.watcher = watcher;
     this.state = state;
     this.role = new Role(term, false, false, Optional.empty());
   }
@@ -35,6 +39,11 @@ abstract class MemoryLog implements OperationLog {
 
   @Override
   public CompletableFuture<Committed> append(Operation operation) {
+    watcher.proposals().accept(operation);
+    return propose(operation);
+  }
+
+  private CompletableFuture<Committed> propose(Operation operation) {
     if (!role.leading()) {
       return CompletableFuture.failedFuture(
           new LeaseFsException(ErrorCode.NOT_LEADER, "this master does not lead"));
@@ -56,8 +65,23 @@ abstract class MemoryLog implements OperationLog {
 
   @Override
   public void onRole(RoleListener listener) {
-    listeners.add(listener);
-    listener.changed(role);
+    RoleListener watched =
+        next -> {
+          watcher.roles().changed(next);
+          listener.changed(next);
+        };
+    listeners.add(watched);
+    watched.changed(role);
+  }
+
+  @Override
+  public Map<ServerId, Long> peerWallMillis() {
+    return watcher.peerClocks().get();
+  }
+
+  @Override
+  public Map<ServerId, Long> lastPeerWallMillis() {
+    return watcher.lastPeerClocks().get();
   }
 
   @Override

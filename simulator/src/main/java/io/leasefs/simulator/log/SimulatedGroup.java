@@ -169,9 +169,9 @@ public final class SimulatedGroup {
   // ---- control ------------------------------------------------------------------------------
 
   /** Adds a master process that is starting. */
-  public Member start(SimulatedProcess process, ReplicatedState state) {
+  public OperationLog start(SimulatedProcess process, ReplicatedState state, LogWatcher watcher) {
     MasterState seat = seat(process.host());
-    Member member = new Member(seat, state, process);
+    Member member = new Member(seat, state, process, watcher);
     seat.member = member;
     if (!begun) {
       begun = true;
@@ -478,8 +478,9 @@ public final class SimulatedGroup {
     /** How long it believes that it leads without contact. */
     private long isolationTimeoutNanos;
 
-    private Member(MasterState seat, ReplicatedState state, SimulatedProcess process) {
-      super(state, seat.term);
+    private Member(
+        MasterState seat, ReplicatedState state, SimulatedProcess process, LogWatcher watcher) {
+      super(state, seat.term, watcher);
       this.seat = seat;
       this.process = process;
       this.self = new ServerId(seat.host.name());

@@ -67,15 +67,14 @@ public final class SimulatedLog extends MemoryLog {
   public SimulatedLog(
       Kept kept,
       ReplicatedState state,
-      ServerId self,
       SimulatedProcess process,
-      EventLoop loop,
+      LogWatcher watcher,
       long slowest) {
-    super(state, kept.term);
+    super(state, kept.term, watcher);
     this.kept = kept;
-    this.self = self;
+    this.self = new ServerId(process.host().name());
     this.process = process;
-    this.loop = loop;
+    this.loop = process.host().loop();
     this.slowestNanos = slowest;
     if (kept.base != null) {
       kept.base.loadInto(state);

@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.world.SimulatedWorld;
 import io.leasefs.simulator.world.Sites;
@@ -49,7 +50,7 @@ final class Administrators {
       SimulatedWorld world = side.world();
       Host host = world.addClientHost("admin");
       hosts.put(world, host);
-      SimulatedProcess process = host.begin(this);
+      SimulatedProcess process = host.begin();
       var client = new PlainClient(world, process);
       readability.watch(side, process, client);
       repairers.put(side, new MirrorProcess(sites, "repair" + hosts.size()));
@@ -99,9 +100,6 @@ final class Administrators {
   private CompletableFuture<?> deleteLostFiles(MirroredDirectory side, PlainClient client) {
     List<String> lost = lostAtSource(side);
     lost.forEach(path -> loop.note("MIRROR DELETES the lost " + side + path));
-    return CompletableFuture.allOf(
-        lost.stream()
-            .map(path -> client.deleteTree(side.resolve(path)))
-            .toArray(CompletableFuture<?>[]::new));
+    return ClientStack.forAll(lost, path -> client.deleteTree(side.resolve(path)));
   }
 }

@@ -79,7 +79,7 @@ final class MirrorProcess {
     if (host.process() != null) {
       return;
     }
-    SimulatedProcess process = host.begin(this);
+    SimulatedProcess process = host.begin();
     Futures.onDone(
         started.command.start(this::told, process),
         _ ->

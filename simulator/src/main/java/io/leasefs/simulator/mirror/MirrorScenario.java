@@ -65,16 +65,12 @@ public final class MirrorScenario {
    * @param hazards present in a run of only the mirror, in which nothing else destroys data
    */
   public MirrorScenario(
-      EventLoop loop,
-      SimulatedWorld first,
-      Random random,
-      int maxSteps,
-      Optional<Hazards> hazards) {
+      SimulatedWorld first, Random random, int maxSteps, Optional<Hazards> hazards) {
     Swarm own = first.swarm();
     Swarm other =
         MirrorPlan.drawSite(
             random, own.ttlNanos(), own.driftPpm(), hazards.filter(Hazards::corrupts).isPresent());
-    this.loop = loop;
+    this.loop = first.loop();
     this.hazards = hazards;
     this.losses = new Losses(loop, random);
     this.second =
@@ -244,7 +240,7 @@ public final class MirrorScenario {
   private boolean succeeds(Driver driver, Function<SimulatedProcess, CompletableFuture<?>> task) {
     long end = loop.now() + STAGE_NANOS;
     while (!loop.isOver() && loop.now() < end) {
-      CompletableFuture<?> attempt = task.apply(inspector.begin(this));
+      CompletableFuture<?> attempt = task.apply(inspector.begin());
       driver.pass(end - loop.now(), attempt::isDone);
       sites.kill(inspector);
       if (attempt.state() == Future.State.SUCCESS) {

@@ -53,7 +53,7 @@ final class Writers {
   void start(MirroredDirectory side) {
     SimulatedWorld world = side.world();
     Host host = world.addClientHost("user");
-    SimulatedProcess process = host.begin(this);
+    SimulatedProcess process = host.begin();
     hosts.put(world, host);
     new LateSuccessRules(loop, rules, side).watch(host);
     long ttl = world.terms().ttlNanos();

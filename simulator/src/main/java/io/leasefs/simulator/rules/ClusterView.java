@@ -175,13 +175,11 @@ public final class ClusterView {
    * exempt: only the lease gate ends its lease.
    */
   boolean hasSealed(ServerId holder, ChunkHandle chunk, long version) {
-    ChunkServer server = servers.get(holder);
-    return server != null
-        && ReplicaProbe.find(server, chunk)
-            .map(held -> held.core().report())
-            .filter(report -> report.state() == Heartbeat.ReplicaState.SEALED)
-            .filter(report -> report.accepted() >= version)
-            .isPresent();
+    return copyAt(holder, chunk)
+        .map(held -> held.core().report())
+        .filter(report -> report.state() == Heartbeat.ReplicaState.SEALED)
+        .filter(report -> report.accepted() >= version)
+        .isPresent();
   }
 
   Heartbeat.@Nullable ReplicaReport reportOf(ServerId id, ChunkHandle chunk) {
@@ -190,10 +188,7 @@ public final class ClusterView {
   }
 
   @Nullable ReplicaCore core(ServerId id, ChunkHandle chunk) {
-    ChunkServer server = servers.get(id);
-    return server == null
-        ? null
-        : ReplicaProbe.find(server, chunk).map(ChunkServer.Copy::core).orElse(null);
+    return copyAt(id, chunk).map(ChunkServer.Copy::core).orElse(null);
   }
 
   /**
@@ -206,21 +201,19 @@ public final class ClusterView {
   }
 
   Heartbeat.@Nullable ReplicaReport report(Member member, ChunkHandle chunk) {
-    ChunkServer server = servers.get(member.server());
-    if (server == null) {
-      return null;
-    }
-    ChunkServer.Copy held = ReplicaProbe.find(server, chunk).orElse(null);
+    ChunkServer.Copy held = copyAt(member.server(), chunk).orElse(null);
     return held != null && held.core().self().isSameReplica(member) ? held.core().report() : null;
   }
 
   ChunkServer.@Nullable Copy replica(Member member, ChunkHandle chunk) {
-    ChunkServer server = servers.get(member.server());
-    if (server == null) {
-      return null;
-    }
-    return ReplicaProbe.find(server, chunk)
+    return copyAt(member.server(), chunk)
         .filter(held -> held.core().self().replica().equals(member.replica()))
         .orElse(null);
+  }
+
+  /** Empty also if the server is not running. */
+  private Optional<ChunkServer.Copy> copyAt(ServerId id, ChunkHandle chunk) {
+    ChunkServer server = servers.get(id);
+    return server == null ? Optional.empty() : ReplicaProbe.find(server, chunk);
   }
 }

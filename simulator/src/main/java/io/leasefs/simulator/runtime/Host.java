@@ -131,11 +131,11 @@ public final class Host {
     return process;
   }
 
-  public SimulatedProcess begin(Object purpose) {
+  public SimulatedProcess begin() {
     if (process != null) {
       throw new IllegalStateException(name + " runs already");
     }
-    SimulatedProcess begun = new SimulatedProcess(this, purpose);
+    SimulatedProcess begun = new SimulatedProcess(this);
     process = begun;
     powered = true;
     return begun;

@@ -504,11 +504,6 @@ public final class SimulatedNetwork {
 
   // ---- streams ------------------------------------------------------------------------------
 
-  /** Notifies one side that its stream has broken. */
-  public interface Broken {
-    void broken(String why);
-  }
-
   /** The server's side of a stream, once it has been accepted. */
   public record Accepted<E>(E end, Runnable close) {}
 
@@ -519,7 +514,7 @@ public final class SimulatedNetwork {
     private final String what;
     private final Direction down;
     private final Direction up;
-    private final Broken clientBroken;
+    private final Consumer<String> clientBroken;
     private @Nullable SimulatedProcess server;
     private @Nullable Runnable serverBroken;
     private boolean ended;
@@ -527,7 +522,7 @@ public final class SimulatedNetwork {
     /** Whether the client side has broken while the server side still receives what was sent. */
     private boolean lingering;
 
-    private Line(SimulatedProcess client, Host far, String what, Broken clientBroken) {
+    private Line(SimulatedProcess client, Host far, String what, Consumer<String> clientBroken) {
       this.client = client;
       this.far = far;
       this.what = what;
@@ -606,7 +601,7 @@ public final class SimulatedNetwork {
         return;
       }
       ended = true;
-      var _ = loop.post(client, afterNanos, "broken " + what, () -> clientBroken.broken(why));
+      var _ = loop.post(client, afterNanos, "broken " + what, () -> clientBroken.accept(why));
       SimulatedProcess serving = server;
       Runnable listener = serverBroken;
       if (serving != null && listener != null) {
@@ -803,7 +798,7 @@ public final class SimulatedNetwork {
       ServerAddress address,
       Class<S> service,
       String what,
-      Broken broken,
+      Consumer<String> broken,
       Function<Line, Function<S, Accepted<E>>> accept) {
     Host to = host(address);
     Line line = new Line(from, to, what, broken);

@@ -5,6 +5,7 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import java.util.ArrayDeque;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,6 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
 
   private final Host host;
   private final EventLoop loop;
-  private final Object purpose;
   private final LongSupplier clock;
   private final DiskQueue diskQueue = new DiskQueue(this);
   private boolean alive = true;
@@ -41,10 +41,9 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
 
   private boolean diskHangs;
 
-  SimulatedProcess(Host host, Object purpose) {
+  SimulatedProcess(Host host) {
     this.host = host;
     this.loop = host.loop();
-    this.purpose = purpose;
     this.clock = host.clock();
   }
 
@@ -58,11 +57,6 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
 
   void end() {
     alive = false;
-  }
-
-  /** Returns the tag that the process was started with. */
-  Object purpose() {
-    return purpose;
   }
 
   public void offer(Object offered) {
@@ -102,6 +96,13 @@ public final class SimulatedProcess implements Clock, Scheduler, RandomSource {
     Random random = loop.random();
     long late = random.nextInt(50) == 0 ? random.nextInt(4_000) * MICRO : random.nextInt(10_000);
     return new Timer(Math.max(0, delayNanos), late, task);
+  }
+
+  /** Completes when this time has passed on the process's clock. */
+  public CompletableFuture<Boolean> sleep(long nanos) {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    var _ = after(nanos, () -> over.complete(true));
+    return over;
   }
 
   /** A timer on the monotonic clock, so it is delayed while the machine is suspended. */

@@ -248,67 +248,49 @@ public record Swarm(
       drift = terms.nextBoolean() ? 30_000 : 80_000; // exceeds the guard time
     }
     int narrowClients = 2 + random.nextInt(3);
-    Swarm drawn =
-        new Swarm(
-            chunkServers,
-            wide ? 2 + wideRandom.nextInt(7) : narrowClients,
-            random.nextInt(4) == 0 ? 2 : 3,
-            durability,
-            ttl,
-            clientTtl(random.nextBoolean() ? 15 * SECOND : 5 * SECOND, terms),
-            4 * ttl + random.nextInt(4_000) * MILLI,
-            faults,
-            (80 + random.nextInt(1_000)) * MILLI,
-            random.nextBoolean() ? 0 : random.nextDouble() * 0.05,
-            random.nextBoolean() ? 0 : random.nextDouble() * 0.05,
-            random.nextInt(3) > 0 ? MILLI / 2 : (1 + random.nextInt(60)) * MILLI,
-            random.nextInt(5) == 0 ? 100 * MILLI : 2 * MILLI,
-            recordBytes(random.nextInt(4) == 0 ? 1 << 16 : 1 << 12, wide, wideRandom, terms),
-            random.nextBoolean(),
-            random.nextInt(8) > 0,
-            durability == Durability.SYNCED || turns ? chunkServers : 1,
-            faults.contains(Fault.BIT_FLIP) || faults.contains(Fault.LOST_WRITE),
-            wide ? 2 + wideRandom.nextInt(3) : 0,
-            wide && wideRandom.nextBoolean() ? 3 : 15,
-            wide && wideRandom.nextBoolean(),
-            opposed,
-            heartbeat,
-            drift);
-    return drawn.clocksInBound() ? drawn : drawn.withTwoPrimaries(rareRandom.nextBoolean());
-  }
-
-  /**
-   * Adds partitions to a run with unbounded clock drift, so that two servers do hold a chunk's
-   * lease at once. That must be safe, and can only be checked if it happens.
-   */
-  private Swarm withTwoPrimaries(boolean opposed) {
-    Set<Fault> withSplit = EnumSet.copyOf(faults);
-    withSplit.add(Fault.SPLIT);
+    int clients = wide ? 2 + wideRandom.nextInt(7) : narrowClients;
+    int replication = random.nextInt(4) == 0 ? 2 : 3;
+    long clientTtl = clientTtl(random.nextBoolean() ? 15 * SECOND : 5 * SECOND, terms);
+    long load = 4 * ttl + random.nextInt(4_000) * MILLI;
+    long every = (80 + random.nextInt(1_000)) * MILLI;
+    double loss = random.nextBoolean() ? 0 : random.nextDouble() * 0.05;
+    double doubling = random.nextBoolean() ? 0 : random.nextDouble() * 0.05;
+    long wire = random.nextInt(3) > 0 ? MILLI / 2 : (1 + random.nextInt(60)) * MILLI;
+    long slowLog = random.nextInt(5) == 0 ? 100 * MILLI : 2 * MILLI;
+    int records = recordBytes(random.nextInt(4) == 0 ? 1 << 16 : 1 << 12, wide, wideRandom, terms);
+    boolean writesOn = random.nextBoolean();
+    boolean clocksInBound = random.nextInt(8) > 0;
+    if (!clocksInBound) {
+      // With unbounded clock drift, partitions make two servers hold a chunk's lease at once. That
+      // must be safe, and can only be checked if it happens.
+      faults.add(Fault.SPLIT);
+      opposed = rareRandom.nextBoolean();
+    }
     return new Swarm(
         chunkServers,
         clients,
         replication,
         durability,
-        ttlNanos,
-        clientTtlNanos,
-        loadNanos,
-        withSplit,
-        everyNanos,
+        ttl,
+        clientTtl,
+        load,
+        faults,
+        every,
         loss,
         doubling,
-        wireNanos,
-        slowLogNanos,
-        maxRecordBytes,
+        wire,
+        slowLog,
+        records,
         writesOn,
         clocksInBound,
-        powerCuts,
-        scrubs,
-        files,
-        readsOneIn,
-        lingers,
+        durability == Durability.SYNCED || turns ? chunkServers : 1,
+        faults.contains(Fault.BIT_FLIP) || faults.contains(Fault.LOST_WRITE),
+        wide ? 2 + wideRandom.nextInt(3) : 0,
+        wide && wideRandom.nextBoolean() ? 3 : 15,
+        wide && wideRandom.nextBoolean(),
         opposed,
-        heartbeatNanos,
-        driftPpm);
+        heartbeat,
+        drift);
   }
 
   /** Draws the maximum record size. Large records fill chunks. */

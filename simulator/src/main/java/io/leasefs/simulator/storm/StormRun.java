@@ -27,7 +27,6 @@ public final class StormRun {
   private static final int MANY_FILES = 24;
 
   private final long seed;
-  private final EventLoop loop;
   private final StormPlan plan;
   private final Driver driver;
   private final SimulatedWorld world;
@@ -41,7 +40,6 @@ public final class StormRun {
   private StormRun(long seed, EventLoop loop, int maxFaults) {
     Random random = new SplitMixRandom(new SplitMixRandom(seed ^ PLAN).nextLong());
     this.seed = seed;
-    this.loop = loop;
     this.plan = StormPlan.draw(random);
     this.driver = new Driver(loop, plan.swarm(), plan.masters(), random);
     this.world = driver.world;

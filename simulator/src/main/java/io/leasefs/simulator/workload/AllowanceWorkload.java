@@ -9,7 +9,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -37,25 +36,19 @@ public final class AllowanceWorkload extends SteppedWorkload {
   private final SmallFileClient rivalFiles;
   private final boolean nested;
 
-  public static AllowanceWorkload create(
+  public AllowanceWorkload(
       SimulatedWorld world,
       SimulatedProcess process,
-      Swarm swarm,
       boolean nested,
       AllowanceRules rules,
       Random random) {
     // The holder reads the clock under its lock, where it must not be paused.
-    var holder = ClientStack.withHostClock(world, process, swarm);
-    return new AllowanceWorkload(
-        holder, new ClientStack(world, process, swarm), nested, rules, random);
-  }
-
-  private AllowanceWorkload(
-      ClientStack client, ClientStack rival, boolean nested, AllowanceRules rules, Random random) {
+    ClientStack holder = ClientStack.withHostClock(world, process, world.swarm());
+    ClientStack rival = new ClientStack(world, process, world.swarm());
     // A file is missing after the loss of a session.
     super(
         QuotaWorkload.NAME,
-        client,
+        holder,
         random,
         STEPS,
         Set.of(

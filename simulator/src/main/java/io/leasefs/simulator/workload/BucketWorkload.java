@@ -5,14 +5,12 @@ import static io.leasefs.simulator.workload.ModeledBucket.KEYS;
 import static io.leasefs.simulator.workload.ModeledBucket.NAME;
 
 import io.leasefs.client.delegation.DelegationClient;
-import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.PathChange.DeleteVersion.Age;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.VersionId;
@@ -38,19 +36,13 @@ public final class BucketWorkload extends SteppedWorkload {
 
   private final Buckets buckets;
   private final BucketClient requests;
-  private final Consumer<LeaseFsException> openingFailed;
   private ModeledBucket bucket;
   private boolean ready;
 
-  public BucketWorkload(
-      ClientStack client,
-      Buckets buckets,
-      Random random,
-      Consumer<LeaseFsException> openingFailed) {
+  public BucketWorkload(ClientStack client, Buckets buckets, Random random) {
     super(NAME, client, random, STEPS, Set.of());
     this.buckets = buckets;
     this.requests = new BucketClient(client);
-    this.openingFailed = openingFailed;
     this.bucket = newBucket();
   }
 
@@ -151,15 +143,12 @@ public final class BucketWorkload extends SteppedWorkload {
         "overwrite",
         key,
         "",
-        () -> {
-          CompletableFuture<?> closed =
-              requests
-                  .smallFiles
-                  .create(create)
-                  .thenCompose(appender -> appender.close(Optional.empty(), false));
-          Futures.onDone(closed, _ -> {}, openingFailed);
-          return closed;
-        });
+        () ->
+            client.opening(
+                requests
+                    .smallFiles
+                    .create(create)
+                    .thenCompose(appender -> appender.close(Optional.empty(), false))));
   }
 
   private CompletableFuture<?> moveIn(String key) {

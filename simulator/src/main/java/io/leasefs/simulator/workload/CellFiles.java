@@ -10,7 +10,6 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.simulator.workload.CellLedger.Write;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -31,21 +29,12 @@ final class CellFiles {
   private final SmallFileClient smallFiles;
   private final CellLedger ledger;
   private final Random random;
-  private final Consumer<LeaseFsException> openingFailed;
 
-  /**
-   * @param openingFailed receives failures that may leave a file open until the session ends
-   */
-  CellFiles(
-      ClientStack client,
-      CellLedger ledger,
-      Random random,
-      Consumer<LeaseFsException> openingFailed) {
+  CellFiles(ClientStack client, CellLedger ledger, Random random) {
     this.client = client;
     this.smallFiles = client.newSmallFileClient();
     this.ledger = ledger;
     this.random = random;
-    this.openingFailed = openingFailed;
   }
 
   /** Creates a file of one cell atomically, in one of the three ways that the client has. */
@@ -98,7 +87,8 @@ final class CellFiles {
   /** Removes the hidden file if the put fails. */
   private CompletableFuture<?> publish(
       CompletableFuture<AsyncAppender> created, Function<AsyncAppender, CompletableFuture<?>> put) {
-    return opening(created)
+    return client
+        .opening(created)
         .thenCompose(appender ->
             put.apply(appender)
                 .whenComplete((_, failure) -> {
@@ -111,7 +101,8 @@ final class CellFiles {
   private void discard(AsyncAppender appender) {
     FilePath path = appender.status().path();
     Futures.ignore(
-        opening(appender.close(Optional.empty(), false))
+        client
+            .opening(appender.close(Optional.empty(), false))
             .thenCompose(_ ->
                 client.router.change(
                     "delete " + path, (master, id) -> master.delete(id, path, false, true))));
@@ -119,14 +110,16 @@ final class CellFiles {
 
   /** Opens a file, appends one or two cells, and closes it. */
   CompletableFuture<?> append(FilePath path, boolean deletable) {
-    return opening(client.openFiles.openForWrite(path, 0))
+    return client
+        .opening(client.openFiles.openForWrite(path, 0))
         .thenCompose(appender -> {
           CompletableFuture<Written> appended = append(appender, deletable);
           if (random.nextBoolean()) {
             appended = appended.thenCompose(_ -> append(appender, deletable));
           }
           return ClientStack.andFinally(
-              appended, written -> opening(appender.close(written.flatMap(Written::seal), false)));
+              appended,
+              written -> client.opening(appender.close(written.flatMap(Written::seal), false)));
         });
   }
 
@@ -184,11 +177,6 @@ final class CellFiles {
 
   private FilePath hiddenName(Publication publication) {
     return publication.target().parent().child(FilePath.HIDDEN_PREFIX + random.nextLong(1L << 62));
-  }
-
-  private <T> CompletableFuture<T> opening(CompletableFuture<T> request) {
-    Futures.onDone(request, _ -> {}, openingFailed);
-    return request;
   }
 
   private static <T> CompletableFuture<T> refusedIf(

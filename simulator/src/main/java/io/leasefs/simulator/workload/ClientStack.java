@@ -66,6 +66,9 @@ public final class ClientStack {
   final AsyncReader.Source source;
   private final WriteLimits limits;
 
+  /** Whether a file may stay open until the session ends. */
+  boolean mayHaveLostAnOpening;
+
   public ClientStack(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
     this(world, process, swarm, world.clientNetwork(process));
   }
@@ -187,6 +190,17 @@ public final class ClientStack {
         });
   }
 
+  /** A retryable error is not definite: an attempt still in flight may create the file. */
+  void gaveUpOpening(LeaseFsException why) {
+    mayHaveLostAnOpening |= why.code().reaction() != ErrorCode.Reaction.TELL;
+  }
+
+  /** Watches a request whose failure may leave a file open until the session ends. */
+  <T> CompletableFuture<T> opening(CompletableFuture<T> request) {
+    Futures.onDone(request, _ -> {}, this::gaveUpOpening);
+    return request;
+  }
+
   /** Reports a broken invariant. */
   void violated(String invariant, String message) {
     loop.violated(invariant, message);
@@ -281,7 +295,7 @@ public final class ClientStack {
   }
 
   /** Makes a request for each item at once. */
-  static <T> CompletableFuture<Void> forAll(
+  public static <T> CompletableFuture<Void> forAll(
       Collection<T> items, Function<T, CompletableFuture<?>> request) {
     return CompletableFuture.allOf(
         items.stream().map(request).toArray(CompletableFuture<?>[]::new));

@@ -4,7 +4,6 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.client.write.small.SmallFileClient;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -17,7 +16,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * One client that overwrites, appends to, truncates and deletes its own files while they share
@@ -39,28 +37,19 @@ public final class CloneWorkload extends SteppedWorkload {
   private final CellVersions cells;
   private final Copies copies;
   private final SmallFileClient smallFiles;
-  private final Consumer<LeaseFsException> openingFailed;
   private final List<FileStatus> files = new ArrayList<>();
   private final List<SnapshotRules.Copy> snapshots = new ArrayList<>();
   private FilePath directory = ROOT;
   private boolean inDoubt;
 
-  /**
-   * @param openingFailed receives failures that may leave a file open until the session ends
-   */
   public CloneWorkload(
-      SimulatedWorld world,
-      ClientStack client,
-      SnapshotRules rules,
-      Random random,
-      Consumer<LeaseFsException> openingFailed) {
+      SimulatedWorld world, ClientStack client, SnapshotRules rules, Random random) {
     super(SnapshotRules.NAME, client, random, STEPS, Set.of());
     this.world = world;
     this.rules = rules;
     this.cells = rules.cells;
     this.copies = new Copies(client, rules);
     this.smallFiles = client.newSmallFileClient();
-    this.openingFailed = openingFailed;
   }
 
   @Override
@@ -79,7 +68,8 @@ public final class CloneWorkload extends SteppedWorkload {
     FileStatus file = pick(files);
     return watched(
         switch (random.nextInt(snapshots.isEmpty() ? 12 : 15)) {
-          case 0, 1 -> all(alternateWrites(), shortPause().thenCompose(_ -> snapshot()));
+          case 0, 1 ->
+              CompletableFuture.allOf(alternateWrites(), shortPause().thenCompose(_ -> snapshot()));
           case 2, 3 -> cloneAndWrite(file);
           case 4 -> client.edit(file.path(), editor -> overwrite(editor, anyIndex(file)));
           case 5, 6 -> snapshot().thenCompose(_ -> truncate(file));
@@ -96,7 +86,7 @@ public final class CloneWorkload extends SteppedWorkload {
         .whenComplete((_, failure) -> {
           inDoubt = failure != null;
           if (failure != null) {
-            openingFailed.accept(Futures.failureOf(failure));
+            client.gaveUpOpening(Futures.failureOf(failure));
           }
         });
   }
@@ -173,7 +163,7 @@ public final class CloneWorkload extends SteppedWorkload {
             file.path(),
             editor -> {
               CompletableFuture<?> late = overwrite(editor, 0);
-              return all(
+              return CompletableFuture.allOf(
                   late,
                   CompletableFuture.anyOf(held.arrived(), late)
                       .thenCompose(_ -> copies.snapshot(directory, newName()))
@@ -194,7 +184,7 @@ public final class CloneWorkload extends SteppedWorkload {
         .thenCompose(appender ->
             ClientStack.andFinally(
                 appendCell(appender)
-                    .thenCompose(_ -> all(snapshot(), appendCell(appender)))
+                    .thenCompose(_ -> CompletableFuture.allOf(snapshot(), appendCell(appender)))
                     .thenCompose(_ -> appendCell(appender)),
                 _ -> appender.close(Optional.empty(), false)));
   }
@@ -258,9 +248,5 @@ public final class CloneWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> shortPause() {
     return pause(40 * client.swarm.wireNanos());
-  }
-
-  private static CompletableFuture<Void> all(CompletableFuture<?> one, CompletableFuture<?> other) {
-    return CompletableFuture.allOf(one, other);
   }
 }

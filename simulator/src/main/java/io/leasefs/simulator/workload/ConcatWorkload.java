@@ -1,7 +1,6 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.workload.CellLedger.Write;
@@ -9,7 +8,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * One client that concatenates shared files while all clients put, rename, append to, overwrite and
@@ -29,11 +27,7 @@ public final class ConcatWorkload extends SteppedWorkload {
   private final CellLedger ledger;
   private final CellFiles files;
 
-  public ConcatWorkload(
-      ClientStack client,
-      CellLedger ledger,
-      Random random,
-      Consumer<LeaseFsException> openingFailed) {
+  public ConcatWorkload(ClientStack client, CellLedger ledger, Random random) {
     super(
         NAME,
         client,
@@ -41,7 +35,7 @@ public final class ConcatWorkload extends SteppedWorkload {
         STEPS,
         Set.of(ErrorCode.NOT_FOUND, ErrorCode.ALREADY_EXISTS, ErrorCode.FILE_IN_USE));
     this.ledger = ledger;
-    this.files = new CellFiles(client, ledger, random, openingFailed);
+    this.files = new CellFiles(client, ledger, random);
   }
 
   public static CellLedger newLedger(EventLoop loop) {

@@ -109,9 +109,7 @@ final class Copies {
 
   /** Waits before the next request that a lock may refuse. */
   static CompletableFuture<?> pollPause(ClientStack client) {
-    CompletableFuture<Boolean> pause = new CompletableFuture<>();
-    var _ = client.process.after(LOCK_POLL_NANOS, () -> pause.complete(true));
-    return pause;
+    return client.process.sleep(LOCK_POLL_NANOS);
   }
 
   static boolean hasSchedule(StateView view) {

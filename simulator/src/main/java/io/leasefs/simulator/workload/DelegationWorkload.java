@@ -71,41 +71,22 @@ public final class DelegationWorkload extends SteppedWorkload {
     };
   }
 
-  public static DelegationWorkload create(
+  public DelegationWorkload(
       SimulatedWorld world,
       SimulatedProcess process,
-      Swarm swarm,
       DelegationRules rules,
       Mode mode,
       Random random) {
     FaultyNetwork network = new FaultyNetwork(process, world.clientNetwork(process));
     // A paused task may be the one that renews.
-    if (!swarm.faults().contains(Swarm.Fault.PAUSE_INSIDE)) {
+    if (!world.swarm().faults().contains(Swarm.Fault.PAUSE_INSIDE)) {
       network.observe(new FlushRenewalRules(process));
     }
     // The checks ask the holder from other tasks, and it reads the clock under its lock.
     HostClock clock = new HostClock(process);
-    return new DelegationWorkload(
-        world,
-        new ClientStack(world, process, swarm, network, clock),
-        network,
-        clock,
-        rules,
-        mode,
-        random);
-  }
-
-  private DelegationWorkload(
-      SimulatedWorld world,
-      ClientStack client,
-      FaultyNetwork network,
-      HostClock clock,
-      DelegationRules rules,
-      Mode mode,
-      Random random) {
     super(
         DelegationRules.NAME,
-        client,
+        new ClientStack(world, process, world.swarm(), network, clock),
         random,
         STEPS,
         Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE));

@@ -153,7 +153,7 @@ public final class DeletionWorkload {
         },
         failure -> {
           busy--;
-          client.gaveUpOpening(failure);
+          stack.gaveUpOpening(failure);
           loop.note(process.host() + " has not made " + spare + ": " + failure);
         });
   }

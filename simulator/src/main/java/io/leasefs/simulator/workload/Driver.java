@@ -63,7 +63,7 @@ public final class Driver {
   public SimulatedProcess newProcess(User user) {
     Host host = world.clientHosts().get(List.of(User.values()).indexOf(user));
     world.kill(host);
-    return host.begin(this);
+    return host.begin();
   }
 
   public <T> T pick(List<T> choices) {

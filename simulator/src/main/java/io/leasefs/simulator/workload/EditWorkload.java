@@ -117,7 +117,6 @@ public final class EditWorkload {
   private final Shared shared;
   private final EditHistory history;
   private final AsyncReader.Source source;
-  private final SimulatedClient client;
   private final Random random;
   private @Nullable AsyncEditor editor;
   private @Nullable AsyncAppender appender;
@@ -125,14 +124,13 @@ public final class EditWorkload {
   private boolean finishing;
   private boolean done;
 
-  EditWorkload(SimulatedClient client, Shared shared, Random random) {
-    this.stack = client.stack();
+  EditWorkload(ClientStack stack, Shared shared, Random random) {
+    this.stack = stack;
     this.process = stack.process;
     this.loop = stack.loop;
     this.shared = shared;
     this.history = shared.history;
     this.source = stack.newSource(0, ClientStack.TIMEOUT_NANOS);
-    this.client = client;
     this.random = random;
   }
 
@@ -388,7 +386,7 @@ public final class EditWorkload {
         CompletableFuture.allOf(closes.toArray(CompletableFuture<?>[]::new)),
         _ -> then.run(),
         failure -> {
-          client.gaveUpOpening(failure);
+          stack.gaveUpOpening(failure);
           then.run();
         });
   }
@@ -404,7 +402,7 @@ public final class EditWorkload {
       loop.violated("I22", PATH + " failed with " + failure.code() + ": " + failure.getMessage());
     }
     // An open that was fenced after it was logged stays open until the session ends.
-    client.gaveUpOpening(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "open"));
+    stack.gaveUpOpening(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "open"));
     close(this::next);
   }
 

@@ -56,8 +56,7 @@ public final class EvictionWorkload implements Checks.LogObserver {
     this.loop = loop;
     this.random = random;
     this.victimHost = world.addClientHost("victim");
-    this.operator =
-        new ClientStack(world, world.addClientHost("evictor").begin(this), world.swarm());
+    this.operator = new ClientStack(world, world.addClientHost("evictor").begin(), world.swarm());
     world.checks().observe(this);
   }
 
@@ -119,7 +118,7 @@ public final class EvictionWorkload implements Checks.LogObserver {
 
   private void startVictim(FilePath home, AsyncAppender shared, FileStatus mounted) {
     Victim started =
-        new Victim(world, victimHost.begin(this), home, new SplitMixRandom(random.nextLong()));
+        new Victim(world, victimHost.begin(), home, new SplitMixRandom(random.nextLong()));
     victim = started;
     begunInTerm = 0;
     world.checks().evictions.watch(started.key);

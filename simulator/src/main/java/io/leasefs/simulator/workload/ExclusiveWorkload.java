@@ -46,18 +46,15 @@ public final class ExclusiveWorkload {
   private final SimulatedProcess process;
   private final Shared shared;
   private final SmallFileClient smallFiles;
-  private final SimulatedClient client;
   private final Random random;
   private boolean finishing;
   private int running;
 
-  ExclusiveWorkload(
-      SimulatedClient client, Shared shared, SmallFileClient smallFiles, Random random) {
-    this.stack = client.stack();
+  ExclusiveWorkload(ClientStack stack, Shared shared, SmallFileClient smallFiles, Random random) {
+    this.stack = stack;
     this.process = stack.process;
     this.shared = shared;
     this.smallFiles = smallFiles;
-    this.client = client;
     this.random = random;
   }
 
@@ -153,7 +150,7 @@ public final class ExclusiveWorkload {
   private void failed(LeaseFsException failure) {
     checkExpected(failure);
     shared.exists |= failure.code() == ErrorCode.ALREADY_EXISTS;
-    client.gaveUpOpening(failure);
+    stack.gaveUpOpening(failure);
     later(this::takeOver);
   }
 

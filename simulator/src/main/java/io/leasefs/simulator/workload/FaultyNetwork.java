@@ -43,16 +43,12 @@ final class FaultyNetwork implements Network {
 
   /** Holds new requests to the masters until this time has passed. */
   void clog(long nanos) {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    open = over;
-    var _ = process.after(nanos, () -> over.complete(true));
+    open = process.sleep(nanos);
   }
 
   /** Holds new content of small files until this time has passed, as a full link would. */
   void delayContent(long nanos) {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    storing = over;
-    var _ = process.after(nanos, () -> over.complete(true));
+    storing = process.sleep(nanos);
   }
 
   /** Refuses to store small files until this time has passed. */

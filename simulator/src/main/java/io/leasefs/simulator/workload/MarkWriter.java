@@ -82,7 +82,6 @@ public final class MarkWriter {
   }
 
   private CompletableFuture<AsyncEditor> openEditor(FilePath file) {
-
     cells = 0;
     return client
         .mkdirs(directory)

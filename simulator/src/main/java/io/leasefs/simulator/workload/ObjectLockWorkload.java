@@ -11,7 +11,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -85,20 +84,14 @@ public final class ObjectLockWorkload extends SteppedWorkload {
   private final SimulatedWorld world;
   private final ObjectLockRules rules;
   private final BucketClient requests;
-  private final Consumer<LeaseFsException> openingFailed;
   private boolean ready;
 
   public ObjectLockWorkload(
-      SimulatedWorld world,
-      ClientStack client,
-      Buckets buckets,
-      Random random,
-      Consumer<LeaseFsException> openingFailed) {
+      SimulatedWorld world, ClientStack client, Buckets buckets, Random random) {
     super(NAME, client, random, STEPS, EXPECTED);
     this.world = world;
     this.rules = buckets.locks;
     this.requests = new BucketClient(client);
-    this.openingFailed = openingFailed;
   }
 
   @Override
@@ -185,7 +178,7 @@ public final class ObjectLockWorkload extends SteppedWorkload {
     CompletableFuture<FileStatus> written =
         random.nextBoolean()
             ? requests.put(path, newName(), PublishOptions.NONE)
-            : opening(
+            : client.opening(
                 requests
                     .smallFiles
                     .create(client.smallFile(path))
@@ -352,7 +345,7 @@ public final class ObjectLockWorkload extends SteppedWorkload {
   }
 
   private CompletableFuture<?> append(Lock lock, FilePath path) {
-    return opening(
+    return client.opening(
         client
             .openFiles
             .openForWrite(path, 0)
@@ -384,10 +377,5 @@ public final class ObjectLockWorkload extends SteppedWorkload {
 
   private static VersionId idOf(Lock lock) {
     return VersionId.of(lock.file);
-  }
-
-  private <T> CompletableFuture<T> opening(CompletableFuture<T> request) {
-    Futures.onDone(request, _ -> {}, openingFailed);
-    return request;
   }
 }

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * Uses files as programs on two mounts do, through the production {@link OpenFileTable}. In each
@@ -35,25 +34,19 @@ public final class OpenFileWorkload extends SteppedWorkload {
 
   private final List<OpenFileTable> mounts;
   private final SmallFileClient smallFiles;
-  private final Consumer<LeaseFsException> openingFailed;
   private byte[] expected = new byte[0];
 
-  /**
-   * @param openingFailed receives failures that may leave a file open until the session ends
-   */
-  public OpenFileWorkload(
-      ClientStack client, Random random, Consumer<LeaseFsException> openingFailed) {
+  public OpenFileWorkload(ClientStack client, Random random) {
     // A stream is fenced if its session ends.
     super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE));
     this.smallFiles = client.newSmallFileClient();
     this.mounts = List.of(client.newOpenFileTable(smallFiles), client.newOpenFileTable(smallFiles));
-    this.openingFailed = openingFailed;
   }
 
   @Override
   protected CompletableFuture<?> prepare() {
     // An open file does not report an unanswered opening if it can do without it.
-    openingFailed.accept(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "an opening"));
+    client.gaveUpOpening(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "an opening"));
     return client.mkdirs(ROOT);
   }
 

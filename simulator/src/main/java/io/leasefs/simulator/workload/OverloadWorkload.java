@@ -39,7 +39,7 @@ public final class OverloadWorkload {
   public OverloadWorkload(SimulatedWorld world, Swarm swarm, Random random) {
     this.random = random;
     for (Host host : world.clientHosts()) {
-      ClientStack stack = new ClientStack(world, host.begin(this), swarm);
+      ClientStack stack = new ClientStack(world, host.begin(), swarm);
       clients.add(new BulkClient(stack, world.checks().load()));
     }
   }

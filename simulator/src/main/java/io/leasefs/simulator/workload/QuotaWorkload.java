@@ -1,7 +1,6 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
@@ -11,7 +10,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * One client that changes files in and around two nested directories with tight quotas. {@link
@@ -37,11 +35,7 @@ public final class QuotaWorkload extends SteppedWorkload {
 
   private final CellFiles files;
 
-  public QuotaWorkload(
-      ClientStack client,
-      CellLedger ledger,
-      Random random,
-      Consumer<LeaseFsException> openingFailed) {
+  public QuotaWorkload(ClientStack client, CellLedger ledger, Random random) {
     super(
         NAME,
         client,
@@ -54,7 +48,7 @@ public final class QuotaWorkload extends SteppedWorkload {
             ErrorCode.FILE_IN_USE,
             ErrorCode.IS_A_DIRECTORY,
             ErrorCode.INVALID_ARGUMENT));
-    this.files = new CellFiles(client, ledger, random, openingFailed);
+    this.files = new CellFiles(client, ledger, random);
   }
 
   public static CellLedger newLedger(EventLoop loop) {

@@ -256,7 +256,7 @@ public final class RestoreWorkload {
 
   private ClientStack newClient() {
     world.clientHosts().forEach(world::kill);
-    return new ClientStack(world, world.clientHosts().getFirst().begin(this), swarm);
+    return new ClientStack(world, world.clientHosts().getFirst().begin(), swarm);
   }
 
   private boolean survives(FileStatus file) {

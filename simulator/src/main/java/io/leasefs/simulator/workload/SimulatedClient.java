@@ -2,9 +2,7 @@ package io.leasefs.simulator.workload;
 
 import static java.util.Objects.requireNonNull;
 
-import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
@@ -15,7 +13,6 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.RequestId;
@@ -105,10 +102,6 @@ public final class SimulatedClient {
   /** The deletion workload, or null if this run has none. */
   private final @Nullable DeletionWorkload spares;
 
-  /** For the workloads that build their own client objects. */
-  private final ClientEdges edges;
-
-  private final ClientSession session;
   private @Nullable SmallFileWorkload smallFiles;
   private @Nullable EditWorkload edits;
   private @Nullable ExclusiveWorkload exclusive;
@@ -121,7 +114,6 @@ public final class SimulatedClient {
   private int nextNumber = 1;
   private int nextDirectory = 1;
   private boolean finishing;
-  private boolean mayHaveLostAnOpening;
   private int reading;
 
   /**
@@ -147,9 +139,7 @@ public final class SimulatedClient {
     this.writer = writer;
     Random random = loop.random();
     this.stack = new ClientStack(world, process, swarm);
-    this.edges = stack.edges;
     this.router = stack.router;
-    this.session = stack.session;
     this.openFiles = stack.openFiles;
     this.source = stack.source;
     this.window = 1 + random.nextInt(6);
@@ -184,21 +174,16 @@ public final class SimulatedClient {
     rawReader.begin();
     if (own != null) {
       rawWriter = new RawWriter(stack, own, new SplitMixRandom(random.nextLong()));
-      session.whenEnded(rawWriter::sessionEnded);
+      stack.session.whenEnded(rawWriter::sessionEnded);
       rawWriter.begin();
     }
   }
 
   /** Called after all writes. Ends the session if an unanswered open may have left a file open. */
   public void leave() {
-    if (mayHaveLostAnOpening || (rawWriter != null && rawWriter.gaveUp())) {
-      session.stop();
+    if (stack.mayHaveLostAnOpening || (rawWriter != null && rawWriter.gaveUp())) {
+      stack.session.stop();
     }
-  }
-
-  /** A retryable error is not definite: an attempt still in flight may create the file. */
-  public void gaveUpOpening(LeaseFsException why) {
-    mayHaveLostAnOpening |= why.code().reaction() != ErrorCode.Reaction.TELL;
   }
 
   /** Runs the final audit of a {@link RawFile}. */
@@ -231,16 +216,19 @@ public final class SimulatedClient {
 
   /** Also overwrites and truncates a shared file from now on. */
   public void edit(EditWorkload.Shared shared, Random random) {
-    edits = new EditWorkload(this, shared, random);
-    edits.begin(new SmallFileClient(edges, router, session, openFiles, WriteLimits.DEFAULT));
+    edits = new EditWorkload(stack, shared, random);
+    edits.begin(withDefaultLimits());
   }
 
   /** Also competes for a file with an exclusive writer from now on. */
   public void writeExclusively(ExclusiveWorkload.Shared shared, Random random) {
-    var files = new SmallFileClient(edges, router, session, openFiles, WriteLimits.DEFAULT);
-    exclusive = new ExclusiveWorkload(this, shared, files, random);
+    exclusive = new ExclusiveWorkload(stack, shared, withDefaultLimits(), random);
     exclusive.addWriter();
     exclusive.addWriter();
+  }
+
+  private SmallFileClient withDefaultLimits() {
+    return new SmallFileClient(stack.edges, router, stack.session, openFiles, WriteLimits.DEFAULT);
   }
 
   public ClientStack stack() {

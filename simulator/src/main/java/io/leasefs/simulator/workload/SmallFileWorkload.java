@@ -149,7 +149,7 @@ final class SmallFileWorkload {
         failure -> {
           pending--;
           loop.note(process.host() + " gives up on " + path + ": " + failure);
-          client.gaveUpOpening(failure);
+          stack.gaveUpOpening(failure);
           if (failure.code().reaction() == ErrorCode.Reaction.TELL) {
             loop.violated(
                 "I9", path + " failed with " + failure.code() + ": " + failure.getMessage());

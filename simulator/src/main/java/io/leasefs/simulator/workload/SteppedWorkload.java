@@ -74,9 +74,7 @@ abstract class SteppedWorkload {
 
   /** Waits for a random time below the limit. */
   protected final CompletableFuture<Boolean> pause(long maxNanos) {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    var _ = client.process.after(random.nextLong(maxNanos), () -> over.complete(true));
-    return over;
+    return client.process.sleep(random.nextLong(maxNanos));
   }
 
   private void await(CompletableFuture<?> step) {

@@ -75,7 +75,7 @@ final class ChunkServerStub implements ChunkApi {
             address,
             ChunkApi.class,
             "frames",
-            broken::accept,
+            broken,
             line ->
                 chunks -> {
                   FrameStream end =
@@ -177,7 +177,7 @@ final class ChunkServerStub implements ChunkApi {
             address,
             ChunkApi.class,
             "peer",
-            broken::accept,
+            broken,
             line ->
                 chunks -> {
                   PeerStream end =

@@ -15,9 +15,9 @@ import java.util.Set;
 final class Machines {
   private static final long WILD_DRIFT_PPM = 300_000;
 
-  private final EventLoop loop;
-  private final Swarm swarm;
-  private final SimulatedNetwork network;
+  final EventLoop loop;
+  final Swarm swarm;
+  final SimulatedNetwork network;
   private final String prefix;
   private final Set<Host> hosts = new HashSet<>();
   private final Map<String, Runnable> cleanups = new HashMap<>();

@@ -72,7 +72,8 @@ final class MasterStub implements ClusterApi {
   private <A> A proxy(Class<A> api) {
     return Reflection.newProxy(
         api,
-        (_, method, given) -> {
+        (_, method, arguments) -> {
+          Object[] given = arguments == null ? new Object[0] : arguments;
           if (method.getName().equals("layout")) {
             watch.asksForLayout(from.host());
           }
@@ -173,7 +174,7 @@ final class MasterStub implements ClusterApi {
             address,
             Services.class,
             "heartbeats",
-            broken::accept,
+            broken,
             line ->
                 services -> {
                   HeartbeatStream end =

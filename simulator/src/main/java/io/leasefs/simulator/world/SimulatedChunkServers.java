@@ -61,16 +61,10 @@ public final class SimulatedChunkServers {
   private boolean observing;
 
   SimulatedChunkServers(
-      EventLoop loop,
-      Swarm swarm,
-      SimulatedNetwork network,
-      Checks checks,
-      Machines machines,
-      EventRecorder events,
-      SimulatedMasters masters) {
-    this.loop = loop;
-    this.swarm = swarm;
-    this.network = network;
+      Checks checks, Machines machines, EventRecorder events, SimulatedMasters masters) {
+    this.loop = machines.loop;
+    this.swarm = machines.swarm;
+    this.network = machines.network;
     this.checks = checks;
     this.machines = machines;
     this.events = events;
@@ -185,7 +179,7 @@ public final class SimulatedChunkServers {
   }
 
   public void start(ChunkNode node) {
-    SimulatedProcess process = node.host.begin(node);
+    SimulatedProcess process = node.host.begin();
     node.dieIn = -1;
     node.hasMetErrors = false;
     takeImage(node);

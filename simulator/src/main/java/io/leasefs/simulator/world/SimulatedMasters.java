@@ -23,10 +23,10 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ObjectLockLimits;
 import io.leasefs.master.term.RepairDelays;
 import io.leasefs.master.term.TrashExpiry;
+import io.leasefs.simulator.log.LogWatcher;
 import io.leasefs.simulator.log.MasterBackup;
 import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.log.SimulatedLog;
-import io.leasefs.simulator.log.WatchedLog;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
@@ -93,17 +93,11 @@ public final class SimulatedMasters {
   private @Nullable SimulatedLog log;
   private @Nullable ReplicatedState state;
 
-  SimulatedMasters(
-      EventLoop loop,
-      Swarm swarm,
-      SimulatedNetwork network,
-      Checks checks,
-      Machines machines,
-      EventRecorder events) {
-    this.loop = loop;
-    this.swarm = swarm;
+  SimulatedMasters(Checks checks, Machines machines, EventRecorder events) {
+    this.loop = machines.loop;
+    this.swarm = machines.swarm;
     this.repairDelays = RepairDelays.defaults(swarm.terms());
-    this.network = network;
+    this.network = machines.network;
     this.checks = checks;
     this.machines = machines;
     this.events = events;
@@ -271,20 +265,20 @@ public final class SimulatedMasters {
   public void start(Host host) {
     MasterNode node = requireNonNull(nodes.get(host.name()));
     ServerId self = node.id;
-    SimulatedProcess process = host.begin(this);
+    SimulatedProcess process = host.begin();
     ReplicatedState fresh = new PausableState(host);
-    SimulatedLog alone =
-        group == null
-            ? new SimulatedLog(kept, fresh, self, process, loop, swarm.slowLogNanos())
-            : null;
-    OperationLog itsLog = alone == null ? requireNonNull(group).start(process, fresh) : alone;
-    OperationLog newLog =
-        new WatchedLog(
-            itsLog,
+    var watcher =
+        new LogWatcher(
             operation -> proposed.accept(host, operation),
             role -> checks.sessions().told(self, role),
             () -> peerClocks(host, peer -> peer.process() != null),
             () -> peerClocks(host, _ -> true));
+    SimulatedLog alone =
+        group == null
+            ? new SimulatedLog(kept, fresh, process, watcher, swarm.slowLogNanos())
+            : null;
+    OperationLog newLog =
+        alone == null ? requireNonNull(group).start(process, fresh, watcher) : alone;
     ControlSettings settings =
         new ControlSettings(
             self,

@@ -64,11 +64,10 @@ public final class SimulatedWorld {
     this.checks = new Checks(loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
     this.machines = new Machines(loop, swarm, network, prefix);
     EventRecorder events = new EventRecorder(loop, checks);
-    this.masters = new SimulatedMasters(loop, swarm, network, checks, machines, events);
+    this.masters = new SimulatedMasters(checks, machines, events);
     checks.cluster.newestLogIs(masters::state);
     masters.add();
-    this.chunkServers =
-        new SimulatedChunkServers(loop, swarm, network, checks, machines, events, masters);
+    this.chunkServers = new SimulatedChunkServers(checks, machines, events, masters);
     for (int i = 1; i <= swarm.clients(); i++) {
       Host host = addClientHost("c" + i);
       clientHosts.put(host.name(), host);

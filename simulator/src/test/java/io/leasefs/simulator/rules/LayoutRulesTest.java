@@ -32,7 +32,7 @@ class LayoutRulesTest {
 
   @Test
   void pausedRequestDoesNotHideALaterOne() {
-    SimulatedProcess process = host.begin(this);
+    SimulatedProcess process = host.begin();
     host.setAim(new PauseTarget(PausePoint.CLOCK_READ, SimulatedProcess.TIMER, 0, 2 * SECOND));
     var _ = process.after(0, () -> rules.asks(host));
     long[] later = new long[1];

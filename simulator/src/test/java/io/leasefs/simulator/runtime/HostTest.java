@@ -25,7 +25,7 @@ class HostTest {
 
   @Test
   void suspensionIsTimeForHoldersAndNoneForGrantorsAndClients() {
-    List<SimulatedProcess> lives = hosts.stream().map(host -> host.begin(this)).toList();
+    List<SimulatedProcess> lives = hosts.stream().map(host -> host.begin()).toList();
     List<Long> before = lives.stream().map(SimulatedProcess::nanos).toList();
     pass(10 * MILLI);
     hosts.forEach(Host::suspend);
@@ -42,7 +42,7 @@ class HostTest {
   @Test
   void timersOfASuspendedMachineWait() {
     List<Long> fired = new ArrayList<>();
-    SimulatedProcess process = server.begin(this);
+    SimulatedProcess process = server.begin();
     long begun = loop.now();
     var _ = process.after(100 * MILLI, () -> fired.add((loop.now() - begun) / MILLI));
     pass(60 * MILLI);
@@ -58,7 +58,7 @@ class HostTest {
 
   @Test
   void frozenMachinesClocksGoOn() {
-    SimulatedProcess process = server.begin(this);
+    SimulatedProcess process = server.begin();
     long before = process.nanos();
     server.freeze();
     pass(500 * MILLI);
@@ -67,7 +67,7 @@ class HostTest {
 
   @Test
   void wallClockIsNobodysMeasureOfTime() {
-    SimulatedProcess process = server.begin(this);
+    SimulatedProcess process = server.begin();
     long before = process.nanos();
     long wall = process.wallMillis();
     server.setWallStep(-86_400_000);

@@ -115,7 +115,7 @@ class RatesTest {
     Host host = new Host(name, Host.Role.CHUNKSERVER, loop, 0, 0);
     host.setRates(RATES);
     network.add(host);
-    SimulatedProcess process = host.begin(name);
+    SimulatedProcess process = host.begin();
     process.offer(name);
     return process;
   }

@@ -22,14 +22,14 @@ class SimulatedNetworkTest {
   private final SimulatedNetwork network = new SimulatedNetwork(loop, MILLI / 10);
   private final Host near = new Host("c1", Host.Role.CLIENT, loop, 0, 0);
   private final Host far = new Host("cs1", Host.Role.CHUNKSERVER, loop, 0, 0);
-  private final SimulatedProcess caller = near.begin(this);
+  private final SimulatedProcess caller = near.begin();
   private final Desk desk = new Desk(new ArrayList<>());
 
   @BeforeEach
   void begin() {
     network.add(near);
     network.add(far);
-    far.begin(this).offer(desk);
+    far.begin().offer(desk);
   }
 
   private void pass(long nanos) {

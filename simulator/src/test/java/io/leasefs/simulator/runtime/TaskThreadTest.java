@@ -16,7 +16,7 @@ class TaskThreadTest {
   private final EventLoop loop = new EventLoop(1, null);
   private final long begun = loop.now();
   private final Host host = new Host("cs1", Host.Role.CHUNKSERVER, loop, 0, 0);
-  private final SimulatedProcess process = host.begin(this);
+  private final SimulatedProcess process = host.begin();
   private final Executor session = process.lane(SimulatedProcess.SESSION);
   private final Executor pool = process.pool(SimulatedProcess.CORE);
   private final List<String> told = new ArrayList<>();

@@ -112,7 +112,7 @@ class ScalingTest {
       assertThat(world.liveServers()).isEqualTo(servers);
       for (Host host : world.clientHosts()) {
         clients.add(
-            new BulkClient(new ClientStack(world, host.begin(this), swarm), world.checks().load()));
+            new BulkClient(new ClientStack(world, host.begin(), swarm), world.checks().load()));
       }
     }
 

@@ -97,7 +97,7 @@ class SpreadReadsTest {
 
   private BulkClient client(int index) {
     return new BulkClient(
-        new ClientStack(world, world.clientHosts().get(index).begin(this), swarm),
+        new ClientStack(world, world.clientHosts().get(index).begin(), swarm),
         world.checks().load());
   }
 
