@@ -403,12 +403,16 @@ public final class ChunkServer implements ChunkApi {
     return table.isServing() && !stopping;
   }
 
+  private CompletableFuture<Void> startingOrStopping() {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
+  }
+
   @Override
   public CompletableFuture<Void> storeChunks(
       DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain) {
     if (!acceptsWrites()) {
-      return CompletableFuture.failedFuture(
-          new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
+      return startingOrStopping();
     }
     clients.record();
     Optional<Identity> caller = Caller.current();
@@ -512,8 +516,7 @@ public final class ChunkServer implements ChunkApi {
   @Override
   public CompletableFuture<Void> scrub(DiskId disk) {
     if (!acceptsWrites()) {
-      return CompletableFuture.failedFuture(
-          new LeaseFsException(ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
+      return startingOrStopping();
     }
     for (VolumeMonitor monitor : monitors.all()) {
       Heartbeat.DiskReport report = monitor.report();
@@ -528,11 +531,7 @@ public final class ChunkServer implements ChunkApi {
 
   @Override
   public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
-    return acceptsWrites()
-        ? diskAdministration.apply(change, disk)
-        : CompletableFuture.failedFuture(
-            new LeaseFsException(
-                ErrorCode.UNREACHABLE, config.name() + " is starting or stopping"));
+    return acceptsWrites() ? diskAdministration.apply(change, disk) : startingOrStopping();
   }
 
   /** Completes with an error for the operator if the masters permanently reject this server. */

@@ -105,7 +105,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -923,7 +922,9 @@ public final class ChunkServerMain {
     return new Directory(
         lock,
         local,
-        faults.isEmpty() ? local : new FaultyDisk(local, absolute(path), faults.get(), new Pause()),
+        faults.isEmpty()
+            ? local
+            : new FaultyDisk(local, absolute(path), faults.get(), ChunkServerMain::pause),
         () -> locks.remove(lock));
   }
 
@@ -1000,24 +1001,11 @@ public final class ChunkServerMain {
     Thread.ofPlatform()
         .daemon(false)
         .name("alive")
-        .start(() -> {
-          try {
-            new CountDownLatch(1).await();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+        .start(() -> Uninterruptibles.awaitUninterruptibly(new CountDownLatch(1)));
   }
 
   /** Sleeps for the delay of an injected slow-disk fault. */
-  private static final class Pause implements LongConsumer {
-    @Override
-    public void accept(long nanos) {
-      try {
-        Thread.sleep(Duration.ofNanos(nanos));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+  private static void pause(long nanos) {
+    Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(nanos));
   }
 }

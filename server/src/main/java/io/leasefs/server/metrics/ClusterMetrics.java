@@ -144,13 +144,10 @@ public final class ClusterMetrics {
         "cluster.problems",
         "problems and warnings that the status lists",
         ClusterMetrics::problems);
-    family(
+    single(
         "cluster.elections.last.hour",
         "elections among the masters in the last hour",
-        now ->
-            Stream.of(
-                MultiGauge.Row.of(
-                    Tags.empty(), ClusterHealth.of(now.status, now.masters).electionsLastHour())));
+        now -> ClusterHealth.of(now.status, now.masters).electionsLastHour());
     family(
         "cluster.master.free.bytes",
         "free space on the disk of the master's log",
@@ -160,13 +157,10 @@ public final class ClusterMetrics {
                 .map(master ->
                     MultiGauge.Row.of(
                         Tags.of("master", master.id().name()), master.vitals().freeBytes())));
-    family(
+    single(
         "cluster.racks",
         "racks that have a chunkserver",
-        now ->
-            Stream.of(
-                MultiGauge.Row.of(
-                    Tags.empty(), now.nodes.stream().map(NodeStatus::rack).distinct().count())));
+        now -> now.nodes.stream().map(NodeStatus::rack).distinct().count());
     family(
         "cluster.servers",
         "chunkservers by state",
@@ -221,21 +215,19 @@ public final class ClusterMetrics {
   }
 
   private void total(String name, String description, Function<ClusterStatus, Number> value) {
-    family(
-        "cluster." + name,
-        description,
-        now -> Stream.of(MultiGauge.Row.of(Tags.empty(), value.apply(now.status))));
+    single("cluster." + name, description, now -> value.apply(now.status));
   }
 
   private void rebalance(
       String name, String description, Function<Rebalance.Report, Number> value) {
-    family(
+    single(
         "rebalance." + name,
         description,
-        now ->
-            Stream.of(
-                MultiGauge.Row.of(
-                    Tags.empty(), now.rebalance.dryRun() ? 0 : value.apply(now.rebalance))));
+        now -> now.rebalance.dryRun() ? 0 : value.apply(now.rebalance));
+  }
+
+  private void single(String name, String description, Function<Snapshot, Number> value) {
+    family(name, description, now -> Stream.of(MultiGauge.Row.of(Tags.empty(), value.apply(now))));
   }
 
   private void perServer(String name, String description, Function<NodeStatus, Number> value) {

@@ -37,7 +37,7 @@ final class PrintableEncoder extends EncoderBase<ILoggingEvent> {
 
   @Override
   public byte[] encode(ILoggingEvent event) {
-    return layout.encode(new PrintableEvent(event));
+    return layout.encode(PrintableEvent.of(event));
   }
 
   @Override

@@ -179,6 +179,10 @@ public final class DescriptorCache {
     return oldestDirty;
   }
 
+  private interface Change {
+    void applyTo(DiskFile file) throws IOException;
+  }
+
   private final class LazyFile implements DiskFile {
     private final String name;
     private volatile boolean renamed;
@@ -316,6 +320,15 @@ public final class DescriptorCache {
       }
     }
 
+    private void change(Change change) throws IOException {
+      DiskFile used = use();
+      try {
+        change.applyTo(used);
+      } finally {
+        doneWriting();
+      }
+    }
+
     private synchronized void doneWriting() {
       if (syncsEachFile) {
         synchronized (written) {
@@ -338,42 +351,22 @@ public final class DescriptorCache {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-      DiskFile used = use();
-      try {
-        used.write(source, position);
-      } finally {
-        doneWriting();
-      }
+      change(used -> used.write(source, position));
     }
 
     @Override
     public void write(ByteBuffer[] sources, long position) throws IOException {
-      DiskFile used = use();
-      try {
-        used.write(sources, position);
-      } finally {
-        doneWriting();
-      }
+      change(used -> used.write(sources, position));
     }
 
     @Override
     public void writeZeros(long position, long count) throws IOException {
-      DiskFile used = use();
-      try {
-        used.writeZeros(position, count);
-      } finally {
-        doneWriting();
-      }
+      change(used -> used.writeZeros(position, count));
     }
 
     @Override
     public void writeUncached(ByteBuffer[] sources, long position) throws IOException {
-      DiskFile used = use();
-      try {
-        used.writeUncached(sources, position);
-      } finally {
-        doneWriting();
-      }
+      change(used -> used.writeUncached(sources, position));
     }
 
     @Override
@@ -388,12 +381,7 @@ public final class DescriptorCache {
 
     @Override
     public void truncate(long length) throws IOException {
-      DiskFile used = use();
-      try {
-        used.truncate(length);
-      } finally {
-        doneWriting();
-      }
+      change(used -> used.truncate(length));
     }
 
     @Override

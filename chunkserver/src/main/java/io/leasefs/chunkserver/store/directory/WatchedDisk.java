@@ -18,76 +18,64 @@ final class WatchedDisk implements Disk {
     this.progress = progress;
   }
 
-  @Override
-  public DiskFile open(String name, boolean create) throws IOException {
+  private interface Query<T> {
+    T ask() throws IOException;
+  }
+
+  private <T> T ask(Query<T> query) throws IOException {
     try (var _ = progress.beginCall()) {
-      return new File(disk.open(name, create));
+      return query.ask();
     } catch (IOException e) {
       throw progress.failed(e);
     }
+  }
+
+  private void run(DiskCall call) throws IOException {
+    try {
+      progress.run(call);
+    } catch (IOException e) {
+      throw progress.failed(e);
+    }
+  }
+
+  @Override
+  public DiskFile open(String name, boolean create) throws IOException {
+    return ask(() -> new File(disk.open(name, create)));
   }
 
   @Override
   public boolean exists(String name) throws IOException {
-    try (var _ = progress.beginCall()) {
-      return disk.exists(name);
-    } catch (IOException e) {
-      throw progress.failed(e);
-    }
+    return ask(() -> disk.exists(name));
   }
 
   @Override
   public void delete(String name) throws IOException {
-    try (var _ = progress.beginCall()) {
-      disk.delete(name);
-    } catch (IOException e) {
-      throw progress.failed(e);
-    }
+    run(() -> disk.delete(name));
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
-    try (var _ = progress.beginCall()) {
-      disk.rename(from, to);
-    } catch (IOException e) {
-      throw progress.failed(e);
-    }
+    run(() -> disk.rename(from, to));
   }
 
   @Override
   public boolean reflink(String from, String to) throws IOException {
-    try (var _ = progress.beginCall()) {
-      return disk.reflink(from, to);
-    } catch (IOException e) {
-      throw progress.failed(e);
-    }
+    return ask(() -> disk.reflink(from, to));
   }
 
   @Override
   public boolean hasSharedBlocks(String name) throws IOException {
-    try (var _ = progress.beginCall()) {
-      return disk.hasSharedBlocks(name);
-    } catch (IOException e) {
-      throw progress.failed(e);
-    }
+    return ask(() -> disk.hasSharedBlocks(name));
   }
 
   @Override
   public void createFolder(String name) throws IOException {
-    try (var _ = progress.beginCall()) {
-      disk.createFolder(name);
-    } catch (IOException e) {
-      throw progress.failed(e);
-    }
+    run(() -> disk.createFolder(name));
   }
 
   @Override
   public List<String> list(String folder) throws IOException {
-    try (var _ = progress.beginCall()) {
-      return disk.list(folder);
-    } catch (IOException e) {
-      throw progress.failed(e);
-    }
+    return ask(() -> disk.list(folder));
   }
 
   @Override
@@ -176,38 +164,22 @@ final class WatchedDisk implements Disk {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-      try (var _ = progress.beginCall()) {
-        file.write(source, position);
-      } catch (IOException e) {
-        throw progress.failed(e);
-      }
+      run(() -> file.write(source, position));
     }
 
     @Override
     public void write(ByteBuffer[] sources, long position) throws IOException {
-      try (var _ = progress.beginCall()) {
-        file.write(sources, position);
-      } catch (IOException e) {
-        throw progress.failed(e);
-      }
+      run(() -> file.write(sources, position));
     }
 
     @Override
     public void writeZeros(long position, long count) throws IOException {
-      try (var _ = progress.beginCall()) {
-        file.writeZeros(position, count);
-      } catch (IOException e) {
-        throw progress.failed(e);
-      }
+      run(() -> file.writeZeros(position, count));
     }
 
     @Override
     public void truncate(long length) throws IOException {
-      try (var _ = progress.beginCall()) {
-        file.truncate(length);
-      } catch (IOException e) {
-        throw progress.failed(e);
-      }
+      run(() -> file.truncate(length));
     }
 
     @Override
