@@ -223,12 +223,14 @@ public final class ReplicaMap {
     return index < 0 ? Optional.empty() : Optional.of(unpack(chunk, replicas.get(index)));
   }
 
+  /** What the member's server has reported, unless that is another replica of the chunk. */
+  public Optional<ReplicaReport> reportOf(ChunkHandle chunk, Member member) {
+    return find(chunk, member.server()).filter(report -> report.replica().equals(member.replica()));
+  }
+
   /** The disk that has the replica now. The log does not record moves within a server. */
   public DiskId diskOf(ChunkHandle chunk, Member member) {
-    return find(chunk, member.server())
-        .filter(report -> report.replica().equals(member.replica()))
-        .map(ReplicaReport::disk)
-        .orElse(member.disk());
+    return reportOf(chunk, member).map(ReplicaReport::disk).orElse(member.disk());
   }
 
   /** The replicas of a chunk, ordered by server. */

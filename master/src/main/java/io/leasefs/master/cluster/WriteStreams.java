@@ -1,13 +1,13 @@
 package io.leasefs.master.cluster;
 
+import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.SetMultimap;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The chunks that have a lease and can grow, by member. An idle primary releases its lease, so
@@ -16,19 +16,16 @@ import java.util.Map;
  */
 public final class WriteStreams {
   private final SetMultimap<ServerId, ChunkHandle> chunks = LinkedHashMultimap.create();
-  private final Map<ChunkHandle, List<Member>> members = new HashMap<>();
+  private final ListMultimap<ChunkHandle, Member> members = ArrayListMultimap.create();
 
   public void opened(ChunkHandle chunk, List<Member> chain) {
     closed(chunk);
-    members.put(chunk, chain);
+    members.putAll(chunk, chain);
     chain.forEach(member -> chunks.put(member.server(), chunk));
   }
 
   public void closed(ChunkHandle chunk) {
-    List<Member> chain = members.remove(chunk);
-    if (chain != null) {
-      chain.forEach(member -> chunks.remove(member.server(), chunk));
-    }
+    members.removeAll(chunk).forEach(member -> chunks.remove(member.server(), chunk));
   }
 
   public int at(ServerId server) {

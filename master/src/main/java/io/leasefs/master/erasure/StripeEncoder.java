@@ -255,9 +255,8 @@ final class StripeEncoder {
 
   private Optional<ChunkSeal> reportedSeal(ChunkHandle chunk, Member member) {
     return replicas
-        .find(chunk, member.server())
-        .filter(report ->
-            report.replica().equals(member.replica()) && report.state() == ReplicaState.SEALED)
+        .reportOf(chunk, member)
+        .filter(report -> report.state() == ReplicaState.SEALED)
         .flatMap(ReplicaReport::seal);
   }
 

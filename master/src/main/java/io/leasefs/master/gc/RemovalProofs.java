@@ -182,7 +182,7 @@ public final class RemovalProofs {
   private Verdict leavesSameBlocks(OfReplica one) {
     long holders =
         others(one).stream()
-            .flatMap(member -> ownReport(one.entry(), member).stream())
+            .flatMap(member -> replicas.reportOf(one.entry().handle(), member).stream())
             .filter(report -> ReplicaFacts.hasBlocks(one.entry(), report))
             .count();
     return refuseUnless(
@@ -343,7 +343,10 @@ public final class RemovalProofs {
   private boolean mayBeIntact(ChunkEntry entry, Member member) {
     return servers.status(member.server()).countsTowardsRedundancy()
         && !entry.isReplaced(member)
-        && ownReport(entry, member).filter(one -> one.state() == ReplicaState.DAMAGED).isEmpty();
+        && replicas
+            .reportOf(entry.handle(), member)
+            .filter(one -> one.state() == ReplicaState.DAMAGED)
+            .isEmpty();
   }
 
   private boolean isIntactMember(OfReplica one) {
@@ -354,11 +357,5 @@ public final class RemovalProofs {
 
   private Optional<ReplicaReport> report(OfReplica one) {
     return replicas.find(one.chunk(), one.server());
-  }
-
-  private Optional<ReplicaReport> ownReport(ChunkEntry entry, Member member) {
-    return replicas
-        .find(entry.handle(), member.server())
-        .filter(report -> report.replica().equals(member.replica()));
   }
 }

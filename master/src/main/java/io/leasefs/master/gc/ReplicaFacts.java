@@ -115,8 +115,7 @@ public final class ReplicaFacts {
   private boolean holdsSeal(ChunkEntry entry, Member member) {
     return servers.status(member.server()).isResponsive()
         && replicas
-            .find(entry.handle(), member.server())
-            .filter(report -> report.replica().equals(member.replica()))
+            .reportOf(entry.handle(), member)
             .filter(report -> isWhole(entry, report))
             .filter(report -> !hasFailedDisk(member.server(), report.disk()))
             .isPresent();

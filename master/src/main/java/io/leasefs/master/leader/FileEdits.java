@@ -1,7 +1,9 @@
 package io.leasefs.master.leader;
 
+import com.google.common.collect.HashMultiset;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.Multiset;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
@@ -30,11 +32,9 @@ import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +52,7 @@ public final class FileEdits {
   private static final int CHUNKS_PER_SCAN = 1_024;
 
   private final ReopenedChunks reopened = new ReopenedChunks(ReopenedChunks.Limits.DEFAULT);
-  private final Map<FileId, Integer> truncations = new HashMap<>();
+  private final Multiset<FileId> truncations = HashMultiset.create();
   private final Set<ChunkHandle> watched = new HashSet<>();
   private final Clock clock;
   private final Term term;
@@ -173,15 +173,15 @@ public final class FileEdits {
 
   /** Keeps writers from reopening or adding chunks until {@link #endTruncate}. */
   public void beginTruncate(FileId file) {
-    truncations.merge(file, 1, Integer::sum);
+    truncations.add(file);
   }
 
   public void endTruncate(FileId file) {
-    truncations.computeIfPresent(file, (_, count) -> count == 1 ? null : count - 1);
+    truncations.remove(file);
   }
 
   public boolean isTruncating(FileId file) {
-    return truncations.containsKey(file);
+    return truncations.contains(file);
   }
 
   /**

@@ -1,15 +1,12 @@
 package io.leasefs.master.lock;
 
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -33,7 +30,7 @@ final class WaitingRequests<K, T> {
       Predicate<T> ready,
       CompletableFuture<T> reply) {}
 
-  private final Map<K, Set<Request<K, T>>> byKey = new HashMap<>();
+  private final SetMultimap<K, Request<K, T>> byKey = LinkedHashMultimap.create();
   private final NavigableSet<Request<K, T>> byDeadline =
       new TreeSet<>(
           Comparator.<Request<K, T>>comparingLong(Request::deadline)
@@ -53,12 +50,16 @@ final class WaitingRequests<K, T> {
               ErrorCode.BUSY, "too many requests are waiting for locks", "try again"));
       return;
     }
-    byKey.computeIfAbsent(key, _ -> new LinkedHashSet<>()).add(request);
+    byKey.put(key, request);
     byDeadline.add(request);
   }
 
   void wake(K key) {
-    recheck(byKey.getOrDefault(key, Set.of()));
+    for (Request<K, T> request : List.copyOf(byKey.get(key))) {
+      if (answer(request, /* timedOut= */ false)) {
+        remove(request);
+      }
+    }
   }
 
   void expire(long now) {
@@ -79,14 +80,6 @@ final class WaitingRequests<K, T> {
     byKey.clear();
   }
 
-  private void recheck(Set<Request<K, T>> requests) {
-    for (Request<K, T> request : List.copyOf(requests)) {
-      if (answer(request, /* timedOut= */ false)) {
-        remove(request);
-      }
-    }
-  }
-
   private boolean answer(Request<K, T> request, boolean timedOut) {
     try {
       T result = request.result().get();
@@ -101,10 +94,6 @@ final class WaitingRequests<K, T> {
 
   private void remove(Request<K, T> request) {
     byDeadline.remove(request);
-    Set<Request<K, T>> others = Objects.requireNonNull(byKey.get(request.key()));
-    others.remove(request);
-    if (others.isEmpty()) {
-      byKey.remove(request.key());
-    }
+    byKey.remove(request.key(), request);
   }
 }

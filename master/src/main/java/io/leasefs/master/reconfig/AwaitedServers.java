@@ -1,5 +1,7 @@
 package io.leasefs.master.reconfig;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.model.ChunkHandle;
@@ -29,7 +31,7 @@ public final class AwaitedServers {
    */
   public record Awaited(ServerId server, int chunks, String cause, String command) {}
 
-  private final Map<ChunkHandle, List<ServerId>> byChunk = new HashMap<>();
+  private final ListMultimap<ChunkHandle, ServerId> byChunk = ArrayListMultimap.create();
   private final SetMultimap<ServerId, ChunkHandle> byServer = TreeMultimap.create();
 
   /** Identifies one outage of a server, which ends when it restarts or a peer reaches it. */
@@ -76,10 +78,7 @@ public final class AwaitedServers {
 
   /** Replaces the servers that the chunk waits for. */
   void set(ChunkHandle chunk, List<ServerId> awaited) {
-    List<ServerId> before = awaited.isEmpty() ? byChunk.remove(chunk) : byChunk.put(chunk, awaited);
-    if (before != null) {
-      before.forEach(server -> byServer.remove(server, chunk));
-    }
+    byChunk.replaceValues(chunk, awaited).forEach(server -> byServer.remove(server, chunk));
     awaited.forEach(server -> byServer.put(server, chunk));
   }
 

@@ -1,5 +1,7 @@
 package io.leasefs.master.reconfig;
 
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.MultimapBuilder;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.state.chunk.ChunkEntry;
@@ -9,8 +11,6 @@ import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -20,8 +20,8 @@ public final class ChunkWaiters {
 
   private record Waiter(long deadlineNanos, Predicate<ChunkEntry> usable, Consumer<Boolean> done) {}
 
-  private final Map<ChunkHandle, List<Waiter>> waiters = new TreeMap<>();
-  private int count;
+  private final ListMultimap<ChunkHandle, Waiter> waiters =
+      MultimapBuilder.treeKeys().arrayListValues().build();
   private final Deadlines<ChunkHandle> deadlines = new Deadlines<>();
   private final ControlSettings settings;
   private final Term term;
@@ -42,13 +42,10 @@ public final class ChunkWaiters {
     ChunkEntry entry = metadata.chunk(chunk);
     if (entry == null || usable.test(entry)) {
       done.accept(entry != null);
-    } else if (!term.serving() || count >= settings.limits().maxPending()) {
+    } else if (!term.serving() || waiters.size() >= settings.limits().maxPending()) {
       done.accept(false);
     } else {
-      waiters
-          .computeIfAbsent(chunk, _ -> new ArrayList<>())
-          .add(new Waiter(deadlineNanos, usable, done));
-      count++;
+      waiters.put(chunk, new Waiter(deadlineNanos, usable, done));
       deadlines.setIfEarlier(chunk, deadlineNanos);
     }
   }
@@ -79,17 +76,12 @@ public final class ChunkWaiters {
   private void release(ChunkHandle chunk, Predicate<Waiter> due, boolean usable) {
     List<Waiter> released = new ArrayList<>();
     List<Waiter> remaining = new ArrayList<>();
-    for (Waiter waiter : waiters.getOrDefault(chunk, List.of())) {
+    for (Waiter waiter : waiters.get(chunk)) {
       (due.test(waiter) ? released : remaining).add(waiter);
     }
-    if (remaining.isEmpty()) {
-      waiters.remove(chunk);
-    } else {
-      waiters.put(chunk, remaining);
-    }
+    waiters.replaceValues(chunk, remaining);
     deadlines.remove(chunk);
     remaining.forEach(waiter -> deadlines.setIfEarlier(chunk, waiter.deadlineNanos));
-    count -= released.size();
     released.forEach(waiter -> waiter.done.accept(usable));
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.master.reconfig;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
@@ -38,7 +40,6 @@ import io.leasefs.server.events.EventSink;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,7 +65,7 @@ public final class ReconfigurationDriver {
   private final Map<ChunkHandle, Long> blockedSince = new HashMap<>();
 
   /** Learners too far behind the last recovery source's journal; they must be copied again. */
-  private final Map<ChunkHandle, Set<Member>> leftBehind = new HashMap<>();
+  private final SetMultimap<ChunkHandle, Member> leftBehind = HashMultimap.create();
 
   /** Chunks whose unavailability has been recorded as an event. */
   private final Set<ChunkHandle> unavailable = new HashSet<>();
@@ -228,9 +229,7 @@ public final class ReconfigurationDriver {
   private void rememberLeftBehind(ChunkEntry entry, Reconfiguration reconfiguration) {
     for (Learner learner : entry.learners()) {
       if (reconfiguration.needsCopy(learner.member())) {
-        leftBehind
-            .computeIfAbsent(entry.handle(), chunk -> new LinkedHashSet<>())
-            .add(learner.member());
+        leftBehind.put(entry.handle(), learner.member());
       }
     }
   }
@@ -471,12 +470,12 @@ public final class ReconfigurationDriver {
   }
 
   void forgetLearners(ChunkHandle chunk) {
-    leftBehind.remove(chunk);
+    leftBehind.removeAll(chunk);
   }
 
   void forget(ChunkHandle chunk) {
     stopTracking(chunk);
-    leftBehind.remove(chunk);
+    leftBehind.removeAll(chunk);
     slots.release(chunk);
   }
 
@@ -557,7 +556,7 @@ public final class ReconfigurationDriver {
   public boolean needsCopy(ChunkHandle chunk, Member member) {
     Reconfiguration reconfiguration = moving.get(chunk);
     return (reconfiguration != null && reconfiguration.needsCopy(member))
-        || leftBehind.getOrDefault(chunk, Set.of()).contains(member);
+        || leftBehind.containsEntry(chunk, member);
   }
 
   /**

@@ -139,10 +139,6 @@ public final class BlockRepair {
   }
 
   private boolean isThere(ChunkEntry entry, Member member) {
-    return !entry.isReplaced(member)
-        && replicas
-            .find(entry.handle(), member.server())
-            .filter(report -> report.replica().equals(member.replica()))
-            .isPresent();
+    return !entry.isReplaced(member) && replicas.reportOf(entry.handle(), member).isPresent();
   }
 }

@@ -196,7 +196,8 @@ public final class ReplicaHealth {
     for (Member member : entry.active().members()) {
       long lag = lagNanos(entry, member, now);
       if (lag >= settings.terms().heartbeatNanos()
-          && report(entry, member)
+          && replicas
+              .reportOf(entry.handle(), member)
               .filter(report -> lag <= settings.terms().ttlNanos() || canConfirmSeal(entry, report))
               .isPresent()) {
         seals.settleAgain(entry, member.server());
@@ -258,7 +259,7 @@ public final class ReplicaHealth {
     Health health = of(entry, member, clock.nanos());
     return (health == Health.GOOD || health == Health.DRAINING)
         && servers.status(member.server()).mayServeAsSource()
-        && !lacks(entry, member, report(entry, member));
+        && !lacks(entry, member, replicas.reportOf(entry.handle(), member));
   }
 
   /** The number of usable members that are not on a draining server. */
@@ -390,7 +391,8 @@ public final class ReplicaHealth {
     return entry.initialMembers().stream()
             .filter(initial -> initial.member().equals(member))
             .anyMatch(initial -> incarnation.filter(now -> now > initial.incarnation()).isPresent())
-        && entry.active().members().stream().anyMatch(other -> report(entry, other).isPresent());
+        && entry.active().members().stream()
+            .anyMatch(other -> replicas.reportOf(entry.handle(), other).isPresent());
   }
 
   /** A chunk with too few replicas left need not wait for a stopped server's session to end. */
@@ -426,11 +428,5 @@ public final class ReplicaHealth {
             && known.sealed() == entry.isSealed()
         ? known.since()
         : Map.of();
-  }
-
-  private Optional<ReplicaReport> report(ChunkEntry entry, Member member) {
-    return replicas
-        .find(entry.handle(), member.server())
-        .filter(report -> report.replica().equals(member.replica()));
   }
 }

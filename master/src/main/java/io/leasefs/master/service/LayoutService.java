@@ -102,8 +102,7 @@ final class LayoutService {
     long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
     return loop.later((leader, answer) -> {
       long deadline = leader.clock.nanos() + wait;
-      whenFresh(
-          leader,
+      leader.leaderCheck.answer(
           answer,
           () -> {
             leader.retention().used(find(leader, chunk, caller));
@@ -204,26 +203,5 @@ final class LayoutService {
               return true;
             })
         .thenAccept(done -> {});
-  }
-
-  /**
-   * Runs once the state is known to be current, which takes a barrier if there are other masters.
-   */
-  private void whenFresh(LeaderState leader, CompletableFuture<?> answer, Runnable then) {
-    if (loop.alone()) {
-      then.run();
-      return;
-    }
-    leader.log.afterBarrier((good, failure) -> {
-      if (!good) {
-        answer.completeExceptionally(failure != null ? failure : loop.notServing());
-        return;
-      }
-      try {
-        then.run();
-      } catch (RuntimeException e) {
-        answer.completeExceptionally(e);
-      }
-    });
   }
 }

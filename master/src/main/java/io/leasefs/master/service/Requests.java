@@ -68,6 +68,12 @@ final class Requests {
     return afterFlush(scope, () -> lookUp(reads));
   }
 
+  /** As above, for a read that depends on what the current caller may see. */
+  <T> CompletableFuture<T> lookUpAsCaller(Scope scope, BiFunction<StateView, FileAccess, T> reads) {
+    Optional<Identity> caller = Caller.current();
+    return lookUp(scope, view -> reads.apply(view, view.access(caller)));
+  }
+
   private <T> CompletableFuture<T> afterFlush(Scope scope, Supplier<CompletableFuture<T>> lookup) {
     if (staleOk) {
       return lookup.get();

@@ -96,44 +96,35 @@ final class SnapshotService implements SnapshotApi {
   @Override
   public CompletableFuture<List<SnapshotStatus>> listSnapshots(
       FilePath directory, boolean recursive, String after, int limit) {
-    Optional<Identity> caller = Caller.current();
-    return requests.lookUp(
+    return requests.lookUpAsCaller(
         new Scope(directory, recursive),
-        view ->
+        (view, access) ->
             view.snapshots()
-                .list(
-                    view.access(caller),
-                    directory,
-                    recursive,
-                    after,
-                    Math.clamp(limit, 1, MAX_PAGE)));
+                .list(access, directory, recursive, after, Math.clamp(limit, 1, MAX_PAGE)));
   }
 
   @Override
   public CompletableFuture<DiffPage> diffSnapshots(
       FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
-    Optional<Identity> caller = Caller.current();
-    return requests.lookUp(
+    return requests.lookUpAsCaller(
         Scope.ofSubtree(directory),
-        view -> view.snapshots().diff(view.access(caller), directory, from, to, cursor));
+        (view, access) -> view.snapshots().diff(access, directory, from, to, cursor));
   }
 
   @Override
   public CompletableFuture<DirectoryComparison> compareDirectories(
       FilePath directory, String from, Optional<String> to, String path, String after) {
-    Optional<Identity> caller = Caller.current();
     // The changes that a delegation's holder has not sent cannot concern two snapshots.
-    return requests.lookUp(
+    return requests.lookUpAsCaller(
         new Scope(directory, to.isEmpty()),
-        view -> view.snapshots().compare(view.access(caller), directory, from, to, path, after));
+        (view, access) -> view.snapshots().compare(access, directory, from, to, path, after));
   }
 
   @Override
   public CompletableFuture<DirectoryComparison> matchDirectories(MatchQuery request) {
-    Optional<Identity> caller = Caller.current();
-    return requests.lookUp(
+    return requests.lookUpAsCaller(
         Scope.ofPath(request.directory()),
-        view -> view.snapshots().match(view.access(caller), request));
+        (view, access) -> view.snapshots().match(access, request));
   }
 
   @Override
@@ -155,10 +146,9 @@ final class SnapshotService implements SnapshotApi {
 
   @Override
   public CompletableFuture<List<ScheduleStatus>> listSnapshotSchedules(FilePath directory) {
-    Optional<Identity> caller = Caller.current();
-    return requests.lookUp(
+    return requests.lookUpAsCaller(
         Scope.ofSubtree(directory),
-        view -> view.snapshots().scheduleReads().list(view.access(caller), directory));
+        (view, access) -> view.snapshots().scheduleReads().list(access, directory));
   }
 
   @Override
@@ -208,10 +198,9 @@ final class SnapshotService implements SnapshotApi {
 
   @Override
   public CompletableFuture<SchedulePage> listSchedules(ScheduleQuery request) {
-    Optional<Identity> caller = Caller.current();
-    return requests.lookUp(
+    return requests.lookUpAsCaller(
         new Scope(request.directory(), request.recursive()),
-        view -> view.snapshots().scheduleReads().page(view.access(caller), request));
+        (view, access) -> view.snapshots().scheduleReads().page(access, request));
   }
 
   /** The operation for a request that predates tiers, so that it too gets this leader's limits. */

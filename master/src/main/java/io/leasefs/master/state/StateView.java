@@ -57,7 +57,6 @@ import io.leasefs.master.state.session.SessionTable;
 import io.leasefs.master.state.session.Spare;
 import io.leasefs.master.state.snapshot.SnapshotReads;
 import io.leasefs.master.state.trash.Trash;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -359,17 +358,6 @@ public abstract sealed class StateView permits MetadataState {
   /** All chunks with a pending reconfiguration. */
   public List<ChunkHandle> pendingReconfigurations() {
     return List.copyOf(chunks.changing());
-  }
-
-  /** The unsealed last chunks of files that have no writer; the leader must seal them. */
-  public List<ChunkHandle> chunksToClose() {
-    List<ChunkHandle> found = new ArrayList<>();
-    for (ChunkHandle handle : chunks.unsealed()) {
-      if (namespace.writers().openings(chunks.get(handle).spec().file()).isEmpty()) {
-        found.add(handle);
-      }
-    }
-    return found;
   }
 
   /** At most {@code limit} chunks above {@code after}, for scans. */

@@ -1,5 +1,7 @@
 package io.leasefs.master.term;
 
+import com.google.common.collect.MultimapBuilder;
+import com.google.common.collect.SetMultimap;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
@@ -52,7 +54,8 @@ public final class Outbox {
   private static final int MAX_COMMANDS_PER_RESPONSE = 1_024;
 
   private final Map<ServerId, ServerQueue> queues = new HashMap<>();
-  private final Map<Key, Set<ServerId>> recipients = new HashMap<>();
+  private final SetMultimap<Key, ServerId> recipients =
+      MultimapBuilder.hashKeys().treeSetValues().build();
   private final Set<ServerId> news = new TreeSet<>();
   private final long repeatNanos;
 
@@ -73,7 +76,7 @@ public final class Outbox {
     if (before == null || !before.command.equals(command)) {
       queue.sent.remove(key);
       queue.unsent.putLast(key, new Entry(command, maxSends));
-      recipients.computeIfAbsent(key, _ -> new TreeSet<>()).add(server);
+      recipients.put(key, server);
       news.add(server);
     }
   }
@@ -95,19 +98,15 @@ public final class Outbox {
   /** Withdraws a command. */
   public void drop(ServerId server, ChunkHandle chunk, Slot slot) {
     Key key = new Key(chunk, slot);
-    Set<ServerId> servers = recipients.get(key);
-    if (servers != null && servers.remove(server)) {
+    if (recipients.remove(key, server)) {
       queue(server).unsent.remove(key);
       queue(server).sent.remove(key);
-      if (servers.isEmpty()) {
-        recipients.remove(key);
-      }
     }
   }
 
   /** Makes these the only commands in the chunk's slot. */
   public void replace(ChunkHandle chunk, Slot slot, Map<ServerId, Command> commands) {
-    for (ServerId server : List.copyOf(recipients.getOrDefault(new Key(chunk, slot), Set.of()))) {
+    for (ServerId server : List.copyOf(recipients.get(new Key(chunk, slot)))) {
       if (!commands.containsKey(server)) {
         drop(server, chunk, slot);
       }

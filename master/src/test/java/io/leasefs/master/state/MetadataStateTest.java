@@ -601,7 +601,7 @@ class MetadataStateTest {
     Added next = (Added) done(adding(opened.file(), 0, Optional.of(seal)));
     done(closing(opened, opened.chunk().orElseThrow(), Optional.of(seal)));
     assertThat(chunk(next.chunk()).isSealed()).isFalse();
-    assertThat(state.chunksToClose()).containsExactly(next.chunk());
+    assertThat(chunksToClose()).containsExactly(next.chunk());
   }
 
   private Operation publishing(Opened opened, boolean replace, ChunkSeal seal) {
@@ -651,11 +651,11 @@ class MetadataStateTest {
   void closedFileIsListedUntilItsLastChunkIsSealed() {
     Opened opened = create(FILE, A, B, C);
     ChunkHandle chunk = opened.chunk().orElseThrow();
-    assertThat(state.chunksToClose()).isEmpty();
+    assertThat(chunksToClose()).isEmpty();
     done(closing(opened, Optional.empty()));
-    assertThat(state.chunksToClose()).containsExactly(chunk);
+    assertThat(chunksToClose()).containsExactly(chunk);
     done(sealing(chunk, 1, seal(5, 500)));
-    assertThat(state.chunksToClose()).isEmpty();
+    assertThat(chunksToClose()).isEmpty();
   }
 
   @Test
@@ -907,7 +907,7 @@ class MetadataStateTest {
     assertThat(state.stat(FILE).openWriters()).isZero();
     assertThat(state.file(put.file()).orElseThrow().place()).isEqualTo(FileEntry.Place.DELETING);
     assertThat(state.client(WRITER).orElseThrow().session()).isEmpty();
-    assertThat(state.chunksToClose()).contains(mine.chunk().orElseThrow());
+    assertThat(chunksToClose()).contains(mine.chunk().orElseThrow());
     assertThat(state.openFiles(other.session())).hasSize(1);
     assertThat(state.session(other.session())).isPresent();
     // neither can be used as if it were still there
@@ -1364,5 +1364,13 @@ class MetadataStateTest {
             false,
             false,
             Optional.empty()));
+  }
+
+  /** The unsealed last chunks of files that have no writer; the leader must seal them. */
+  private List<ChunkHandle> chunksToClose() {
+    return state.chunks.unsealed().stream()
+        .filter(chunk ->
+            state.namespace.writers().openings(state.chunks.get(chunk).spec().file()).isEmpty())
+        .toList();
   }
 }

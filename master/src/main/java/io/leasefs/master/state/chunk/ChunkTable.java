@@ -1,6 +1,7 @@
 package io.leasefs.master.state.chunk;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -48,7 +49,7 @@ public final class ChunkTable {
   private final DetachedChunks detached = new DetachedChunks();
   private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
   private final Map<ServerId, Long> bytesByServer = new HashMap<>();
-  private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
+  private final TreeMultimap<SessionId, ChunkHandle> bySession = TreeMultimap.create();
   private final NavigableSet<ChunkHandle> leased = new TreeSet<>();
   private final NavigableSet<ChunkHandle> unsealed = new TreeSet<>();
   private final NavigableSet<ChunkHandle> changing = new TreeSet<>();
@@ -56,7 +57,7 @@ public final class ChunkTable {
   private final NavigableSet<ChunkHandle> fixed = new TreeSet<>();
 
   /** By owner, the chunks that are unsealed, leased or changing, or have a fixed length. */
-  private final SortedMap<FileId, NavigableSet<ChunkHandle>> inUse = new TreeMap<>();
+  private final TreeMultimap<FileId, ChunkHandle> inUse = TreeMultimap.create();
 
   /** The length at which each reopened chunk was last sealed. Its file counts it meanwhile. */
   private final SortedMap<ChunkHandle, Long> reopenedLengths = new TreeMap<>();
@@ -193,14 +194,14 @@ public final class ChunkTable {
 
   private void index(ChunkEntry entry, boolean add) {
     ChunkHandle handle = entry.handle();
-    entry.lease().ifPresent(lease -> change(bySession, lease.session(), handle, add));
+    entry.lease().ifPresent(lease -> change(bySession.get(lease.session()), handle, add));
     change(leased, handle, add && entry.lease().isPresent());
     change(unsealed, handle, add && !entry.isSealed());
     change(changing, handle, add && entry.pending().isPresent());
     change(fixed, handle, add && entry.hasFixedLength());
     change(learning, handle, add && !entry.learners().isEmpty());
     if (!entry.isShareable() || entry.lease().isPresent()) {
-      change(inUse, entry.spec().file(), handle, add);
+      change(inUse.get(entry.spec().file()), handle, add);
     }
     long reserved = reservedBytes(entry);
     if (reserved != 0) {
@@ -213,21 +214,6 @@ public final class ChunkTable {
       set.add(handle);
     } else {
       set.remove(handle);
-    }
-  }
-
-  private static <K> void change(
-      SortedMap<K, NavigableSet<ChunkHandle>> map, K key, ChunkHandle handle, boolean add) {
-    if (add) {
-      map.computeIfAbsent(key, k -> new TreeSet<>()).add(handle);
-      return;
-    }
-    NavigableSet<ChunkHandle> set = map.get(key);
-    if (set != null) {
-      set.remove(handle);
-      if (set.isEmpty()) {
-        map.remove(key);
-      }
     }
   }
 
@@ -412,7 +398,7 @@ public final class ChunkTable {
    * Of these conditions, a chunk that the file shares with its owner can only have a revoked lease.
    */
   public NavigableSet<ChunkHandle> inUse(FileId owner) {
-    return inUse.getOrDefault(owner, Collections.emptyNavigableSet());
+    return inUse.get(owner);
   }
 
   /** The files that have chunks {@link #inUse}. */
@@ -461,7 +447,7 @@ public final class ChunkTable {
   }
 
   public NavigableSet<ChunkHandle> leasesOf(SessionId session) {
-    return bySession.getOrDefault(session, Collections.emptyNavigableSet());
+    return bySession.get(session);
   }
 
   public NavigableSet<ChunkHandle> leased() {

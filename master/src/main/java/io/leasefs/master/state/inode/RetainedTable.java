@@ -2,13 +2,14 @@ package io.leasefs.master.state.inode;
 
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
+import com.google.common.collect.MultimapBuilder;
+import com.google.common.collect.SetMultimap;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RetainedBytes;
 import io.leasefs.master.state.format.StateSnapshot;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -77,13 +78,15 @@ public final class RetainedTable {
   private static final int KINDS = Kind.values().length;
 
   private final NavigableMap<Long, Charge> byRoot = new TreeMap<>();
-  private final Map<Long, NavigableSet<Charge>> byOrigin = new TreeMap<>();
+  private final SetMultimap<Long, Charge> byOrigin =
+      MultimapBuilder.treeKeys().treeSetValues(BY_ORIGIN).build();
 
   /** The expendable charges, without the directories that are the origin of another charge. */
   private final NavigableSet<Charge> evictable = new TreeSet<>(EVICTION_ORDER);
 
   /** The expendable charges that are short-lived and are not directories, by origin. */
-  private final Map<Long, NavigableSet<Charge>> shortLived = new HashMap<>();
+  private final SetMultimap<Long, Charge> shortLived =
+      MultimapBuilder.hashKeys().treeSetValues(OLDEST_FIRST).build();
 
   private int expendableCount;
 
@@ -147,12 +150,12 @@ public final class RetainedTable {
    * Directories and hard links come first, then expendable files from the oldest, then other files.
    */
   public Collection<Charge> withOrigin(Inode directory) {
-    return byOrigin.getOrDefault(directory.id, Collections.emptyNavigableSet());
+    return byOrigin.get(directory.id);
   }
 
   /** Oldest first, and without directories. */
   public Collection<Charge> shortLivedWithOrigin(Inode directory) {
-    return shortLived.getOrDefault(directory.id, Collections.emptyNavigableSet());
+    return shortLived.get(directory.id);
   }
 
   /** In {@link #EVICTION_ORDER}. A directory joins them when the entries that it had are gone. */
@@ -174,14 +177,15 @@ public final class RetainedTable {
   public void put(Charge charge) {
     remove(charge.root);
     byRoot.put(charge.root.id, charge);
-    if (addTo(byOrigin, charge, BY_ORIGIN)) {
+    byOrigin.put(charge.origin.id, charge);
+    if (withOrigin(charge.origin).size() == 1) {
       updateEvictable(of(charge.origin));
     }
     if (charge.kind == Kind.EXPENDABLE) {
       expendableCount++;
       updateEvictable(charge);
       if (isShortLivedFile(charge)) {
-        addTo(shortLived, charge, OLDEST_FIRST);
+        shortLived.put(charge.origin.id, charge);
       }
     }
     add(charge.origin, totalsOf(charge), 1);
@@ -192,14 +196,15 @@ public final class RetainedTable {
     if (charge == null) {
       return;
     }
-    if (removeFrom(byOrigin, charge)) {
+    byOrigin.remove(charge.origin.id, charge);
+    if (!byOrigin.containsKey(charge.origin.id)) {
       updateEvictable(of(charge.origin));
     }
     if (charge.kind == Kind.EXPENDABLE) {
       expendableCount--;
       evictable.remove(charge);
       if (isShortLivedFile(charge)) {
-        removeFrom(shortLived, charge);
+        shortLived.remove(charge.origin.id, charge);
       }
     }
     add(charge.origin, totalsOf(charge), -1);
@@ -218,24 +223,6 @@ public final class RetainedTable {
     } else {
       evictable.add(charge);
     }
-  }
-
-  /** Returns whether it is the first charge of its origin in this index. */
-  private static boolean addTo(
-      Map<Long, NavigableSet<Charge>> index, Charge charge, Comparator<Charge> order) {
-    NavigableSet<Charge> all = index.computeIfAbsent(charge.origin.id, _ -> new TreeSet<>(order));
-    all.add(charge);
-    return all.size() == 1;
-  }
-
-  /** Returns whether it was the last charge of its origin in this index. */
-  private static boolean removeFrom(Map<Long, NavigableSet<Charge>> index, Charge charge) {
-    NavigableSet<Charge> all = Objects.requireNonNull(index.get(charge.origin.id));
-    all.remove(charge);
-    if (all.isEmpty()) {
-      index.remove(charge.origin.id);
-    }
-    return all.isEmpty();
   }
 
   /** Called before an inode is removed from the state. */

@@ -14,7 +14,6 @@ import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTable;
 import io.leasefs.master.state.inode.Names;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -31,7 +30,7 @@ public final class WriterTable {
   public record ProvisionalTime(long millis, long formerModifiedMillis, long formerChangedMillis) {}
 
   private final NavigableMap<Long, List<Opening>> openings = new TreeMap<>();
-  private final NavigableMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
+  private final TreeMultimap<SessionId, FileId> openFiles = TreeMultimap.create();
   private final NavigableMap<Long, Long> fenceFloors = new TreeMap<>();
   private final NavigableMap<Long, SessionId> hidden = new TreeMap<>();
   private final SetMultimap<SessionId, Long> hiddenBySession = TreeMultimap.create();
@@ -88,7 +87,7 @@ public final class WriterTable {
   }
 
   public NavigableSet<FileId> openFiles(SessionId session) {
-    return openFiles.getOrDefault(session, Collections.emptyNavigableSet());
+    return openFiles.get(session);
   }
 
   public Stream<FileId> allOpenFiles() {
@@ -171,7 +170,7 @@ public final class WriterTable {
     more.add(opening);
     openings.put(file.id, List.copyOf(more));
     finalTimes.remove(file.id);
-    openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(id);
+    openFiles.put(opening.session(), id);
     if (opening.token() > fenceFloor(id)) {
       fenceFloors.put(file.id, opening.token());
     }
@@ -186,7 +185,7 @@ public final class WriterTable {
     putOpenings(file, left);
     onClose.accept(file, session);
     if (left.stream().noneMatch(o -> o.session().equals(session))) {
-      forgetOpening(session, file);
+      openFiles.remove(session, file);
     }
     return true;
   }
@@ -218,13 +217,10 @@ public final class WriterTable {
 
   /** Closes the session's files and returns its unfinished puts. */
   public List<Long> endSession(SessionId session) {
-    NavigableSet<FileId> files = openFiles.remove(session);
-    if (files != null) {
-      for (FileId file : files) {
-        List<Opening> left = new ArrayList<>(openings(file));
-        left.removeIf(o -> o.session().equals(session));
-        putOpenings(file, left);
-      }
+    for (FileId file : openFiles.removeAll(session)) {
+      List<Opening> left = new ArrayList<>(openings(file));
+      left.removeIf(o -> o.session().equals(session));
+      putOpenings(file, left);
     }
     List<Long> unfinished = List.copyOf(hiddenBySession.removeAll(session));
     unfinished.forEach(hidden::remove);
@@ -234,7 +230,7 @@ public final class WriterTable {
   /** Forgets an inode that no longer exists. */
   public void remove(Inode inode) {
     for (Opening opening : openings(new FileId(inode.id))) {
-      forgetOpening(opening.session(), new FileId(inode.id));
+      openFiles.remove(opening.session(), new FileId(inode.id));
     }
     openings.remove(inode.id);
     expired.remove(inode.id);
@@ -254,16 +250,6 @@ public final class WriterTable {
       expired.remove(file.value());
     } else {
       openings.put(file.value(), List.copyOf(left));
-    }
-  }
-
-  private void forgetOpening(SessionId session, FileId file) {
-    NavigableSet<FileId> files = openFiles.get(session);
-    if (files != null) {
-      files.remove(file);
-      if (files.isEmpty()) {
-        openFiles.remove(session);
-      }
     }
   }
 
@@ -318,7 +304,7 @@ public final class WriterTable {
                 source.number(),
                 source.format() >= 5 && source.flag());
         list.add(opening);
-        openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
+        openFiles.put(opening.session(), new FileId(file));
       }
       openings.put(file, List.copyOf(list));
     }
@@ -347,12 +333,12 @@ public final class WriterTable {
   }
 
   public void invariant(InodeTable inodes) {
-    NavigableMap<SessionId, NavigableSet<FileId>> expected = new TreeMap<>();
+    TreeMultimap<SessionId, FileId> expected = TreeMultimap.create();
     openings.forEach((file, list) -> {
       require(inodes.get(file) instanceof Inode.File && !list.isEmpty(), "openings of " + file);
       for (Opening opening : list) {
         require(!opening.exclusive() || list.size() == 1, "exclusive opening of " + file);
-        expected.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
+        expected.put(opening.session(), new FileId(file));
       }
     });
     require(expected.equals(openFiles), "open files by session");

@@ -1,5 +1,7 @@
 package io.leasefs.master.state.session;
 
+import com.google.common.collect.MultimapBuilder;
+import com.google.common.collect.SortedSetMultimap;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
@@ -9,15 +11,14 @@ import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /** The ranges of chunk handles that client sessions have reserved for small files. */
@@ -46,7 +47,8 @@ public final class Reservations {
 
   private final NavigableMap<Long, Reserved> active = new TreeMap<>();
   private final NavigableMap<Long, Reserved> ended = new TreeMap<>();
-  private final Map<SessionId, TreeSet<Long>> bySession = new HashMap<>();
+  private final SortedSetMultimap<SessionId, Long> bySession =
+      MultimapBuilder.hashKeys().treeSetValues().build();
 
   private Consumer<ChunkHandle> onCopyEnded = _ -> {};
 
@@ -59,7 +61,7 @@ public final class Reservations {
 
   public void add(Reserved reservation) {
     active.put(reservation.firstChunk(), reservation);
-    TreeSet<Long> owned = bySession.computeIfAbsent(reservation.session(), s -> new TreeSet<>());
+    SortedSet<Long> owned = bySession.get(reservation.session());
     owned.add(reservation.firstChunk());
     if (owned.size() > MAX_PER_SESSION) {
       release(reservation.session(), owned.first());
@@ -68,12 +70,8 @@ public final class Reservations {
 
   /** Ends a reservation; does nothing unless the session holds it. */
   public void release(SessionId session, long firstChunk) {
-    TreeSet<Long> owned = bySession.get(session);
-    if (owned == null || !owned.remove(firstChunk)) {
+    if (!bySession.remove(session, firstChunk)) {
       return;
-    }
-    if (owned.isEmpty()) {
-      bySession.remove(session);
     }
     Reserved released = Objects.requireNonNull(active.remove(firstChunk));
     addEnded(released);
@@ -95,10 +93,7 @@ public final class Reservations {
   }
 
   void endSession(SessionId session) {
-    TreeSet<Long> owned = bySession.get(session);
-    if (owned != null) {
-      List.copyOf(owned).forEach(firstChunk -> release(session, firstChunk));
-    }
+    List.copyOf(bySession.get(session)).forEach(firstChunk -> release(session, firstChunk));
   }
 
   /**
