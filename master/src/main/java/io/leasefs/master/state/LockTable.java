@@ -306,9 +306,7 @@ public final class LockTable {
 
   private SessionState stateOf(Claim claim) {
     SessionState state = sessions.get(claim.id().session());
-    if (state == null) {
-      throw new IllegalStateException("claim of an ended session: " + claim);
-    }
+    checkState(state != null, "claim of an ended session: %s", claim);
     return state;
   }
 

@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import static com.google.common.base.Preconditions.checkState;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.api.ClientKey;
@@ -154,9 +155,7 @@ public final class MetadataState extends StateView {
    * @param entryTerm the Raft term of the entry
    */
   public OperationResult apply(long ordinal, long entryTerm, Operation operation) {
-    if (ordinal <= lastApplied) {
-      throw new IllegalStateException("entry " + ordinal + " after entry " + lastApplied);
-    }
+    checkState(ordinal > lastApplied, "entry %s after entry %s", ordinal, lastApplied);
     lastApplied = ordinal;
     namespace.quotas().beginEntry();
     try {
@@ -574,9 +573,7 @@ public final class MetadataState extends StateView {
           continue;
         }
         ChunkEntry chunk = chunks.find(handle);
-        if (chunk == null) {
-          throw new IllegalStateException("file " + file.id + " has unknown chunk " + handle);
-        }
+        checkState(chunk != null, "file %s has unknown chunk %s", file.id, handle);
         held[0]++;
         ChunkReference reference = new ChunkReference(new FileId(file.id), i);
         check(
@@ -631,8 +628,6 @@ public final class MetadataState extends StateView {
   }
 
   private static void check(boolean holds, String what, Object value) {
-    if (!holds) {
-      throw new IllegalStateException(what + ": " + value);
-    }
+    checkState(holds, "%s: %s", what, value);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.master.state.bucket;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -197,13 +199,9 @@ public final class BucketTable {
     int kept = 0;
     for (long id : rows.keySet()) {
       Inode.Directory bucket = InodeCodec.directory(tree.inodes, id);
-      if (bucket.parent != lookup.root()) {
-        throw new IllegalStateException("bucket " + id + " is not a top-level directory");
-      }
+      checkState(bucket.parent == lookup.root(), "bucket %s is not a top-level directory", id);
       kept += trash.kept.countIn(bucket);
     }
-    if (kept != trash.kept.size()) {
-      throw new IllegalStateException("an old version is not in a versioned bucket");
-    }
+    checkState(kept == trash.kept.size(), "an old version is not in a versioned bucket");
   }
 }

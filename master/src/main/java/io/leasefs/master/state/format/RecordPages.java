@@ -1,5 +1,7 @@
 package io.leasefs.master.state.format;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Map;
@@ -64,9 +66,7 @@ public final class RecordPages {
     public long number() {
       long value = 0;
       for (int shift = 0; ; shift += 7) {
-        if (at == page.length) {
-          throw new IllegalStateException("a page ends inside a number");
-        }
+        checkState(at != page.length, "a page ends inside a number");
         byte next = page[at++];
         value |= (long) (next & 0x7f) << shift;
         if (next >= 0) {
@@ -78,9 +78,7 @@ public final class RecordPages {
     /** Reads a count of items that take at least one byte each. */
     public int count() {
       long count = number();
-      if (count < 0 || count > page.length - at) {
-        throw new IllegalStateException("a count of " + count + " exceeds its page");
-      }
+      checkState(count >= 0 && count <= page.length - at, "a count of %s exceeds its page", count);
       return (int) count;
     }
 
@@ -203,9 +201,7 @@ public final class RecordPages {
       byte[] page = source.bytes();
       Cursor cursor = new Cursor(page);
       for (long previous = Long.MIN_VALUE; cursor.advance(); previous = cursor.key) {
-        if (cursor.key <= previous) {
-          throw new IllegalStateException("the keys of a page are out of order");
-        }
+        checkState(cursor.key > previous, "the keys of a page are out of order");
       }
       store(page);
     }

@@ -1,5 +1,7 @@
 package io.leasefs.master.state.inode;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Quota;
@@ -125,9 +127,7 @@ public final class InodeCodec {
   private static void adopt(Inode.Directory parent, Inode child) {
     if (child instanceof Inode.Directory) {
       for (Inode above = parent; above != null; above = above.parent) {
-        if (above.id == child.id) {
-          throw new IllegalStateException("directory " + child.id + " is below itself");
-        }
+        checkState(above.id != child.id, "directory %s is below itself", child.id);
       }
     }
     parent.add(child);
@@ -226,9 +226,7 @@ public final class InodeCodec {
                 new Inode.File(id, name, inodes.share(attributes), created));
       }
       inode.setModified(modified);
-      if (parent == id) {
-        throw new IllegalStateException("inode " + id + " is its own parent");
-      }
+      checkState(parent != id, "inode %s is its own parent", id);
       inodes.add(inode);
       if (parent != NO_PARENT) {
         tree.link(directory(inodes, parent), inode);
@@ -240,9 +238,7 @@ public final class InodeCodec {
     long bytes = source.number();
     long files = source.number();
     long retained = source.format() >= 7 ? source.number() : Quota.UNLIMITED;
-    if (Math.min(bytes, Math.min(files, retained)) < Quota.UNLIMITED) {
-      throw new IllegalStateException("a negative quota");
-    }
+    checkState(Math.min(bytes, Math.min(files, retained)) >= Quota.UNLIMITED, "a negative quota");
     Quota quota = new Quota(bytes, files, retained);
     return quota.equals(Quota.NONE) ? Quota.NONE : quota;
   }
@@ -259,9 +255,7 @@ public final class InodeCodec {
       long[] handles = new long[Math.min(count - file.chunks.size(), 1024)];
       for (int i = 0; i < handles.length; i++) {
         handles[i] = source.number();
-        if (handles[i] < 0) {
-          throw new IllegalStateException("file " + file.id + " has a negative chunk handle");
-        }
+        checkState(handles[i] >= 0, "file %s has a negative chunk handle", file.id);
       }
       file.chunks = file.chunks.plus(handles);
     }

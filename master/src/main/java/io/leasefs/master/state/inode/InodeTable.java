@@ -1,5 +1,7 @@
 package io.leasefs.master.state.inode;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileDefaults;
@@ -100,9 +102,7 @@ public final class InodeTable {
   /** Like {@link #get}, for an id that another table refers to. */
   public Inode known(long id) {
     Inode inode = get(id);
-    if (inode == null) {
-      throw new IllegalStateException("unknown inode " + id);
-    }
+    checkState(inode != null, "unknown inode %s", id);
     return inode;
   }
 
@@ -124,9 +124,7 @@ public final class InodeTable {
 
   public void add(Inode inode) {
     Page page = pageOf(inode.id);
-    if (page.has(inode.id)) {
-      throw new IllegalStateException("two inodes with id " + inode.id);
-    }
+    checkState(!page.has(inode.id), "two inodes with id %s", inode.id);
     int at = page.position(inode.id);
     Inode[] inodes = Arrays.copyOf(page.inodes, page.inodes.length + 1);
     System.arraycopy(page.inodes, at, inodes, at + 1, page.inodes.length - at);
@@ -146,9 +144,7 @@ public final class InodeTable {
     private long lastId = -1;
 
     public void add(Inode inode) {
-      if (inode.id <= lastId) {
-        throw new IllegalStateException("inode " + inode.id + " after inode " + lastId);
-      }
+      checkState(inode.id > lastId, "inode %s after inode %s", inode.id, lastId);
       if ((inode.id >> PAGE_BITS) != (lastId >> PAGE_BITS)) {
         finishPage();
       }
@@ -171,9 +167,7 @@ public final class InodeTable {
 
   public void remove(long id) {
     Page page = pageOf(id);
-    if (!page.has(id)) {
-      throw new IllegalStateException("no inode with id " + id);
-    }
+    checkState(page.has(id), "no inode with id %s", id);
     int at = page.position(id);
     Inode[] inodes = Arrays.copyOf(page.inodes, page.inodes.length - 1);
     System.arraycopy(page.inodes, at + 1, inodes, at, inodes.length - at);

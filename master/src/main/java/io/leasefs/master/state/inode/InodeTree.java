@@ -1,5 +1,7 @@
 package io.leasefs.master.state.inode;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -308,9 +310,7 @@ public final class InodeTree {
 
   private Inode fileOfChunk(FileId file) {
     Inode inode = inodes.get(file.value());
-    if (inode == null) {
-      throw new IllegalStateException("chunk of unknown file " + file);
-    }
+    checkState(inode != null, "chunk of unknown file %s", file);
     return inode;
   }
 
@@ -352,9 +352,7 @@ public final class InodeTree {
   }
 
   private static void check(boolean holds, String what, Inode inode) {
-    if (!holds) {
-      throw new IllegalStateException("inode " + inode.id + ": wrong " + what);
-    }
+    checkState(holds, "inode %s: wrong %s", inode.id, what);
   }
 
   public static LeaseFsException tooLong(FilePath path) {

@@ -1,5 +1,7 @@
 package io.leasefs.master.state.session;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ClientId;
@@ -91,9 +93,7 @@ public final class RequestHistory {
 
   public void end(ClientId id, long ordinal, long wallMillis) {
     Client client = clients.get(id);
-    if (client == null) {
-      throw new IllegalStateException("session of an unknown client " + id);
-    }
+    checkState(client != null, "session of an unknown client %s", id);
     client.session = Optional.empty();
     client.endedAt = ordinal;
     client.endedMillis = wallMillis;
@@ -132,9 +132,7 @@ public final class RequestHistory {
 
   public void record(RequestId id, OperationResult result) {
     Client client = clients.get(id.client());
-    if (client == null) {
-      throw new IllegalStateException("result for an unknown client " + id);
-    }
+    checkState(client != null, "result for an unknown client %s", id);
     client.results.put(id.sequence(), result);
   }
 
@@ -196,8 +194,6 @@ public final class RequestHistory {
   }
 
   private static void check(boolean holds, String what) {
-    if (!holds) {
-      throw new IllegalStateException("request history: " + what);
-    }
+    checkState(holds, "request history: %s", what);
   }
 }
