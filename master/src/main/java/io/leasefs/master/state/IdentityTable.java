@@ -165,9 +165,7 @@ public final class IdentityTable {
     if (source.format() < 5) {
       return;
     }
-    for (long left = source.number(); left > 0; left--) {
-      clients.put(new ClientId(source.number(), source.number()), source.text());
-    }
+    source.repeat(() -> clients.put(new ClientId(source.number(), source.number()), source.text()));
     for (long left = source.number(); left > 0; left--) {
       put(
           new SessionId(source.number()),

@@ -372,9 +372,7 @@ public final class LockTable {
   }
 
   void readClients(StateSource source) {
-    for (long left = source.number(); left > 0; left--) {
-      setClient(new SessionId(source.number()), new ClientKey(source.number()));
-    }
+    source.repeat(() -> setClient(new SessionId(source.number()), new ClientKey(source.number())));
   }
 
   void invariant() {

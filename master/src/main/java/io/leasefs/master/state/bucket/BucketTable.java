@@ -190,9 +190,7 @@ public final class BucketTable {
   }
 
   public void read(StateSource source) {
-    for (long left = source.number(); left > 0; left--) {
-      rows.put(source.number(), VersioningCodec.read(source));
-    }
+    source.repeat(() -> rows.put(source.number(), VersioningCodec.read(source)));
   }
 
   public void invariant() {

@@ -268,9 +268,7 @@ public final class ObjectLocks {
       RetentionMode mode = source.flag() ? RetentionMode.COMPLIANCE : RetentionMode.GOVERNANCE;
       retentions.put(file, new Shown(file, mode, source.number()));
     }
-    for (long left = source.number(); left > 0; left--) {
-      legalHolds.add(file(source.number()).id);
-    }
+    source.repeat(() -> legalHolds.add(file(source.number()).id));
     governance.read(source, id -> file(id).id);
     compliance.read(source, id -> file(id).id);
     for (long left = source.format() >= 14 ? source.number() : 0; left > 0; left--) {

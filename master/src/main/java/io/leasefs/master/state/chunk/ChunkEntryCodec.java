@@ -182,9 +182,7 @@ public final class ChunkEntryCodec {
 
   public static <T> List<T> readList(StateSource source, Function<StateSource, T> reader) {
     List<T> values = new ArrayList<>();
-    for (long left = source.number(); left > 0; left--) {
-      values.add(reader.apply(source));
-    }
+    source.repeat(() -> values.add(reader.apply(source)));
     return values;
   }
 }

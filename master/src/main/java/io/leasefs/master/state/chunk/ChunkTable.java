@@ -522,9 +522,7 @@ public final class ChunkTable {
   /** Fills an empty table. The namespace must have been read. */
   public void read(StateSource source) {
     if (source.format() < 3) {
-      for (long left = source.number(); left > 0; left--) {
-        put(ChunkEntryCodec.read(source));
-      }
+      source.repeat(() -> put(ChunkEntryCodec.read(source)));
       return;
     }
     for (long left = source.format() >= 6 ? source.number() : 0; left > 0; left--) {

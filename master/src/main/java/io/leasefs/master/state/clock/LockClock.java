@@ -82,8 +82,6 @@ public final class LockClock {
   }
 
   public void readMarks(StateSource source) {
-    for (long left = source.number(); left > 0; left--) {
-      marks.put(source.number(), source.number());
-    }
+    source.pairs(marks::put);
   }
 }

@@ -1,6 +1,8 @@
 package io.leasefs.master.state.format;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Map;
 
 /** A growable buffer of checkpoint content: zigzag varints and length-prefixed strings. */
 public final class StateSink {
@@ -21,6 +23,21 @@ public final class StateSink {
 
   public void text(String value) {
     bytes(value.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Writes a count and that many numbers. */
+  public void numbers(Collection<Long> values) {
+    number(values.size());
+    values.forEach(this::number);
+  }
+
+  /** Writes a count and that many keys, each with its value. */
+  public void pairs(Map<Long, Long> values) {
+    number(values.size());
+    values.forEach((key, value) -> {
+      number(key);
+      number(value);
+    });
   }
 
   /** Appends content that is already encoded. */

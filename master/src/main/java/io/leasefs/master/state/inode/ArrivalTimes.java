@@ -71,8 +71,6 @@ public final class ArrivalTimes {
   }
 
   public void read(StateSource source) {
-    for (long left = source.number(); left > 0; left--) {
-      millis.put(source.number(), source.number());
-    }
+    source.pairs(millis::put);
   }
 }

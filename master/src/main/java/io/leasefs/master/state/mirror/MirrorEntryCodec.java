@@ -73,8 +73,7 @@ final class MirrorEntryCodec {
     sink.text(admission.user());
     sink.number(admission.settings().intervalNanos());
     sink.number(admission.settings().maxLagNanos());
-    sink.number(admission.former().size());
-    admission.former().forEach(sink::number);
+    sink.numbers(admission.former());
     sink.flag(admission.needsAcls());
   }
 

@@ -210,9 +210,7 @@ public final class Namespace {
           new InodeCodec().readAll(source, empty.inodes, empty);
         });
     trash.read(source);
-    for (long left = source.number(); left > 0; left--) {
-      deleted.pendingDeletion.add(lookup.known(source.number()));
-    }
+    source.repeat(() -> deleted.pendingDeletion.add(lookup.known(source.number())));
     writers.read(source);
     if (source.format() >= 6) {
       holdTable.read(source);

@@ -88,19 +88,14 @@ public final class HoldTable {
       sink.number(file);
       sink.number(session.value());
     });
-    sink.number(unlinked.size());
-    unlinked.forEach(sink::number);
+    sink.numbers(unlinked);
   }
 
   public void read(StateSource source) {
     // As in the running state, a session's holds share its id.
     Interner<SessionId> sessions = Interners.newStrongInterner();
-    for (long left = source.number(); left > 0; left--) {
-      hold(source.number(), sessions.intern(new SessionId(source.number())));
-    }
-    for (long left = source.number(); left > 0; left--) {
-      unlinked.add(source.number());
-    }
+    source.repeat(() -> hold(source.number(), sessions.intern(new SessionId(source.number()))));
+    source.numbers(unlinked::add);
   }
 
   public void invariant(LongFunction<Inode> inodes) {

@@ -265,22 +265,15 @@ public final class WriterTable {
         sink.flag(opening.exclusive());
       }
     });
-    sink.number(fenceFloors.size());
-    fenceFloors.forEach((file, floor) -> {
-      sink.number(file);
-      sink.number(floor);
-    });
+    sink.pairs(fenceFloors);
     sink.number(hidden.size());
     hidden.forEach((file, session) -> {
       sink.number(file);
       sink.number(session.value());
     });
-    sink.number(truncated.size());
-    truncated.forEach(sink::number);
-    sink.number(finalTimes.size());
-    finalTimes.forEach(sink::number);
-    sink.number(expired.size());
-    expired.forEach(sink::number);
+    sink.numbers(truncated);
+    sink.numbers(finalTimes);
+    sink.numbers(expired);
     sink.number(provisionalTimes.size());
     provisionalTimes.forEach((file, time) -> {
       sink.number(file);
@@ -288,8 +281,7 @@ public final class WriterTable {
       sink.number(time.formerModifiedMillis());
       sink.number(time.formerChangedMillis());
     });
-    sink.number(timesSetSinceWrite.size());
-    timesSetSinceWrite.forEach(sink::number);
+    sink.numbers(timesSetSinceWrite);
   }
 
   public void read(StateSource source) {
@@ -308,12 +300,8 @@ public final class WriterTable {
       }
       openings.put(file, List.copyOf(list));
     }
-    for (long left = source.number(); left > 0; left--) {
-      fenceFloors.put(source.number(), source.number());
-    }
-    for (long left = source.number(); left > 0; left--) {
-      beginPut(source.number(), new SessionId(source.number()));
-    }
+    source.pairs(fenceFloors::put);
+    source.repeat(() -> beginPut(source.number(), new SessionId(source.number())));
     for (long left = source.format() >= 4 ? source.number() : 0; left > 0; left--) {
       truncated.add(source.number());
     }

@@ -109,8 +109,7 @@ public final class AllowanceTable {
           sink.text(directory.text());
           sink.number(entry.amount.bytes());
           sink.number(entry.amount.files());
-          sink.number(entry.quotas.size());
-          entry.quotas.forEach(sink::number);
+          sink.numbers(entry.quotas);
         }));
   }
 

@@ -104,11 +104,7 @@ public final class EvictionTable {
     if (source.format() < 13) {
       return;
     }
-    for (long left = source.number(); left > 0; left--) {
-      count(new Evictions.Total(source.number(), source.number()));
-    }
-    for (long left = source.number(); left > 0; left--) {
-      lastBelow.put(source.number(), source.number());
-    }
+    source.repeat(() -> count(new Evictions.Total(source.number(), source.number())));
+    source.pairs(lastBelow::put);
   }
 }

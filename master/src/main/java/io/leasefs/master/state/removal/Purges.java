@@ -211,8 +211,6 @@ public final class Purges {
   }
 
   public void readPartlyPurged(StateSource source) {
-    for (long left = source.number(); left > 0; left--) {
-      partlyPurged.add(source.number());
-    }
+    source.numbers(partlyPurged::add);
   }
 }

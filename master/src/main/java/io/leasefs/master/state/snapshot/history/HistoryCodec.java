@@ -75,9 +75,7 @@ public final class HistoryCodec {
     }
     // Only now is the number of slots known to be true, so a wrong one allocates little.
     linked.forEach(history::add);
-    for (long left = source.number(); left > 0; left--) {
-      history.changes.marked.add(source.number());
-    }
+    source.numbers(history.changes.marked::add);
     readTables(source, inodes);
   }
 
@@ -168,11 +166,7 @@ public final class HistoryCodec {
       sink.number(directory);
       sink.bytes(after);
     });
-    sink.number(history.unswept.size());
-    history.unswept.forEach((first, last) -> {
-      sink.number(first);
-      sink.number(last);
-    });
+    sink.pairs(history.unswept);
     sink.number(history.snapshots.size());
     for (SnapshotView snapshot : history.snapshots.values()) {
       sink.number(snapshot.root.id);
@@ -188,12 +182,8 @@ public final class HistoryCodec {
     history.changes.unchangedSince = source.number();
     history.changes.pathBytesBelow = (int) source.number();
     history.ownedByOpen = new SnapshotHistory.Owned(source.number(), source.number());
-    for (long left = source.number(); left > 0; left--) {
-      history.changes.scans.put(source.number(), source.bytes());
-    }
-    for (long left = source.number(); left > 0; left--) {
-      history.sweepLater(source.number(), source.number());
-    }
+    source.repeat(() -> history.changes.scans.put(source.number(), source.bytes()));
+    source.repeat(() -> history.sweepLater(source.number(), source.number()));
     for (long left = source.number(); left > 0; left--) {
       Inode.Directory root = InodeCodec.directory(inodes, source.number());
       var snapshot =

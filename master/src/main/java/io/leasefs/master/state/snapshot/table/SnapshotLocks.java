@@ -182,20 +182,14 @@ public final class SnapshotLocks {
   }
 
   private void writeSchedules(StateSink sink) {
-    sink.number(lockingSchedules.size());
-    lockingSchedules.forEach((directory, millis) -> {
-      sink.number(directory);
-      sink.number(millis);
-    });
+    sink.pairs(lockingSchedules);
   }
 
   public void read(StateSource source) {
     if (source.format() >= 12) {
       clock.advance(source.number(), 0);
       deadlines.read(source, this::checkedDirectory);
-      for (long left = source.number(); left > 0; left--) {
-        lockingSchedules.put(checkedDirectory(source.number()), source.number());
-      }
+      source.repeat(() -> lockingSchedules.put(checkedDirectory(source.number()), source.number()));
     }
     if (source.format() >= 14) {
       clock.readMarks(source);

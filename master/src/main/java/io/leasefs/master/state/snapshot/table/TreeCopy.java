@@ -117,11 +117,7 @@ public final class TreeCopy {
     sink.number(root.id);
     sink.number(lastSource);
     sink.number(lastCopy);
-    sink.number(linkedCopies.size());
-    linkedCopies.forEach((file, copy) -> {
-      sink.number(file);
-      sink.number(copy);
-    });
+    sink.pairs(linkedCopies);
   }
 
   static TreeCopy read(StateSource source, InodeTable inodes) {
