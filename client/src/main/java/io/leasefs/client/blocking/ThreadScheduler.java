@@ -1,5 +1,6 @@
 package io.leasefs.client.blocking;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.leasefs.common.edge.Scheduler;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -42,11 +43,10 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
     executor =
         new ScheduledThreadPoolExecutor(
             1,
-            task -> {
-              Thread thread = new Thread(task, "leasefs-client-timer");
-              thread.setDaemon(true);
-              return thread;
-            });
+            new ThreadFactoryBuilder()
+                .setNameFormat("leasefs-client-timer")
+                .setDaemon(true)
+                .build());
     executor.setRemoveOnCancelPolicy(true);
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }

@@ -391,29 +391,25 @@ public final class MasterRouter {
   /** Sends an administrative request that is safe to repeat. */
   public <T> CompletableFuture<T> askAdmin(
       String what, long waitNanos, Function<AdminApi, CompletableFuture<T>> question) {
-    Request<T> request =
+    return start(
         new Request<>(
             what,
             waitNanos,
             a -> question.apply(edges.network().admin(a)),
             Set.of(),
-            new QueueTime());
-    request.next();
-    return request.result;
+            new QueueTime()));
   }
 
   /** Removes something without a request id, so NOT_FOUND may be due to an earlier attempt. */
   <T> CompletableFuture<T> removeByAdmin(
       String what, Function<AdminApi, CompletableFuture<T>> removal) {
-    Request<T> request =
+    return start(
         new Request<>(
             what,
             0,
             a -> removal.apply(edges.network().admin(a)),
             Set.of(ErrorCode.BUSY, ErrorCode.NOT_FOUND),
-            new QueueTime());
-    request.next();
-    return request.result;
+            new QueueTime()));
   }
 
   /**

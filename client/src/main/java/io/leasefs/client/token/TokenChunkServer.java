@@ -6,15 +6,12 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
-import io.leasefs.common.api.DiskChange;
-import io.leasefs.common.api.PeerMessage;
-import io.leasefs.common.api.ProbeAnswer;
+import io.leasefs.common.api.ForwardingChunkApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
@@ -24,7 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Adds the right token to each call, and repeats a call whose token was stale. */
-record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) implements ChunkApi {
+record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges)
+    implements ForwardingChunkApi {
   @Override
   public FrameStream mutate(Consumer<NamedAnswer> answers, Consumer<String> broken) {
     return new TokenFrameStream(server, tokens, answers, broken);
@@ -58,48 +56,13 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
   }
 
   @Override
-  public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
-    return server.probe(from);
-  }
-
-  @Override
-  public long receivedBytes() {
-    return server.receivedBytes();
-  }
-
-  @Override
   public ChunkApi withAccessToken(String token) {
     return server.withAccessToken(token);
   }
 
   @Override
-  public PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken) {
-    return server.peer(answers, broken);
-  }
-
-  @Override
   public CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts) {
     return server.copy(request, parts);
-  }
-
-  @Override
-  public CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
-    return server.events(after, limit);
-  }
-
-  @Override
-  public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
-    return server.fault(command, arguments);
-  }
-
-  @Override
-  public CompletableFuture<Void> scrub(DiskId disk) {
-    return server.scrub(disk);
-  }
-
-  @Override
-  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
-    return server.changeDisk(change, disk);
   }
 
   private <T> CompletableFuture<T> call(

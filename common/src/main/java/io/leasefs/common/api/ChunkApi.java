@@ -30,16 +30,8 @@ public interface ChunkApi {
   /** An answer and the frame it belongs to. */
   record NamedAnswer(ChunkHandle chunk, long session, long sequence, FrameAnswer answer) {}
 
-  /** The client's side of an open stream. */
-  interface FrameStream {
-    /** Sends without blocking. The frame is dropped if the stream is broken. */
-    void send(Frame frame);
-
-    /** Sends with an access token; see {@link ChunkTokens}. */
-    default void send(Frame frame, String accessToken) {
-      send(frame);
-    }
-
+  /** The flow control and the end of a stream, for the side that sends. */
+  interface OutgoingStream {
     /** True while more may be sent without growing an unbounded queue. */
     boolean isReady();
 
@@ -54,6 +46,17 @@ public interface ChunkApi {
     /** Ends the stream without waiting for what has not been sent yet. */
     default void abort() {
       close();
+    }
+  }
+
+  /** The client's side of an open stream. */
+  interface FrameStream extends OutgoingStream {
+    /** Sends without blocking. The frame is dropped if the stream is broken. */
+    void send(Frame frame);
+
+    /** Sends with an access token; see {@link ChunkTokens}. */
+    default void send(Frame frame, String accessToken) {
+      send(frame);
     }
   }
 
@@ -181,7 +184,7 @@ public interface ChunkApi {
   PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken);
 
   /** One side of an open stream between peers. */
-  interface PeerStream {
+  interface PeerStream extends OutgoingStream {
     /**
      * Identifies the sender and gives the addresses of the servers that its messages mention. It is
      * ordered with the messages, must come first, and is repeated when there are new addresses.
@@ -190,18 +193,6 @@ public interface ChunkApi {
 
     /** Sends without blocking. The message is dropped if the stream is broken. */
     void send(PeerMessage message);
-
-    boolean isReady();
-
-    /** As for {@link FrameStream#onReady}. */
-    void onReady(Runnable task);
-
-    void close();
-
-    /** Ends the stream without waiting for what has not been sent yet. */
-    default void abort() {
-      close();
-    }
   }
 
   /** Copies a replica to a learner: first its state, then its data, then newer journal records. */

@@ -111,24 +111,14 @@ public record Mutation(
 
   /** Returns this mutation with another buffer. Its {@code payloadBytes} stay the same. */
   public Mutation withPayload(ByteBuffer replacement) {
-    return new Mutation(
-        version,
-        serial,
-        kind,
-        offset,
-        file,
-        session,
-        sequence,
-        floor,
-        chunkLength,
-        detail,
-        checksums,
-        replacement,
-        payloadBytes,
-        forced);
+    return copy(replacement, forced);
   }
 
   public Mutation asForced() {
+    return copy(payload, /* forced= */ true);
+  }
+
+  private Mutation copy(ByteBuffer payload, boolean forced) {
     return new Mutation(
         version,
         serial,
@@ -143,6 +133,6 @@ public record Mutation(
         checksums,
         payload,
         payloadBytes,
-        /* forced= */ true);
+        forced);
   }
 }

@@ -147,11 +147,6 @@ public sealed interface PathChange {
     public static Delete treePermanently() {
       return new Delete(/* recursive= */ true, /* skipTrash= */ true, /* expendable= */ false);
     }
-
-    @Internal
-    public static Delete treeToTrash() {
-      return new Delete(/* recursive= */ true, /* skipTrash= */ false, /* expendable= */ false);
-    }
   }
 
   /** Restores the file or directory that was most recently deleted at the path. */

@@ -1,5 +1,6 @@
 package io.leasefs.common.error;
 
+import com.google.common.base.Enums;
 import java.util.Objects;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -173,12 +174,7 @@ public enum ErrorReason {
 
   /** Returns the reason with this name. Without a known name, it is taken from the message. */
   public static ErrorReason decode(String name, ErrorCode code, String message) {
-    for (ErrorReason reason : values()) {
-      if (reason.name().equals(name)) {
-        return reason;
-      }
-    }
-    return decode(code, message);
+    return Enums.getIfPresent(ErrorReason.class, name).or(() -> decode(code, message));
   }
 
   /** Returns the reason of a failure that arrived as a code and a message. */

@@ -63,6 +63,44 @@ public record FileDetails(
           0);
 
   public FileDetails withArrivedMillis(long millis) {
+    return copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, versions, millis);
+  }
+
+  public FileDetails withVersions(VersionDetails other) {
+    return other.equals(versions)
+        ? this
+        : copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, other, arrivedMillis);
+  }
+
+  public FileDetails withAcl(Acl other) {
+    return other.equals(acl)
+        ? this
+        : copy(xattrs, xattrsHidden, timeSetSinceWrite, other, versions, arrivedMillis);
+  }
+
+  /** These details for a caller who may not read the extended attributes. */
+  public FileDetails withHiddenXattrs() {
+    return copy(
+        Xattrs.NONE, /* xattrsHidden= */ true, timeSetSinceWrite, acl, versions, arrivedMillis);
+  }
+
+  public FileDetails withXattrs(Xattrs all) {
+    return copy(all, /* xattrsHidden= */ false, timeSetSinceWrite, acl, versions, arrivedMillis);
+  }
+
+  /** These details as the master stores them in the reply to a change. */
+  public FileDetails forReplyToChange() {
+    return copy(
+        Xattrs.NONE, /* xattrsHidden= */ false, /* timeSetSinceWrite= */ false, acl, versions, 0);
+  }
+
+  private FileDetails copy(
+      Xattrs xattrs,
+      boolean xattrsHidden,
+      boolean timeSetSinceWrite,
+      Acl acl,
+      VersionDetails versions,
+      long arrivedMillis) {
     return new FileDetails(
         changedMillis,
         contentVersion,
@@ -75,92 +113,6 @@ public record FileDetails(
         timeSetSinceWrite,
         acl,
         versions,
-        millis);
-  }
-
-  public FileDetails withVersions(VersionDetails other) {
-    return other.equals(versions)
-        ? this
-        : new FileDetails(
-            changedMillis,
-            contentVersion,
-            linkTarget,
-            xattrs,
-            links,
-            times,
-            holeBytes,
-            xattrsHidden,
-            timeSetSinceWrite,
-            acl,
-            other,
-            arrivedMillis);
-  }
-
-  public FileDetails withAcl(Acl other) {
-    return other.equals(acl)
-        ? this
-        : new FileDetails(
-            changedMillis,
-            contentVersion,
-            linkTarget,
-            xattrs,
-            links,
-            times,
-            holeBytes,
-            xattrsHidden,
-            timeSetSinceWrite,
-            other,
-            versions,
-            arrivedMillis);
-  }
-
-  /** These details for a caller who may not read the extended attributes. */
-  public FileDetails withHiddenXattrs() {
-    return new FileDetails(
-        changedMillis,
-        contentVersion,
-        linkTarget,
-        Xattrs.NONE,
-        links,
-        times,
-        holeBytes,
-        true,
-        timeSetSinceWrite,
-        acl,
-        versions,
         arrivedMillis);
-  }
-
-  public FileDetails withXattrs(Xattrs all) {
-    return new FileDetails(
-        changedMillis,
-        contentVersion,
-        linkTarget,
-        all,
-        links,
-        times,
-        holeBytes,
-        false,
-        timeSetSinceWrite,
-        acl,
-        versions,
-        arrivedMillis);
-  }
-
-  /** These details as the master stores them in the reply to a change. */
-  public FileDetails forReplyToChange() {
-    return new FileDetails(
-        changedMillis,
-        contentVersion,
-        linkTarget,
-        Xattrs.NONE,
-        links,
-        times,
-        holeBytes,
-        false,
-        false,
-        acl,
-        versions,
-        0);
   }
 }

@@ -1,10 +1,8 @@
 package io.leasefs.common.peer;
 
 import io.leasefs.common.api.ChunkApi;
-import io.leasefs.common.api.DiskChange;
+import io.leasefs.common.api.ForwardingChunkApi;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.PeerMessage;
-import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -12,7 +10,6 @@ import io.leasefs.common.error.StreamEnd;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -27,10 +24,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Puts a chunkserver's data calls and frame streams under a {@link FailureDetector}. They may take
- * any time, and end with a timeout only if the server fails.
+ * any time, and end with a timeout only if the server fails. Peer streams are left out: a
+ * chunkserver has several streams to a peer, and watches them together.
  */
 record MonitoredChunkServer(FailureDetector detector, ServerAddress address, ChunkApi server)
-    implements ChunkApi {
+    implements ForwardingChunkApi {
   @Override
   public FrameStream mutate(Consumer<NamedAnswer> answers, Consumer<String> broken) {
     return new Frames(answers, broken);
@@ -72,45 +70,9 @@ record MonitoredChunkServer(FailureDetector detector, ServerAddress address, Chu
     return call.start(sink -> sent);
   }
 
-  /** A chunkserver has several streams to a peer, and watches them together. */
-  @Override
-  public PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken) {
-    return server.peer(answers, broken);
-  }
-
-  @Override
-  public CompletableFuture<ProbeAnswer> probe(Optional<ServerId> from) {
-    return server.probe(from);
-  }
-
-  @Override
-  public long receivedBytes() {
-    return server.receivedBytes();
-  }
-
   @Override
   public CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
     return server.inspect(chunk, verify);
-  }
-
-  @Override
-  public CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
-    return server.events(after, limit);
-  }
-
-  @Override
-  public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
-    return server.fault(command, arguments);
-  }
-
-  @Override
-  public CompletableFuture<Void> scrub(DiskId disk) {
-    return server.scrub(disk);
-  }
-
-  @Override
-  public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
-    return server.changeDisk(change, disk);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ClientLease;
 import io.leasefs.common.api.Delegating;
@@ -201,7 +203,7 @@ public final class CachingCodec {
 
   public static Caching.Lookup toModel(CacheLookupProto from) {
     return new Caching.Lookup(
-        from.hasFound() ? Optional.of(ProtoCodec.toModel(from.getFound())) : Optional.empty(),
+        optional(from.hasFound(), from.getFound(), ProtoCodec::toModel),
         from.getLeased(),
         from.getRevocations(),
         ProtoCodec.each(from.getConditionsList(), CONDITION::toModel));

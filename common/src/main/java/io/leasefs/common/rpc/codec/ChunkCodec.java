@@ -41,7 +41,6 @@ import io.leasefs.proto.v1.MutationKindProto;
 import io.leasefs.proto.v1.MutationProto;
 import io.leasefs.proto.v1.NamedAnswerProto;
 import io.leasefs.proto.v1.PartProto;
-import io.leasefs.proto.v1.PeerAddressProto;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.PromiseAnswerProto;
 import io.leasefs.proto.v1.PromiseQueryProto;
@@ -84,10 +83,6 @@ public final class ChunkCodec {
       result[i] = values.get(i);
     }
     return Checksums.owning(result);
-  }
-
-  public static Envelope<FrameHeaderProto> toProto(Frame value) {
-    return toProto(value, "");
   }
 
   public static Envelope<FrameHeaderProto> toProto(Frame value, String accessToken) {
@@ -233,10 +228,6 @@ public final class ChunkCodec {
         value.getVersion(),
         value.getSerial(),
         value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty());
-  }
-
-  public static ReadRequestProto toProto(ChunkApi.ReadRequest value) {
-    return toProto(value, "");
   }
 
   public static ReadRequestProto toProto(ChunkApi.ReadRequest value, String accessToken) {
@@ -428,22 +419,15 @@ public final class ChunkCodec {
 
   public static Envelope<PeerHeaderProto> introduction(
       ServerId from, Map<ServerId, ServerAddress> listening) {
-    IntroductionProto.Builder builder = IntroductionProto.newBuilder().setFrom(from.name());
-    new TreeMap<>(listening)
-        .forEach((server, address) ->
-            builder.addListening(
-                PeerAddressProto.newBuilder()
-                    .setServer(server.name())
-                    .setAddress(ProtoCodec.toProto(address))));
+    IntroductionProto.Builder builder =
+        IntroductionProto.newBuilder()
+            .setFrom(from.name())
+            .addAllListening(ProtoCodec.fromPeers(new TreeMap<>(listening)));
     return Envelope.of(PeerHeaderProto.newBuilder().setIntroduction(builder).build());
   }
 
   public static Map<ServerId, ServerAddress> listening(IntroductionProto value) {
-    Map<ServerId, ServerAddress> result = new TreeMap<>();
-    for (PeerAddressProto peer : value.getListeningList()) {
-      result.put(new ServerId(peer.getServer()), ProtoCodec.toModel(peer.getAddress()));
-    }
-    return result;
+    return ProtoCodec.toPeers(value.getListeningList());
   }
 
   public static Envelope<PeerHeaderProto> toProto(PeerMessage value) {

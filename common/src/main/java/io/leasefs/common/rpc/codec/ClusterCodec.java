@@ -2,6 +2,7 @@ package io.leasefs.common.rpc.codec;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.DiskDetails;
@@ -212,7 +213,7 @@ public final class ClusterCodec {
         value.getPausesSeen(),
         value.getHighestOrdinal(),
         value.getInventoryEpoch(),
-        value.hasPage() ? Optional.of(ReportPageCodec.toModel(value.getPage())) : Optional.empty(),
+        optional(value.hasPage(), value.getPage(), ReportPageCodec::toModel),
         value.getKnownDeadWatermark(),
         CopiesCodec.toModel(value.getCopies()),
         ProtoCodec.toModel(value.getRelease()),
@@ -315,7 +316,7 @@ public final class ClusterCodec {
         new ServerId(value.getSeed()),
         value.getFirstSerial(),
         value.getLengthBytes(),
-        value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty());
+        optional(value.hasSeal(), value.getSeal(), ProtoCodec::toModel));
   }
 
   public static FailedMemberProto toProto(Heartbeat.FailedMember value) {
@@ -381,7 +382,7 @@ public final class ClusterCodec {
         value.getLastSerial(),
         value.getCommittedSerial(),
         value.getLengthBytes(),
-        value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty(),
+        optional(value.hasSeal(), value.getSeal(), ProtoCodec::toModel),
         value.getMendable(),
         value.getCondemned());
   }
@@ -470,25 +471,19 @@ public final class ClusterCodec {
         value.getNumber(),
         value.getAnswersSequence(),
         STATUS.toModel(value.getStatus()),
-        value.hasLeaderHint()
-            ? Optional.of(ProtoCodec.toModel(value.getLeaderHint()))
-            : Optional.empty(),
+        optional(value.hasLeaderHint(), value.getLeaderHint(), ProtoCodec::toModel),
         value.getTtlNanos(),
         each(value.getGrantsList(), ProtoCodec::toModel),
         each(value.getRevocationsList(), ClusterCodec::toModel),
         each(value.getCommandsList(), ClusterCodec::toModel),
         value.getAppliedOrdinal(),
-        value.hasPageRequest()
-            ? Optional.of(ReportPageCodec.toModel(value.getPageRequest()))
-            : Optional.empty(),
+        optional(value.hasPageRequest(), value.getPageRequest(), ReportPageCodec::toModel),
         each(value.getTokenKeysList(), TokenCodec::toModel),
         value.getUsesErasureCoding(),
         CopiesCodec.toModel(value.getCopyRate()),
         new FeatureLevel(value.getFeatureLevel()),
         each(value.getProbeTargetsList(), ClusterCodec::toModel),
-        value.hasSessionChanges()
-            ? Optional.of(toModel(value.getSessionChanges()))
-            : Optional.empty(),
+        optional(value.hasSessionChanges(), value.getSessionChanges(), ClusterCodec::toModel),
         value.hasPermitNanos() ? Optional.of(value.getPermitNanos()) : Optional.empty());
   }
 
@@ -623,9 +618,8 @@ public final class ClusterCodec {
               new ChunkHandle(value.getMend().getChunk()),
               ProtoCodec.toModel(value.getMend().getMember()),
               each(value.getMend().getSourcesList(), ClusterCodec::toModel),
-              value.getMend().hasStripe()
-                  ? Optional.of(ErasureCodec.toModel(value.getMend().getStripe()))
-                  : Optional.empty());
+              optional(
+                  value.getMend().hasStripe(), value.getMend().getStripe(), ErasureCodec::toModel));
       case DELETE ->
           new Heartbeat.DeleteCommand(
               new ChunkHandle(value.getDelete().getChunk()),
@@ -652,7 +646,7 @@ public final class ClusterCodec {
         ProtoCodec.toModel(value.getSpec()),
         ProtoCodec.toModel(value.getMember()),
         value.getVersion(),
-        value.hasBirth() ? Optional.of(ProtoCodec.toModel(value.getBirth())) : Optional.empty());
+        optional(value.hasBirth(), value.getBirth(), ProtoCodec::toModel));
   }
 
   private static Heartbeat.RecoverCommand toModel(RecoverCommandProto value) {
@@ -677,11 +671,9 @@ public final class ClusterCodec {
         value.getVersion(),
         ProtoCodec.toModel(value.getSource()),
         ProtoCodec.toModel(value.getSourceAddress()),
-        value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty(),
-        value.hasOriginal() ? Optional.of(new ChunkHandle(value.getOriginal())) : Optional.empty(),
-        value.hasRebuild()
-            ? Optional.of(ErasureCodec.toModel(value.getRebuild()))
-            : Optional.empty(),
+        optional(value.hasSeal(), value.getSeal(), ProtoCodec::toModel),
+        optional(value.hasOriginal(), value.getOriginal(), ChunkHandle::new),
+        optional(value.hasRebuild(), value.getRebuild(), ErasureCodec::toModel),
         CopiesCodec.toModel(value.getPriority()),
         value.getPartial());
   }

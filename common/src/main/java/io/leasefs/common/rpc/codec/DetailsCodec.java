@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import com.google.protobuf.ByteString;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.model.Acl;
@@ -99,8 +101,8 @@ public final class DetailsCodec {
 
   static ExactTimes toModel(ExactTimesProto from) {
     return new ExactTimes(
-        from.hasAccessed() ? Optional.of(toModel(from.getAccessed())) : Optional.empty(),
-        from.hasModified() ? Optional.of(toModel(from.getModified())) : Optional.empty());
+        optional(from.hasAccessed(), from.getAccessed(), DetailsCodec::toModel),
+        optional(from.hasModified(), from.getModified(), DetailsCodec::toModel));
   }
 
   private static ExactTimesProto.Time toProto(Instant time) {

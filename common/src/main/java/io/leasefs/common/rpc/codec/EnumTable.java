@@ -41,7 +41,7 @@ public final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMess
   public J toModel(P value) {
     J twin = toModel.get(value);
     if (twin == null) {
-      throw ProtoEnums.unknown(value.getDeclaringClass().getSimpleName());
+      throw ClusterCodec.unknown(value.getDeclaringClass().getSimpleName());
     }
     return twin;
   }

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ErasurePolicy;
@@ -40,7 +42,7 @@ public final class ErasureCodec {
   }
 
   public static Optional<ErasurePolicy> policy(DirectoryPolicyProto from) {
-    return from.hasPolicy() ? Optional.of(toModel(from.getPolicy())) : Optional.empty();
+    return optional(from.hasPolicy(), from.getPolicy(), ErasureCodec::toModel);
   }
 
   private static ErasurePolicy toModel(ErasurePolicyProto from) {
@@ -89,9 +91,7 @@ public final class ErasureCodec {
   }
 
   public static Optional<Erasure.Reconstruction> toModel(ReconstructionResponse from) {
-    return from.hasReconstruction()
-        ? Optional.of(toModel(from.getReconstruction()))
-        : Optional.empty();
+    return optional(from.hasReconstruction(), from.getReconstruction(), ErasureCodec::toModel);
   }
 
   static ReconstructionProto toProto(Erasure.Reconstruction value) {

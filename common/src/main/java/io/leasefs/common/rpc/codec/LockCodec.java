@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
@@ -7,7 +9,6 @@ import io.leasefs.common.api.LockApi.LockStatus;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.ClaimIdProto;
 import io.leasefs.proto.v1.GetLockResponse;
-import io.leasefs.proto.v1.LockChangeResponse;
 import io.leasefs.proto.v1.LockRequestProto;
 import io.leasefs.proto.v1.LockSessionProto;
 import io.leasefs.proto.v1.LockStatusProto;
@@ -47,10 +48,6 @@ public final class LockCodec {
 
   public static RevokeLockRequest revoke(String name, long token) {
     return RevokeLockRequest.newBuilder().setName(name).setToken(token).build();
-  }
-
-  public static LockChangeResponse done(Void nothing) {
-    return LockChangeResponse.getDefaultInstance();
   }
 
   public static LockSessionProto toProto(SessionId session) {
@@ -118,6 +115,6 @@ public final class LockCodec {
   }
 
   public static Optional<LockStatus> toModel(GetLockResponse from) {
-    return from.hasLock() ? Optional.of(toModel(from.getLock())) : Optional.empty();
+    return optional(from.hasLock(), from.getLock(), LockCodec::toModel);
   }
 }

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.DiskTotals;
@@ -164,8 +165,8 @@ public final class MasterCodec {
         ProtoCodec.toModel(value.getStatus()),
         new SessionId(value.getSession()),
         value.getOpenNumber(),
-        value.hasLast() ? Optional.of(ProtoCodec.toModel(value.getLast())) : Optional.empty(),
-        value.hasBirth() ? Optional.of(ProtoCodec.toModel(value.getBirth())) : Optional.empty());
+        optional(value.hasLast(), value.getLast(), ProtoCodec::toModel),
+        optional(value.hasBirth(), value.getBirth(), ProtoCodec::toModel));
   }
 
   public static AddedChunkProto toProto(MasterApi.AddedChunk value) {
@@ -178,7 +179,7 @@ public final class MasterCodec {
   public static MasterApi.AddedChunk toModel(AddedChunkProto value) {
     return new MasterApi.AddedChunk(
         ProtoCodec.toModel(value.getLayout()),
-        value.hasBirth() ? Optional.of(ProtoCodec.toModel(value.getBirth())) : Optional.empty());
+        optional(value.hasBirth(), value.getBirth(), ProtoCodec::toModel));
   }
 
   /** The caller adds the request id and the path. */
@@ -338,9 +339,7 @@ public final class MasterCodec {
         value.getUnavailable(),
         value.getLeasesHeld(),
         value.getTrashEntries(),
-        value.hasLastReassignment()
-            ? Optional.of(ProtoCodec.toModel(value.getLastReassignment()))
-            : Optional.empty(),
+        optional(value.hasLastReassignment(), value.getLastReassignment(), ProtoCodec::toModel),
         value.getQuarantined(),
         value.getNodesSilent(),
         value.getLimitedByServers(),
@@ -354,9 +353,7 @@ public final class MasterCodec {
         value.getNodesInMaintenance(),
         value.getCanFinalize(),
         value.getStripesWithoutRoom(),
-        value.hasFeatureLevel()
-            ? Optional.of(new FeatureLevel(value.getFeatureLevel()))
-            : Optional.empty(),
+        optional(value.hasFeatureLevel(), value.getFeatureLevel(), FeatureLevel::new),
         toModel(value.getDisks()),
         Stream.concat(value.getLeaderProblemsList().stream(), value.getNewerProblemsList().stream())
             .map(MasterCodec::toModel)
@@ -463,7 +460,7 @@ public final class MasterCodec {
   public static AdminApi.LeaseStatus toModel(LeaseStatusProto value) {
     return new AdminApi.LeaseStatus(
         new ChunkHandle(value.getChunk()),
-        value.hasPath() ? Optional.of(new FilePath(value.getPath())) : Optional.empty(),
+        optional(value.hasPath(), value.getPath(), FilePath::new),
         value.getIndex(),
         value.getVersion(),
         value.getToken(),
@@ -492,15 +489,13 @@ public final class MasterCodec {
     return new AdminApi.ChunkStatus(
         ProtoCodec.toModel(value.getLayout()),
         new FileId(value.getFile()),
-        value.hasPath() ? Optional.of(new FilePath(value.getPath())) : Optional.empty(),
+        optional(value.hasPath(), value.getPath(), FilePath::new),
         value.getLastVersion(),
         value.getGoal(),
-        value.hasPending() ? Optional.of(toModel(value.getPending())) : Optional.empty(),
-        value.hasLease() ? Optional.of(toModel(value.getLease())) : Optional.empty(),
+        optional(value.hasPending(), value.getPending(), MasterCodec::toModel),
+        optional(value.hasLease(), value.getLease(), MasterCodec::toModel),
         each(value.getReplicasList(), MasterCodec::toModel),
-        value.hasScheme()
-            ? Optional.of(ErasureCodec.toModel(value.getScheme()))
-            : Optional.empty());
+        optional(value.hasScheme(), value.getScheme(), ErasureCodec::toModel));
   }
 
   public static PendingChangeProto toProto(AdminApi.PendingChange value) {
@@ -519,7 +514,7 @@ public final class MasterCodec {
         value.getVersion(),
         value.getStep(),
         value.getReason(),
-        value.hasSeed() ? Optional.of(new ServerId(value.getSeed())) : Optional.empty(),
+        optional(value.hasSeed(), value.getSeed(), ServerId::new),
         value.getForNanos());
   }
 
@@ -558,7 +553,7 @@ public final class MasterCodec {
     return new AdminApi.Wait(
         new ChunkHandle(value.getChunk()),
         value.getWhat(),
-        value.hasHolder() ? Optional.of(new ServerId(value.getHolder())) : Optional.empty(),
+        optional(value.hasHolder(), value.getHolder(), ServerId::new),
         value.getUntilNanos());
   }
 
@@ -575,7 +570,7 @@ public final class MasterCodec {
   public static AdminApi.Finding toModel(FindingProto value) {
     return new AdminApi.Finding(
         new FilePath(value.getPath()),
-        value.hasChunk() ? Optional.of(new ChunkHandle(value.getChunk())) : Optional.empty(),
+        optional(value.hasChunk(), value.getChunk(), ChunkHandle::new),
         SEVERITY.toModel(value.getSeverity()),
         value.getWhat());
   }

@@ -31,11 +31,17 @@ public final class Methods {
             || SYNC.equals(method.getFullMethodName()));
   }
 
+  /** Returns the default instance of a generated method's request or response. */
+  public static <T> T emptyMessage(MethodDescriptor.Marshaller<T> marshaller) {
+    return Objects.requireNonNull(
+        ((MethodDescriptor.PrototypeMarshaller<T>) marshaller).getMessagePrototype());
+  }
+
   /** Parses a message of a generated method without going through an input stream. */
   public static <T> T parse(MethodDescriptor.Marshaller<T> marshaller, ByteString bytes)
       throws InvalidProtocolBufferException {
     var typed = (MethodDescriptor.PrototypeMarshaller<T>) marshaller;
-    MessageLite prototype = (MessageLite) Objects.requireNonNull(typed.getMessagePrototype());
+    MessageLite prototype = (MessageLite) emptyMessage(marshaller);
     return typed.getMessageClass().cast(prototype.getParserForType().parseFrom(bytes));
   }
 }

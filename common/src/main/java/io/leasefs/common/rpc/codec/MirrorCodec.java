@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.MirrorApi.Peer;
 import io.leasefs.common.api.MirrorApi.Progress;
 import io.leasefs.common.api.MirrorApi.Report;
@@ -19,7 +21,6 @@ import io.leasefs.proto.v1.MirrorSettingsProto;
 import io.leasefs.proto.v1.MirrorStateProto;
 import io.leasefs.proto.v1.MirrorStatusProto;
 import io.leasefs.proto.v1.MirrorTicketProto;
-import java.util.Optional;
 
 /** Translates the values of {@link io.leasefs.common.api.MirrorApi}. */
 public final class MirrorCodec {
@@ -50,7 +51,7 @@ public final class MirrorCodec {
         from.getRemainingNanos(),
         from.getTicketHoldersList(),
         from.getLagMillis(),
-        from.hasReport() ? Optional.of(toModel(from.getReport())) : Optional.empty(),
+        optional(from.hasReport(), from.getReport(), MirrorCodec::toModel),
         from.getSilentNanos());
   }
 
@@ -81,7 +82,7 @@ public final class MirrorCodec {
         from.getEpoch(),
         from.getToken(),
         toModel(from.getSettings()),
-        from.hasLastRound() ? Optional.of(toModel(from.getLastRound())) : Optional.empty(),
+        optional(from.hasLastRound(), from.getLastRound(), MirrorCodec::toModel),
         toModel(from.getProgress()),
         from.getLeaseNanos(),
         from.getRestored(),

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileId;
@@ -203,14 +205,14 @@ public final class PathChangeCodec {
 
   private static PathChange toModel(PathChangeProto.SetAcl from) {
     return new PathChange.SetAcl(
-        from.hasAccess() ? Optional.of(AclCodec.toModel(from.getAccess())) : Optional.empty(),
-        from.hasDefaults() ? Optional.of(AclCodec.toModel(from.getDefaults())) : Optional.empty());
+        optional(from.hasAccess(), from.getAccess(), AclCodec::toModel),
+        optional(from.hasDefaults(), from.getDefaults(), AclCodec::toModel));
   }
 
   private static PathChange toModel(PathChangeProto.Whiteout from) {
     return new PathChange.Whiteout(
         toModel(from.getMove()),
-        from.hasOwner() ? Optional.of(toModel(from.getOwner())) : Optional.empty());
+        optional(from.hasOwner(), from.getOwner(), PathChangeCodec::toModel));
   }
 
   private static PathChange.SetOwner toModel(PathChangeProto.SetOwner from) {

@@ -102,6 +102,12 @@ public final class ProtoCodec {
     return result;
   }
 
+  /** Translates an optional field, given the results of its {@code has} and {@code get} methods. */
+  public static <A, B> Optional<B> optional(
+      boolean present, A value, Function<? super A, ? extends B> translation) {
+    return present ? Optional.of(translation.apply(value)) : Optional.empty();
+  }
+
   /** A message that can hold ON_CLOSE has a flag for it, which older peers ignore. */
   public static DurabilityProto toProto(Durability value) {
     return value == Durability.SYNCED
@@ -280,7 +286,7 @@ public final class ProtoCodec {
   public static Configuration toModel(ConfigurationProto value) {
     return new Configuration(
         value.getVersion(),
-        value.hasPrimary() ? Optional.of(new ServerId(value.getPrimary())) : Optional.empty(),
+        optional(value.hasPrimary(), value.getPrimary(), ServerId::new),
         each(value.getMembersList(), ProtoCodec::toModel),
         value.getFirstSerial());
   }
@@ -332,42 +338,50 @@ public final class ProtoCodec {
         value.getFileOffset(),
         toModel(value.getConfiguration()),
         each(value.getLocationsList(), ProtoCodec::toModel),
-        value.hasSeal() ? Optional.of(toModel(value.getSeal())) : Optional.empty(),
+        optional(value.hasSeal(), value.getSeal(), ProtoCodec::toModel),
         value.getToken(),
         value.getRecovering(),
         each(value.getFallbacksList(), ProtoCodec::toModel));
   }
 
   public static LeaseGrantProto toProto(LeaseGrant value) {
-    LeaseGrantProto.Builder builder =
-        LeaseGrantProto.newBuilder()
-            .setSpec(toProto(value.spec()))
-            .setFenceFloor(value.fenceFloor())
-            .setFixedLength(value.fixedLength())
-            .setToken(value.token())
-            .setConfiguration(toProto(value.configuration()));
-    value
-        .peers()
-        .forEach((server, address) ->
-            builder.addPeers(
-                PeerAddressProto.newBuilder()
-                    .setServer(server.name())
-                    .setAddress(toProto(address))));
-    return builder.build();
+    return LeaseGrantProto.newBuilder()
+        .setSpec(toProto(value.spec()))
+        .setFenceFloor(value.fenceFloor())
+        .setFixedLength(value.fixedLength())
+        .setToken(value.token())
+        .setConfiguration(toProto(value.configuration()))
+        .addAllPeers(fromPeers(value.peers()))
+        .build();
   }
 
   public static LeaseGrant toModel(LeaseGrantProto value) {
-    Map<ServerId, ServerAddress> peers = new TreeMap<>();
-    for (PeerAddressProto peer : value.getPeersList()) {
-      peers.put(new ServerId(peer.getServer()), toModel(peer.getAddress()));
-    }
     return new LeaseGrant(
         toModel(value.getSpec()),
         value.getToken(),
         toModel(value.getConfiguration()),
-        peers,
+        toPeers(value.getPeersList()),
         value.getFenceFloor(),
         value.getFixedLength());
+  }
+
+  static List<PeerAddressProto> fromPeers(Map<ServerId, ServerAddress> peers) {
+    List<PeerAddressProto> result = new ArrayList<>(peers.size());
+    peers.forEach((server, address) ->
+        result.add(
+            PeerAddressProto.newBuilder()
+                .setServer(server.name())
+                .setAddress(toProto(address))
+                .build()));
+    return result;
+  }
+
+  static Map<ServerId, ServerAddress> toPeers(List<PeerAddressProto> peers) {
+    Map<ServerId, ServerAddress> result = new TreeMap<>();
+    for (PeerAddressProto peer : peers) {
+      result.put(new ServerId(peer.getServer()), toModel(peer.getAddress()));
+    }
+    return result;
   }
 
   public static FileStatusProto toProto(FileStatus value) {
@@ -479,8 +493,8 @@ public final class ProtoCodec {
         value.getWallMillis(),
         value.getMonotonicNanos(),
         toModel(value.getKind()),
-        value.hasSubject() ? Optional.of(new ServerId(value.getSubject())) : Optional.empty(),
-        value.hasChunk() ? Optional.of(new ChunkHandle(value.getChunk())) : Optional.empty(),
+        optional(value.hasSubject(), value.getSubject(), ServerId::new),
+        optional(value.hasChunk(), value.getChunk(), ChunkHandle::new),
         value.getVersion(),
         fields);
   }

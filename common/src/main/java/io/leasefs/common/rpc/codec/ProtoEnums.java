@@ -1,13 +1,10 @@
 package io.leasefs.common.rpc.codec;
 
-import static io.leasefs.common.error.LeaseFsException.invalid;
-
 import com.google.common.base.CaseFormat;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.ProtocolMessageEnum;
-import io.leasefs.common.error.LeaseFsException;
 import java.util.List;
 
 /** Names and checks the enums of the messages that are used without a Java model. */
@@ -45,18 +42,12 @@ public final class ProtoEnums {
     if (value instanceof Message nested) {
       requireKnown(nested);
     } else if (value instanceof EnumValueDescriptor constant && !isKnown(constant)) {
-      throw unknown(constant.getType().getName());
+      throw ClusterCodec.unknown(constant.getType().getName());
     }
   }
 
   private static boolean isKnown(EnumValueDescriptor constant) {
     int number = constant.getNumber();
     return number != 0 && constant.getType().findValueByNumber(number) != null;
-  }
-
-  static LeaseFsException unknown(String type) {
-    return invalid(
-        "unknown or missing " + type + " in a message",
-        "client and servers must run versions that go together");
   }
 }

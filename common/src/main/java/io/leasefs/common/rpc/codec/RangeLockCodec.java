@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.LockApi.RangeRequest;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.proto.v1.LockRangeProto;
@@ -46,6 +48,6 @@ public final class RangeLockCodec {
   }
 
   public static Optional<LockRange> toModel(RangeConflictProto from) {
-    return from.hasConflict() ? Optional.of(toModel(from.getConflict())) : Optional.empty();
+    return optional(from.hasConflict(), from.getConflict(), RangeLockCodec::toModel);
   }
 }

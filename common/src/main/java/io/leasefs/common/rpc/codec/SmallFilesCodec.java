@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.leasefs.common.api.ChangeGroup;
@@ -187,7 +188,7 @@ public final class SmallFilesCodec {
   private static Delegating.Rewrite toModel(FileBatchProto.Rewrite from) {
     return new Delegating.Rewrite(
         new FileId(from.getFile()),
-        from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
+        optional(from.hasContent(), from.getContent(), SmallFilesCodec::toModel),
         from.getModifiedMillis());
   }
 
@@ -235,10 +236,8 @@ public final class SmallFilesCodec {
     return new Close(
         new FileId(from.getFile()),
         from.getOpenNumber(),
-        from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
-        from.hasPublication()
-            ? Optional.of(ProtoCodec.toModel(from.getPublication()))
-            : Optional.empty(),
+        optional(from.hasContent(), from.getContent(), SmallFilesCodec::toModel),
+        optional(from.hasPublication(), from.getPublication(), ProtoCodec::toModel),
         from.getExclusive(),
         from.hasWrittenMillis() ? Optional.of(from.getWrittenMillis()) : Optional.empty());
   }
@@ -257,7 +256,7 @@ public final class SmallFilesCodec {
   private static Put toModel(FileBatchProto.Put from) {
     return new Put(
         toModel(from.getFile()),
-        from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
+        optional(from.hasContent(), from.getContent(), SmallFilesCodec::toModel),
         from.getReplace(),
         from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty(),
         DetailsCodec.toModel(from.getOptions()));

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
@@ -126,8 +128,8 @@ public final class SnapshotsCodec {
             one ->
                 new DirectoryComparison.Pair(
                     one.getName(),
-                    one.hasBefore() ? Optional.of(toSide(one.getBefore())) : Optional.empty(),
-                    one.hasAfter() ? Optional.of(toSide(one.getAfter())) : Optional.empty())),
+                    optional(one.hasBefore(), one.getBefore(), SnapshotsCodec::toSide),
+                    optional(one.hasAfter(), one.getAfter(), SnapshotsCodec::toSide))),
         from.hasNext() ? Optional.of(from.getNext()) : Optional.empty());
   }
 
@@ -145,9 +147,7 @@ public final class SnapshotsCodec {
     return new DirectoryComparison.Side(
         ProtoCodec.toModel(from.getStatus()),
         from.getOrigin(),
-        from.hasCounterpart()
-            ? Optional.of(ProtoCodec.toModel(from.getCounterpart()))
-            : Optional.empty(),
+        optional(from.hasCounterpart(), from.getCounterpart(), ProtoCodec::toModel),
         from.getSameChunks());
   }
 
@@ -251,6 +251,6 @@ public final class SnapshotsCodec {
         one.getLockedMillis(),
         one.getSnapshotLockMillis(),
         toTiers(one.getTiersCount() == 0 ? List.of(one.getSchedule()) : one.getTiersList()),
-        one.hasFormerPath() ? Optional.of(new FilePath(one.getFormerPath())) : Optional.empty());
+        optional(one.hasFormerPath(), one.getFormerPath(), FilePath::new));
   }
 }

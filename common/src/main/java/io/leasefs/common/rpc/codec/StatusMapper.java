@@ -2,6 +2,7 @@ package io.leasefs.common.rpc.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Enums;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
@@ -309,12 +310,7 @@ public final class StatusMapper {
   }
 
   private static ErrorCode code(String reason) {
-    for (ErrorCode code : ErrorCode.values()) {
-      if (code.name().equals(reason)) {
-        return code;
-      }
-    }
-    return ErrorCode.INTERNAL;
+    return Enums.getIfPresent(ErrorCode.class, reason).or(ErrorCode.INTERNAL);
   }
 
   private static @Nullable ErrorInfo errorInfo(Status status, @Nullable Metadata trailers) {

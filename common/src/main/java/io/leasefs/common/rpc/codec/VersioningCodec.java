@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.ObjectLock;
@@ -97,7 +99,7 @@ public final class VersioningCodec {
 
   public static ObjectLock toModel(ObjectLockProto from) {
     return new ObjectLock(
-        from.hasRetention() ? Optional.of(toModel(from.getRetention())) : Optional.empty(),
+        optional(from.hasRetention(), from.getRetention(), VersioningCodec::toModel),
         from.getLegalHold());
   }
 
@@ -105,9 +107,7 @@ public final class VersioningCodec {
     return new Versioning(
         STATE.toModel(from.getState()),
         from.getObjectLock(),
-        from.hasDefaultRetention()
-            ? Optional.of(toModel(from.getDefaultRetention()))
-            : Optional.empty());
+        optional(from.hasDefaultRetention(), from.getDefaultRetention(), VersioningCodec::toModel));
   }
 
   private static Retention toModel(RetentionProto from) {
@@ -121,11 +121,9 @@ public final class VersioningCodec {
 
   static PathChange toModel(PathChangeProto.SetVersioning from) {
     Optional<DefaultRetention> defaults =
-        from.hasDefaultRetention()
-            ? Optional.of(toModel(from.getDefaultRetention()))
-            : Optional.empty();
+        optional(from.hasDefaultRetention(), from.getDefaultRetention(), VersioningCodec::toModel);
     return new PathChange.SetVersioning(
-        from.hasState() ? Optional.of(STATE.toModel(from.getState())) : Optional.empty(),
+        optional(from.hasState(), from.getState(), STATE::toModel),
         from.getEnableLock(),
         from.getSetDefault() ? Optional.of(defaults) : Optional.empty());
   }
@@ -144,7 +142,7 @@ public final class VersioningCodec {
   static PathChange toModel(PathChangeProto.SetRetention from) {
     return new PathChange.SetRetention(
         version(from.hasVersion(), from.getVersion()),
-        from.hasRetention() ? Optional.of(toModel(from.getRetention())) : Optional.empty(),
+        optional(from.hasRetention(), from.getRetention(), VersioningCodec::toModel),
         from.getClientMillis(),
         from.getBypassGovernance());
   }

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.proto.v1.ListVersionsRequest;
@@ -79,7 +81,7 @@ public final class VersionsCodec {
             from.getExpendable(),
             from.getOwn(),
             from.getKept()),
-        from.hasNode() ? Optional.of(toModel(from.getNode())) : Optional.empty());
+        optional(from.hasNode(), from.getNode(), VersionsCodec::toModel));
   }
 
   private static Versions.Node toModel(ListVersionsResponse.Node from) {

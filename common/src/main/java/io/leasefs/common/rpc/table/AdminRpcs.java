@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.table;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
@@ -252,9 +253,7 @@ public interface AdminRpcs extends AdminApi {
           Access.ADMINS,
           (admin, request) -> {
             Optional<ServerId> server =
-                request.hasServer()
-                    ? Optional.of(new ServerId(request.getServer()))
-                    : Optional.empty();
+                optional(request.hasServer(), request.getServer(), ServerId::new);
             return request.hasLimit()
                 ? admin.leases(server, new ChunkHandle(request.getAfter()), request.getLimit())
                 : admin.leases(server);
@@ -277,7 +276,7 @@ public interface AdminRpcs extends AdminApi {
               admin.moveLease(
                   new ChunkHandle(request.getChunk()),
                   request.getVersion(),
-                  request.hasTo() ? Optional.of(new ServerId(request.getTo())) : Optional.empty()));
+                  optional(request.hasTo(), request.getTo(), ServerId::new)));
 
   @Override
   default CompletableFuture<Void> moveLease(

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.table;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.DiskChange;
@@ -32,7 +33,6 @@ import io.leasefs.proto.v1.ProbeResponse;
 import io.leasefs.proto.v1.ScrubRequest;
 import io.leasefs.proto.v1.StoreChunksRequest;
 import io.leasefs.proto.v1.SyncRequest;
-import io.leasefs.proto.v1.SyncResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -51,22 +51,18 @@ public interface ChunkRpcs extends ChunkApi {
   long VERIFY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   Rpc<SyncRequest, Void> SYNC =
-      TABLE.add(
+      TABLE.addVoid(
           ChunkServiceGrpc.getSyncMethod(),
           Access.EVERYONE,
           (chunks, request) -> {
             ChunkHandle chunk = new ChunkHandle(request.getChunk());
             Optional<ChunkSeal> seal =
-                request.hasSeal()
-                    ? Optional.of(ProtoCodec.toModel(request.getSeal()))
-                    : Optional.empty();
+                optional(request.hasSeal(), request.getSeal(), ProtoCodec::toModel);
             return request.getForPeer()
                 ? chunks.syncForPeer(chunk, request.getVersion(), seal)
                 : chunks.sync(
                     chunk, request.getVersion(), seal, ChunkCodec.toModel(request.getFollows()));
-          },
-          done -> SyncResponse.getDefaultInstance(),
-          MethodTable::nothing);
+          });
 
   @Override
   default CompletableFuture<Void> sync(

@@ -7,7 +7,6 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.proto.v1.IdentityServiceGrpc;
 import io.leasefs.proto.v1.ListRevokedRequest;
 import io.leasefs.proto.v1.SetRevokedRequest;
-import io.leasefs.proto.v1.SetRevokedResponse;
 import io.leasefs.proto.v1.WhoAmIRequest;
 import io.leasefs.proto.v1.WhoAmIResponse;
 import java.util.Optional;
@@ -42,12 +41,10 @@ public final class IdentityRpcs implements IdentityApi {
   }
 
   private static final MethodTable.Rpc<SetRevokedRequest, Void> SET_REVOKED =
-      TABLE.add(
+      TABLE.addVoid(
           IdentityServiceGrpc.getSetRevokedMethod(),
           Access.ADMINS.withAudit(),
-          (api, request) -> api.setRevoked(request.getName(), request.getRevoked()),
-          done -> SetRevokedResponse.getDefaultInstance(),
-          MethodTable::nothing);
+          (api, request) -> api.setRevoked(request.getName(), request.getRevoked()));
 
   @Override
   public CompletableFuture<Void> setRevoked(String name, boolean revoked) {

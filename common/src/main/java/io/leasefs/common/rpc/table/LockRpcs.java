@@ -69,12 +69,10 @@ public interface LockRpcs extends LockApi {
   }
 
   Rpc<LockSessionProto, Void> CLOSE_SESSION =
-      TABLE.add(
+      TABLE.addVoid(
           LockServiceGrpc.getCloseLockSessionMethod(),
           Access.CLIENTS,
-          (locks, request) -> locks.closeLockSession(LockCodec.toModel(request)),
-          LockCodec::done,
-          MethodTable::nothing);
+          (locks, request) -> locks.closeLockSession(LockCodec.toModel(request)));
 
   @Override
   default CompletableFuture<Void> closeLockSession(SessionId session) {
@@ -102,13 +100,11 @@ public interface LockRpcs extends LockApi {
   }
 
   Rpc<ReleaseLockRequest, Void> RELEASE =
-      TABLE.add(
+      TABLE.addVoid(
           LockServiceGrpc.getReleaseLockMethod(),
           Access.CLIENTS,
           (locks, request) ->
-              locks.releaseLock(request.getName(), LockCodec.toModel(request.getClaim())),
-          LockCodec::done,
-          MethodTable::nothing);
+              locks.releaseLock(request.getName(), LockCodec.toModel(request.getClaim())));
 
   @Override
   default CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
@@ -116,12 +112,10 @@ public interface LockRpcs extends LockApi {
   }
 
   Rpc<RevokeLockRequest, Void> REVOKE =
-      TABLE.add(
+      TABLE.addVoid(
           LockServiceGrpc.getRevokeLockMethod(),
           Access.CLIENTS.withAudit(),
-          (locks, request) -> locks.revokeLock(request.getName(), request.getToken()),
-          LockCodec::done,
-          MethodTable::nothing);
+          (locks, request) -> locks.revokeLock(request.getName(), request.getToken()));
 
   @Override
   default CompletableFuture<Void> revokeLock(String name, long token) {

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.table;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
@@ -59,7 +60,6 @@ import io.leasefs.proto.v1.ChangePathRequest;
 import io.leasefs.proto.v1.ChangePathResponse;
 import io.leasefs.proto.v1.CheckAccessRequest;
 import io.leasefs.proto.v1.ChunkLayoutRequest;
-import io.leasefs.proto.v1.ChunkSealProto;
 import io.leasefs.proto.v1.ChunkTokenRequest;
 import io.leasefs.proto.v1.CloseRequest;
 import io.leasefs.proto.v1.ConcatRequest;
@@ -273,7 +273,8 @@ public interface MasterRpcs extends MasterApi {
           (master, request) -> {
             RequestId id = ProtoCodec.toModel(request.getId());
             FileId file = new FileId(request.getFile());
-            Optional<ChunkSeal> seal = seal(request.hasSeal(), request.getSeal());
+            Optional<ChunkSeal> seal =
+                optional(request.hasSeal(), request.getSeal(), ProtoCodec::toModel);
             return master.addChunk(
                 id,
                 file,
@@ -345,10 +346,7 @@ public interface MasterRpcs extends MasterApi {
             layout.ifPresent(value -> response.setLayout(ProtoCodec.toProto(value)));
             return response.build();
           },
-          response ->
-              response.hasLayout()
-                  ? Optional.of(ProtoCodec.toModel(response.getLayout()))
-                  : Optional.empty());
+          response -> optional(response.hasLayout(), response.getLayout(), ProtoCodec::toModel));
 
   @Override
   default CompletableFuture<Optional<ChunkLayout>> attachSpare(
@@ -371,17 +369,19 @@ public interface MasterRpcs extends MasterApi {
     RequestId id = ProtoCodec.toModel(request.getId());
     FileId file = new FileId(request.getFile());
     Optional<SealedChunk> sealed =
-        seal(request.hasSeal(), request.getSeal())
-            .map(seal -> new SealedChunk(new ChunkHandle(request.getSealedChunk()), seal));
+        optional(
+            request.hasSeal(),
+            request.getSeal(),
+            seal ->
+                new SealedChunk(
+                    new ChunkHandle(request.getSealedChunk()), ProtoCodec.toModel(seal)));
     if (request.hasWrittenMillis() && !request.hasPublication()) {
       long written = request.getWrittenMillis();
       return master.closeWritten(
           id, file, request.getOpenNumber(), sealed, written, request.getEndSession());
     }
     Optional<Publication> publication =
-        request.hasPublication()
-            ? Optional.of(ProtoCodec.toModel(request.getPublication()))
-            : Optional.empty();
+        optional(request.hasPublication(), request.getPublication(), ProtoCodec::toModel);
     return master.close(
         id, file, request.getOpenNumber(), sealed, publication, request.getEndSession());
   }
@@ -1038,9 +1038,7 @@ public interface MasterRpcs extends MasterApi {
           from ->
               new PathChange.Result(
                   ProtoCodec.toModel(from.getStatus()),
-                  from.hasSession()
-                      ? Optional.of(new SessionId(from.getSession()))
-                      : Optional.empty()));
+                  optional(from.hasSession(), from.getSession(), SessionId::new)));
 
   @Override
   default CompletableFuture<PathChange.Result> changePath(
@@ -1295,9 +1293,5 @@ public interface MasterRpcs extends MasterApi {
             .setSession(CachingCodec.toProto(session))
             .setDirectory(directory.text())
             .build());
-  }
-
-  private static Optional<ChunkSeal> seal(boolean present, ChunkSealProto seal) {
-    return present ? Optional.of(ProtoCodec.toModel(seal)) : Optional.empty();
   }
 }

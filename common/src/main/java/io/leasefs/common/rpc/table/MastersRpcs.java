@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.table;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import com.google.protobuf.ByteString;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MastersApi.Backup;
@@ -23,7 +25,6 @@ import io.leasefs.proto.v1.RemoveMasterRequest;
 import io.leasefs.proto.v1.TransferLeaderRequest;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Both ends of each method of {@link MastersApi}; see {@link MethodTable}. */
@@ -160,10 +161,8 @@ public final class MastersRpcs implements MastersApi {
     return new MasterStatus(
         new ServerId(from.getId()),
         MasterState.valueOf(from.getState().name().replace(STATE_PREFIX, "")),
-        from.hasAddress() ? Optional.of(ProtoCodec.toModel(from.getAddress())) : Optional.empty(),
-        from.hasAdminAddress()
-            ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
-            : Optional.empty(),
+        optional(from.hasAddress(), from.getAddress(), ProtoCodec::toModel),
+        optional(from.hasAdminAddress(), from.getAdminAddress(), ProtoCodec::toModel),
         ProtoCodec.toModel(from.getRaftAddress()),
         from.getTerm(),
         from.getAppliedIndex(),

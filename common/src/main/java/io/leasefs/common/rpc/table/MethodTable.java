@@ -10,7 +10,6 @@ import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.ProtoEnums;
-import io.leasefs.proto.v1.Done;
 import io.leasefs.proto.v1.FileStatusProto;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -92,12 +91,13 @@ public final class MethodTable<A> {
     return add(method, access, serve, response -> response, ProtoEnums::requireKnown);
   }
 
-  /** Adds a method that returns nothing. */
-  <Q> Rpc<Q, Void> addVoid(
-      MethodDescriptor<Q, Done> method,
+  /** Adds a method that returns nothing, which is sent as an empty response. */
+  <Q, R> Rpc<Q, Void> addVoid(
+      MethodDescriptor<Q, R> method,
       Access access,
       BiFunction<A, Q, CompletableFuture<Void>> serve) {
-    return add(method, access, serve, nothing -> Done.getDefaultInstance(), MethodTable::nothing);
+    R empty = Methods.emptyMessage(method.getResponseMarshaller());
+    return add(method, access, serve, nothing -> empty, MethodTable::nothing);
   }
 
   /** Adds a method that returns the status of a file. */
@@ -126,7 +126,7 @@ public final class MethodTable<A> {
   }
 
   @SuppressWarnings("NullAway") // null is the only value of Void
-  static Void nothing(Object response) {
+  private static Void nothing(Object response) {
     return null;
   }
 }

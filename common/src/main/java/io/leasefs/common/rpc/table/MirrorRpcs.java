@@ -18,7 +18,6 @@ import io.leasefs.proto.v1.ListMirrorsRequest;
 import io.leasefs.proto.v1.ListMirrorsResponse;
 import io.leasefs.proto.v1.MirrorServiceGrpc;
 import io.leasefs.proto.v1.ReportMirrorRequest;
-import io.leasefs.proto.v1.ReportMirrorResponse;
 import io.leasefs.proto.v1.TakeTicketRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,16 +74,14 @@ public interface MirrorRpcs extends MirrorApi {
   }
 
   Rpc<ReportMirrorRequest, Void> REPORT_MIRROR =
-      TABLE.add(
+      TABLE.addVoid(
           MirrorServiceGrpc.getReportMirrorMethod(),
           Access.ADMINS,
           (api, request) ->
               api.reportMirror(
                   new FilePath(request.getDirectory()),
                   request.getToken(),
-                  MirrorCodec.toModel(request.getReport())),
-          done -> ReportMirrorResponse.getDefaultInstance(),
-          MethodTable::nothing);
+                  MirrorCodec.toModel(request.getReport())));
 
   @Override
   default CompletableFuture<Void> reportMirror(FilePath directory, long token, Report report) {

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.table;
 
+import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
+
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
@@ -14,7 +16,6 @@ import io.leasefs.proto.v1.AcknowledgeScheduleMoveRequest;
 import io.leasefs.proto.v1.ChangeScheduleRequest;
 import io.leasefs.proto.v1.CloneRequest;
 import io.leasefs.proto.v1.CompareDirectoriesRequest;
-import io.leasefs.proto.v1.DeleteSnapshotResponse;
 import io.leasefs.proto.v1.DiffSnapshotsRequest;
 import io.leasefs.proto.v1.FindSharersRequest;
 import io.leasefs.proto.v1.ListSchedulesRequest;
@@ -54,16 +55,14 @@ public interface SnapshotRpcs extends SnapshotApi {
   }
 
   Rpc<SnapshotRequest, Void> DELETE_SNAPSHOT =
-      TABLE.add(
+      TABLE.addVoid(
           SnapshotServiceGrpc.getDeleteSnapshotMethod(),
           Access.CLIENTS.withAudit(),
           (api, request) ->
               api.deleteSnapshot(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getDirectory()),
-                  request.getName()),
-          done -> DeleteSnapshotResponse.getDefaultInstance(),
-          MethodTable::nothing);
+                  request.getName()));
 
   @Override
   default CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name) {
@@ -275,9 +274,8 @@ public interface SnapshotRpcs extends SnapshotApi {
               api.setSnapshotSchedule(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getDirectory()),
-                  request.hasSchedule()
-                      ? Optional.of(SnapshotsCodec.toSchedule(request.getSchedule()))
-                      : Optional.empty()));
+                  optional(
+                      request.hasSchedule(), request.getSchedule(), SnapshotsCodec::toSchedule)));
 
   @Override
   default CompletableFuture<FileStatus> setSnapshotSchedule(

@@ -114,7 +114,7 @@ class ProtoCodecTest {
         new RoundTrip<>(
             ChunkApi.NamedAnswer.class, v -> ChunkCodec.toModel(bytes(ChunkCodec.toProto(v)))),
         new RoundTrip<>(
-            ChunkApi.ReadRequest.class, v -> ChunkCodec.toModel(bytes(ChunkCodec.toProto(v)))),
+            ChunkApi.ReadRequest.class, v -> ChunkCodec.toModel(bytes(ChunkCodec.toProto(v, "")))),
         new RoundTrip<>(
             ChunkApi.CopyRequest.class, v -> ChunkCodec.toModel(bytes(ChunkCodec.toProto(v)))),
         new RoundTrip<>(
@@ -129,7 +129,7 @@ class ProtoCodecTest {
             Frame.class,
             v ->
                 ChunkCodec.toModelFrame(
-                    wire(ChunkCodec.toProto(v), FrameHeaderProto.getDefaultInstance()))),
+                    wire(ChunkCodec.toProto(v, ""), FrameHeaderProto.getDefaultInstance()))),
         new RoundTrip<>(
             PeerMessage.class,
             v ->
@@ -154,8 +154,8 @@ class ProtoCodecTest {
       Frame frame = new RandomValues(seed).next(Frame.class);
       FrameProto parsed =
           FrameProto.parseFrom(
-              written(ChunkCodec.toProto(frame), FrameHeaderProto.getDefaultInstance()));
-      assertThat(parsed.getHeader()).isEqualTo(ChunkCodec.toProto(frame).header());
+              written(ChunkCodec.toProto(frame, ""), FrameHeaderProto.getDefaultInstance()));
+      assertThat(parsed.getHeader()).isEqualTo(ChunkCodec.toProto(frame, "").header());
       assertThat(parsed.getPayload().asReadOnlyByteBuffer()).isEqualTo(frame.payload());
     }
   }
@@ -163,7 +163,7 @@ class ProtoCodecTest {
   @Test
   void whatProtobufWritesIsReadByHand() {
     Frame frame = new RandomValues(7).next(Frame.class);
-    Envelope<FrameHeaderProto> envelope = ChunkCodec.toProto(frame);
+    Envelope<FrameHeaderProto> envelope = ChunkCodec.toProto(frame, "");
     byte[] bytes =
         FrameProto.newBuilder()
             .setHeader(envelope.header())
@@ -180,7 +180,7 @@ class ProtoCodecTest {
   @Test
   void everyTruncationOfAMessageIsRefused() throws IOException {
     Frame frame = new RandomValues(3).next(Frame.class);
-    byte[] bytes = written(ChunkCodec.toProto(frame), FrameHeaderProto.getDefaultInstance());
+    byte[] bytes = written(ChunkCodec.toProto(frame, ""), FrameHeaderProto.getDefaultInstance());
     int headerEnd = bytes.length - frame.payload().remaining();
     for (int length : List.of(1, 2, 5, headerEnd, bytes.length - 1)) {
       if (length < bytes.length && frame.payload().hasRemaining()) {
