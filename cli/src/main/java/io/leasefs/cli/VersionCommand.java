@@ -55,12 +55,9 @@ public final class VersionCommand extends BaseCommand {
   protected int run() {
     String ours = version();
     if (!checkCluster) {
-      out()
-          .answer(
-              Json.object(
-                  "version", ours, "commit", commit(), "java", Runtime.version().toString()),
-              line());
-      return ExitCode.DONE;
+      return done(
+          Json.object("version", ours, "commit", commit(), "java", Runtime.version().toString()),
+          line());
     }
     String theirs = client().greeting().version();
     out()

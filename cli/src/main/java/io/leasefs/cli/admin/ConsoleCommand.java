@@ -3,7 +3,6 @@ package io.leasefs.cli.admin;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.config.Credentials;
@@ -51,8 +50,7 @@ final class ConsoleCommand extends BaseCommand {
         credentials.isEmpty()
             ? "http://" + admin + "/"
             : "https://" + admin + "/#login=" + loginCode(admin, credentials.get());
-    out().answer(Json.object("url", url), url);
-    return ExitCode.DONE;
+    return done(Json.object("url", url), url);
   }
 
   private ServerAddress findAdminPort() {

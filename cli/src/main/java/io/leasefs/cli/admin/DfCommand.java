@@ -4,7 +4,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
-import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceSurvey;
 import io.leasefs.common.api.AdminApi;
@@ -13,6 +13,7 @@ import io.leasefs.common.rpc.DiagnosticsClient;
 import io.leasefs.common.rpc.Links;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,10 +36,7 @@ import picocli.CommandLine.Parameters;
           leasefs df --report -h /
         """)
 final class DfCommand extends BaseCommand {
-  @Option(
-      names = {"-h", "--human-readable"},
-      description = "Sizes in KiB, MiB, GiB.")
-  private boolean human;
+  @Mixin private SizeOption sizes = new SizeOption();
 
   @Option(
       names = "--report",
@@ -70,7 +68,7 @@ final class DfCommand extends BaseCommand {
                   directory,
                   node -> servers.diagnostics(Links.chunkserver(node.server(), node.address())))
               .run(client());
-      new SpaceTables(out(), human).print(result);
+      new SpaceTables(out(), sizes).print(result);
       out().flush();
       result.warnings().forEach(this::warn);
     }
@@ -88,9 +86,9 @@ final class DfCommand extends BaseCommand {
               "usedBytes", used,
               "freeBytes", node.freeBytes()),
           node.server().name(),
-          node.totalBytes() == 0 ? "-" : Quantities.size(node.totalBytes(), human),
-          node.totalBytes() == 0 ? "-" : Quantities.size(used, human),
-          node.totalBytes() == 0 ? "-" : Quantities.size(node.freeBytes(), human),
+          node.totalBytes() == 0 ? "-" : sizes.format(node.totalBytes()),
+          node.totalBytes() == 0 ? "-" : sizes.format(used),
+          node.totalBytes() == 0 ? "-" : sizes.format(node.freeBytes()),
           node.totalBytes() == 0 ? "-" : 100 * used / node.totalBytes() + "%");
     }
     listing.finish();

@@ -206,11 +206,9 @@ final class DiskCommand extends CommandGroup {
       for (DiskId disk : disks) {
         await(client().chunkServer(node.address()).scrub(disk));
       }
-      out()
-          .answer(
-              Json.object("node", name, "disks", disks.stream().map(DiskId::text).toList()),
-              "scrubbing " + Quantities.count(disks.size(), "disk", "disks") + " of " + name);
-      return ExitCode.DONE;
+      return done(
+          Json.object("node", name, "disks", disks.stream().map(DiskId::text).toList()),
+          "scrubbing " + Quantities.count(disks.size(), "disk", "disks") + " of " + name);
     }
 
     private boolean isWanted(DiskReport disk) {
@@ -241,11 +239,9 @@ final class DiskCommand extends CommandGroup {
     }
 
     int done(String state) {
-      out()
-          .answer(
-              Json.object("node", name, "disk", disk(), "state", state),
-              Printable.of(disk()) + " of " + name + ": " + state);
-      return ExitCode.DONE;
+      return done(
+          Json.object("node", name, "disk", disk(), "state", state),
+          Printable.of(disk()) + " of " + name + ": " + state);
     }
   }
 

@@ -71,55 +71,53 @@ final class FaultCommand extends CommandGroup {
       NodeStatus node = NodeCommand.find(this, name);
       String fault = (command() + " " + String.join(" ", arguments())).strip();
       if (dryRun) {
-        out()
-            .answer(
-                Json.object("node", name, "would", fault),
-                "would inject into " + name + ": " + fault);
-        return ExitCode.DONE;
+        return done(
+            Json.object("node", name, "would", fault), "would inject into " + name + ": " + fault);
       }
       confirm("inject into " + name + ": " + fault);
       List<String> on = inject(client().chunkServer(node.address()));
-      out().answer(Json.object("node", name, "told", fault, "faults", on), "");
+      return done(Json.object("node", name, "told", fault, "faults", on), "");
+    }
+  }
+
+  /** A subcommand that sends its name to several nodes, and lists the faults that they report. */
+  abstract static class OnNodes extends BaseCommand {
+    @Parameters(paramLabel = "NODE", arity = "0..*", description = "Names. Default: all nodes.")
+    private List<String> names = List.of();
+
+    @Override
+    protected int run() {
+      Listing listing = out().listing("NODE", "FAULTS");
+      for (NodeStatus node : nodes()) {
+        String name = node.server().name();
+        String answer = answer(node, Objects.requireNonNull(spec).name());
+        listing.add(name, Json.object("node", name, "faults", answer), name, answer);
+      }
+      listing.finish();
       return ExitCode.DONE;
     }
-  }
 
-  /** The named nodes, or all. */
-  private static List<NodeStatus> nodes(BaseCommand command, List<String> names) {
-    if (names.isEmpty()) {
-      return command.await(command.client().admin().nodes());
-    }
-    return names.stream().map(name -> NodeCommand.find(command, name)).toList();
-  }
-
-  /** Returns a node's reply to the action, or the reason why there is none. */
-  private static String answer(BaseCommand command, NodeStatus node, String action) {
-    try {
-      List<String> on =
-          command.await(command.client().chunkServer(node.address()).fault(action, List.of()));
-      return on.isEmpty() ? "none" : String.join(", ", on);
-    } catch (LeaseFsException e) {
-      if (e.code() == ErrorCode.PERMISSION) {
-        return "not allowed";
+    /** The named nodes, or all. */
+    private List<NodeStatus> nodes() {
+      if (names.isEmpty()) {
+        return await(client().admin().nodes());
       }
-      if (e.code() == ErrorCode.UNREACHABLE || e.code() == ErrorCode.TIMED_OUT) {
-        return "does not answer";
-      }
-      throw e;
+      return names.stream().map(name -> NodeCommand.find(this, name)).toList();
     }
-  }
 
-  private static void table(BaseCommand command, List<String> names, String action) {
-    Listing listing = command.out().listing("NODE", "FAULTS");
-    for (NodeStatus node : nodes(command, names)) {
-      String answer = answer(command, node, action);
-      listing.add(
-          node.server().name(),
-          Json.object("node", node.server().name(), "faults", answer),
-          node.server().name(),
-          answer);
+    /** Returns a node's reply to the action, or the reason why there is none. */
+    private String answer(NodeStatus node, String action) {
+      try {
+        List<String> on = await(client().chunkServer(node.address()).fault(action, List.of()));
+        return on.isEmpty() ? "none" : String.join(", ", on);
+      } catch (LeaseFsException e) {
+        return switch (e.code()) {
+          case PERMISSION -> "not allowed";
+          case UNREACHABLE, TIMED_OUT -> "does not answer";
+          default -> throw e;
+        };
+      }
     }
-    listing.finish();
   }
 
   @Command(
@@ -132,16 +130,7 @@ final class FaultCommand extends CommandGroup {
             leasefs fault ls
             leasefs fault ls cs2 --json
           """)
-  static final class Ls extends BaseCommand {
-    @Parameters(paramLabel = "NODE", arity = "0..*", description = "Names. Default: all nodes.")
-    private List<String> names = List.of();
-
-    @Override
-    protected int run() {
-      table(this, names, "ls");
-      return ExitCode.DONE;
-    }
-  }
+  static final class Ls extends OnNodes {}
 
   @Command(
       name = "heal",
@@ -153,16 +142,7 @@ final class FaultCommand extends CommandGroup {
             leasefs fault heal
             leasefs fault heal cs2 --json
           """)
-  static final class Heal extends BaseCommand {
-    @Parameters(paramLabel = "NODE", arity = "0..*", description = "Names. Default: all nodes.")
-    private List<String> names = List.of();
-
-    @Override
-    protected int run() {
-      table(this, names, "heal");
-      return ExitCode.DONE;
-    }
-  }
+  static final class Heal extends OnNodes {}
 
   @Command(
       name = "cut",

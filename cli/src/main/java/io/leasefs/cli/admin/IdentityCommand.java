@@ -64,8 +64,7 @@ final class IdentityCommand extends CommandGroup {
       if (!secure) {
         warn("this has no effect until the cluster uses TLS");
       }
-      out().answer(Json.object("name", name, "revoked", true), name + " is revoked");
-      return ExitCode.DONE;
+      return done(Json.object("name", name, "revoked", true), name + " is revoked");
     }
 
     /** For a chunkserver, a revocation has the effect of a stop. */
@@ -114,8 +113,7 @@ final class IdentityCommand extends CommandGroup {
             ErrorCode.NOT_FOUND, name + " is not revoked", "see 'leasefs identity revoked'");
       }
       await(identities.setRevoked(name, false));
-      out().answer(Json.object("name", name, "revoked", false), name + " is no longer revoked");
-      return ExitCode.DONE;
+      return done(Json.object("name", name, "revoked", false), name + " is no longer revoked");
     }
   }
 

@@ -1,7 +1,6 @@
 package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
@@ -93,20 +92,18 @@ final class MastersBackupCommand extends BaseCommand {
         names.force(/* metaData= */ true);
       }
       long bytes = Files.size(target);
-      out()
-          .answer(
-              Json.object(
-                  "file", file, "bytes", bytes, "logIndex", backup.index(), "term", backup.term()),
-              "saved the metadata up to log entry "
-                  + backup.index()
-                  + " of term "
-                  + backup.term()
-                  + " to "
-                  + Printable.of(file)
-                  + " ("
-                  + Quantities.human(bytes)
-                  + ")");
-      return ExitCode.DONE;
+      return done(
+          Json.object(
+              "file", file, "bytes", bytes, "logIndex", backup.index(), "term", backup.term()),
+          "saved the metadata up to log entry "
+              + backup.index()
+              + " of term "
+              + backup.term()
+              + " to "
+              + Printable.of(file)
+              + " ("
+              + Quantities.human(bytes)
+              + ")");
     } finally {
       Files.deleteIfExists(partial);
     }

@@ -184,13 +184,11 @@ final class MastersCommand extends CommandGroup {
       }
       added.forEach((id, address) -> LeaseFs.join(client().admin().masters().add(id, address)));
       List<String> names = added.keySet().stream().map(ServerId::name).toList();
-      out()
-          .answer(
-              Json.object("added", names),
-              "added "
-                  + String.join(", ", names)
-                  + "; list all masters in the --master setting of chunkservers and clients");
-      return ExitCode.DONE;
+      return done(
+          Json.object("added", names),
+          "added "
+              + String.join(", ", names)
+              + "; list all masters in the --master setting of chunkservers and clients");
     }
   }
 
@@ -220,8 +218,7 @@ final class MastersCommand extends CommandGroup {
       }
       confirm("remove " + id);
       await(masters.remove(id));
-      out().answer(Json.object("removed", id.name()), "removed " + id);
-      return ExitCode.DONE;
+      return done(Json.object("removed", id.name()), "removed " + id);
     }
   }
 
@@ -242,8 +239,7 @@ final class MastersCommand extends CommandGroup {
     protected int run() {
       ServerId id = master(name);
       await(client().admin().masters().transferLeader(id));
-      out().answer(Json.object("leader", id.name()), id + " is the leader");
-      return ExitCode.DONE;
+      return done(Json.object("leader", id.name()), id + " is the leader");
     }
   }
 
@@ -273,19 +269,16 @@ final class MastersCommand extends CommandGroup {
     protected int run() throws InterruptedException {
       if (dryRun) {
         await(client().admin().status()); // fails if the log has lost entries
-        out().answer(Json.object("wouldRaise", false), "no log rollback detected");
-        return ExitCode.DONE;
+        return done(Json.object("wouldRaise", false), "no log rollback detected");
       }
       confirm("accept the loss of the missing metadata changes");
       int generation = raise();
-      out()
-          .answer(
-              Json.object("generation", generation),
-              "the cluster resumed in generation "
-                  + generation
-                  + "; list damaged files with 'leasefs fsck'"
-                  + " and orphaned replicas with 'leasefs quarantine ls'");
-      return ExitCode.DONE;
+      return done(
+          Json.object("generation", generation),
+          "the cluster resumed in generation "
+              + generation
+              + "; list damaged files with 'leasefs fsck'"
+              + " and orphaned replicas with 'leasefs quarantine ls'");
     }
 
     /** The master answers BUSY for up to one lease TTL, which may exceed the time limit. */

@@ -2,7 +2,6 @@ package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
@@ -123,14 +122,17 @@ final class NodeCommand extends CommandGroup {
         + " has (the other replicas keep what was synced)";
   }
 
+  /** A subcommand whose argument is one node. */
+  abstract static class OnNode extends BaseCommand {
+    @Parameters(paramLabel = "NODE", description = "Name of the node.")
+    String name = "";
+  }
+
   @Command(
       name = "get",
       description = "Show one chunkserver.",
       footer = {"", "Examples:", "  leasefs node get cs1", "  leasefs node get cs1 --json"})
-  static final class Get extends BaseCommand {
-    @Parameters(paramLabel = "NODE", description = "Name of the node.")
-    private String name = "";
-
+  static final class Get extends OnNode {
     @Override
     protected int run() {
       NodeStatus node = find(this, name);
@@ -139,8 +141,7 @@ final class NodeCommand extends CommandGroup {
           .forEach((key, value) ->
               shown.put(key.equals("silentNanos") ? "heartbeatAgeNanos" : key, value));
       shown.put("state", state(node));
-      out().answer(json(node), HumanValues.lines(shown));
-      return ExitCode.DONE;
+      return done(json(node), HumanValues.lines(shown));
     }
   }
 
@@ -164,7 +165,7 @@ final class NodeCommand extends CommandGroup {
             leasefs node drain cs2 --wait --timeout 10m
             leasefs node undrain cs2
           """)
-  static final class Drain extends BaseCommand {
+  static final class Drain extends OnNode {
     /** How many findings of {@code fsck} are searched for a file to name. */
     private static final int SAMPLE = 100;
 
@@ -173,9 +174,6 @@ final class NodeCommand extends CommandGroup {
 
     @Option(names = "--force", description = "Drain even if that could stop writes.")
     private boolean force;
-
-    @Parameters(paramLabel = "NODE", description = "Name of the node.")
-    private String name = "";
 
     @Override
     protected int run() {
@@ -216,16 +214,14 @@ final class NodeCommand extends CommandGroup {
         warn(StatusCommand.limited(status) + example);
       }
       AdminApi.NodeStatus node = find(this, name);
-      out()
-          .answer(
-              json(node),
-              node.state() == NodeState.DRAINED
-                  ? name + " is drained"
-                  : name
-                      + " is being drained, "
-                      + left(node)
-                      + ": 'leasefs node ls' shows the progress");
-      return ExitCode.DONE;
+      return done(
+          json(node),
+          node.state() == NodeState.DRAINED
+              ? name + " is drained"
+              : name
+                  + " is being drained, "
+                  + left(node)
+                  + ": 'leasefs node ls' shows the progress");
     }
 
     private String delayedFile() {
@@ -263,16 +259,12 @@ final class NodeCommand extends CommandGroup {
             leasefs node drain cs2
             leasefs node undrain cs2
           """)
-  static final class Undrain extends BaseCommand {
-    @Parameters(paramLabel = "NODE", description = "Name of the node.")
-    private String name = "";
-
+  static final class Undrain extends OnNode {
     @Override
     protected int run() {
       find(this, name);
       await(client().admin().drain(new ServerId(name), /* undo= */ true));
-      out().answer(json(find(this, name)), name + " is back in service");
-      return ExitCode.DONE;
+      return done(json(find(this, name)), name + " is back in service");
     }
   }
 
@@ -291,12 +283,9 @@ final class NodeCommand extends CommandGroup {
             leasefs node drain cs4 --wait
             leasefs node rm cs4 --dry-run || echo 'stop cs4 first'
           """)
-  static final class Rm extends BaseCommand {
+  static final class Rm extends OnNode {
     @Option(names = "--dry-run", description = "Only show what would be done.")
     private boolean dryRun;
-
-    @Parameters(paramLabel = "NODE", description = "Name of the node.")
-    private String name = "";
 
     @Override
     protected int run() {
@@ -315,17 +304,15 @@ final class NodeCommand extends CommandGroup {
       awaited.ifPresent(cause -> warn(Printable.of(cause)));
       String loss = awaited.isPresent() ? ", and " + giveUpWrites(name) : "";
       if (dryRun) {
-        out()
-            .answer(
-                Json.object("wouldRemove", name, "replicas", node.replicas()),
-                "would remove "
-                    + name
-                    + (node.replicas() == 0
-                        ? ""
-                        : " once repair has replaced its "
-                            + Quantities.count(node.replicas(), "replica", "replicas"))
-                    + loss);
-        return ExitCode.DONE;
+        return done(
+            Json.object("wouldRemove", name, "replicas", node.replicas()),
+            "would remove "
+                + name
+                + (node.replicas() == 0
+                    ? ""
+                    : " once repair has replaced its "
+                        + Quantities.count(node.replicas(), "replica", "replicas"))
+                + loss);
       }
       confirm("remove node " + name + loss);
       if (awaited.isPresent()) {
@@ -348,8 +335,7 @@ final class NodeCommand extends CommandGroup {
         }
         throw e;
       }
-      out().answer(Json.object("removed", name), name + " was removed");
-      return ExitCode.DONE;
+      return done(Json.object("removed", name), name + " was removed");
     }
   }
 }

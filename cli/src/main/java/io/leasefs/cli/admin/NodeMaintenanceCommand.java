@@ -1,7 +1,6 @@
 package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.config.DurationText;
@@ -50,13 +49,11 @@ final class NodeMaintenanceCommand extends BaseCommand {
     List<ServerId> nodes = selection.resolve(this);
     await(client().admin().setMaintenance(nodes, nanos / 1_000_000));
     List<String> names = nodes.stream().map(ServerId::name).toList();
-    out()
-        .answer(
-            Json.object("nodes", names, "maintenanceLeftNanos", nanos),
-            String.join(", ", names)
-                + (end
-                    ? ": maintenance ended"
-                    : ": in maintenance for " + DurationText.printMillis(nanos / 1_000_000)));
-    return ExitCode.DONE;
+    return done(
+        Json.object("nodes", names, "maintenanceLeftNanos", nanos),
+        String.join(", ", names)
+            + (end
+                ? ": maintenance ended"
+                : ": in maintenance for " + DurationText.printMillis(nanos / 1_000_000)));
   }
 }

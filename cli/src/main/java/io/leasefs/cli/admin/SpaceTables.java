@@ -4,7 +4,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
-import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceReport.Row;
 import io.leasefs.proto.v1.FreedBytesProto;
@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Prints a {@link SpaceReport}. */
-record SpaceTables(Output out, boolean human) {
+record SpaceTables(Output out, SizeOption sizes) {
   void print(SpaceReport report) {
     if (out.isJson()) {
       out.answer(json(report), "");
@@ -82,7 +82,7 @@ record SpaceTables(Output out, boolean human) {
   }
 
   private String size(long bytes) {
-    return Quantities.size(bytes, human);
+    return sizes.format(bytes);
   }
 
   private static Map<String, Object> json(SpaceReport report) {

@@ -3,7 +3,6 @@ package io.leasefs.cli.admin;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
@@ -47,13 +46,10 @@ final class ThrottleCommand extends BaseCommand {
     AdminApi admin = client().admin();
     Copies.Rate current =
         await(reset || wanted.isPresent() ? admin.setCopyRate(wanted) : admin.copyRate());
-    out()
-        .answer(
-            Json.object(
-                "bytesPerSecond", current.bytesPerSecond(), "overridden", current.overridden()),
-            Quantities.human(current.bytesPerSecond())
-                + "/s per chunkserver, "
-                + (current.overridden() ? "set by an operator" : "from the setting copy.rate"));
-    return ExitCode.DONE;
+    return done(
+        Json.object("bytesPerSecond", current.bytesPerSecond(), "overridden", current.overridden()),
+        Quantities.human(current.bytesPerSecond())
+            + "/s per chunkserver, "
+            + (current.overridden() ? "set by an operator" : "from the setting copy.rate"));
   }
 }

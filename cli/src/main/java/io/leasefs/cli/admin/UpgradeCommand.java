@@ -4,7 +4,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MastersApi.MasterStatus;
@@ -45,13 +44,11 @@ final class UpgradeCommand extends CommandGroup {
       FeatureLevel before = status.featureLevel().orElseThrow();
       requireUpgradedLeader(await(client().admin().masters().list()), status.leader());
       FeatureLevel level = await(client().admin().finalizeUpgrade());
-      out()
-          .answer(
-              Json.object("featureLevel", level.number(), "previousFeatureLevel", before.number()),
-              before.isBelow(level)
-                  ? "raised the feature level from " + before + " to " + level
-                  : "the feature level is already " + level);
-      return ExitCode.DONE;
+      return done(
+          Json.object("featureLevel", level.number(), "previousFeatureLevel", before.number()),
+          before.isBelow(level)
+              ? "raised the feature level from " + before + " to " + level
+              : "the feature level is already " + level);
     }
 
     /** An older leader would stop at its own newest level, and report that as a success. */

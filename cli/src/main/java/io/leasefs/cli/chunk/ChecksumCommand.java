@@ -2,7 +2,7 @@ package io.leasefs.cli.chunk;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
@@ -25,7 +25,6 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
     description = "Print the stored CRC32C of files without reading them.",
@@ -41,10 +40,7 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
   @Option(names = "--replicas", description = "Also read and verify every replica.")
   private boolean replicas;
 
-  @Mixin private GlobOption glob = new GlobOption();
-
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")
-  private List<String> paths = new ArrayList<>();
+  @Mixin private FileArguments arguments = new FileArguments();
 
   private boolean damaged;
 
@@ -53,7 +49,7 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
     Listing listing = out().listing("", ">", "").withoutHeader();
     int exit =
         each(
-            glob.expand(this, paths),
+            arguments.expand(this),
             path -> {
               FileLayout layout = settled(path);
               int crc = 0;

@@ -7,6 +7,7 @@ import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.KnownReplica;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
@@ -32,6 +33,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -120,10 +122,7 @@ final class ChunkCommand extends CommandGroup {
             leasefs chunk ls -h /hello.txt
           """)
   static final class Ls extends BaseCommand {
-    @Option(
-        names = {"-h", "--human-readable"},
-        description = "Sizes in KiB, MiB, GiB.")
-    private boolean human;
+    @Mixin private SizeOption sizes = new SizeOption();
 
     @Parameters(paramLabel = "PATH", description = "A file.")
     private String path = "";
@@ -143,7 +142,7 @@ final class ChunkCommand extends CommandGroup {
             Integer.toString(layout.index()),
             layout.handle().toString(),
             Long.toString(status.layout().configuration().version()),
-            status.layout().seal().map(s -> Quantities.size(s.lengthBytes(), human)).orElse("open"),
+            status.layout().seal().map(s -> sizes.format(s.lengthBytes())).orElse("open"),
             primary,
             status
                 .lease()
@@ -222,8 +221,7 @@ final class ChunkCommand extends CommandGroup {
                 replica.version(),
                 Quantities.count(replica.lengthBytes(), "byte", "bytes")));
       }
-      out().answer(json(status), text.toString());
-      return ExitCode.DONE;
+      return done(json(status), text.toString());
     }
   }
 

@@ -183,21 +183,19 @@ final class LeaseCommand extends CommandGroup {
         waiting("a lease on " + chunk).until(this::isHeld);
       }
       LeaseStatus lease = current(this, chunk);
-      out()
-          .answer(
-              json(lease),
-              primaryOnly
-                  ? lease.holder().name()
-                  : String.format(
-                      "chunk %s  version %d  primary %s  lease number %d%n"
-                          + "the lease expires in %s unless renewed%s",
-                      lease.chunk(),
-                      lease.version(),
-                      lease.holder(),
-                      lease.token(),
-                      DurationText.approximate(Math.max(0, lease.grantorLeftNanos())),
-                      lease.revoked() ? "; revoked" : ""));
-      return ExitCode.DONE;
+      return done(
+          json(lease),
+          primaryOnly
+              ? lease.holder().name()
+              : String.format(
+                  "chunk %s  version %d  primary %s  lease number %d%n"
+                      + "the lease expires in %s unless renewed%s",
+                  lease.chunk(),
+                  lease.version(),
+                  lease.holder(),
+                  lease.token(),
+                  DurationText.approximate(Math.max(0, lease.grantorLeftNanos())),
+                  lease.revoked() ? "; revoked" : ""));
     }
 
     private boolean isHeld() {
@@ -306,8 +304,7 @@ final class LeaseCommand extends CommandGroup {
 
       LeaseTimeline timeline =
           LeaseTimeline.of(handles, all, System.currentTimeMillis(), sinceMillis);
-      out().answer(timeline.json(), timeline.draw(Math.max(20, width)));
-      return ExitCode.DONE;
+      return done(timeline.json(), timeline.draw(Math.max(20, width)));
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.leasefs.cli.chunk;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
@@ -73,15 +72,13 @@ abstract class LeaseMoveCommand extends BaseCommand {
   }
 
   private int print(LeaseStatus before, Optional<LeaseStatus> after, String outcome) {
-    out()
-        .answer(
-            Json.object(
-                "before",
-                LeaseCommand.json(before),
-                "after",
-                after.map(LeaseCommand::json).orElse(null)),
-            "chunk " + before.chunk() + ": " + outcome);
-    return ExitCode.DONE;
+    return done(
+        Json.object(
+            "before",
+            LeaseCommand.json(before),
+            "after",
+            after.map(LeaseCommand::json).orElse(null)),
+        "chunk " + before.chunk() + ": " + outcome);
   }
 
   @Command(

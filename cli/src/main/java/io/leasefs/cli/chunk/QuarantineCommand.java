@@ -8,6 +8,7 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.common.api.AdminApi.CopyName;
 import io.leasefs.common.api.AdminApi.QuarantinedCopy;
 import io.leasefs.common.config.DurationText;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -81,10 +83,7 @@ final class QuarantineCommand extends CommandGroup {
             leasefs quarantine ls --json
           """)
   static final class Ls extends BaseCommand {
-    @Option(
-        names = {"-h", "--human-readable"},
-        description = "Sizes in KiB, MiB, GiB.")
-    private boolean human;
+    @Mixin private SizeOption sizes = new SizeOption();
 
     @Override
     protected int run() {
@@ -101,7 +100,7 @@ final class QuarantineCommand extends CommandGroup {
             replica.file().toString(),
             replica.state().name().toLowerCase(Locale.ROOT),
             Long.toString(replica.version()),
-            Quantities.size(replica.lengthBytes(), human),
+            sizes.format(replica.lengthBytes()),
             replica.reason().name().toLowerCase(Locale.ROOT),
             replica.leftNanos() < 0 ? "never" : DurationText.approximate(replica.leftNanos()));
       }
@@ -161,21 +160,17 @@ final class QuarantineCommand extends CommandGroup {
               + ", "
               + Quantities.count(bytes, "byte", "bytes");
       if (dryRun) {
-        out()
-            .answer(
-                Json.object("wouldDelete", chosen.size(), "lengthBytes", bytes),
-                "would delete " + what);
-        return ExitCode.DONE;
+        return done(
+            Json.object("wouldDelete", chosen.size(), "lengthBytes", bytes),
+            "would delete " + what);
       }
       confirm("delete " + what + " permanently");
       for (QuarantinedCopy replica : chosen) {
         await(client().admin().deleteQuarantined(replica.name(), replica.replica()));
       }
-      out()
-          .answer(
-              Json.object("ordered", chosen.size(), "lengthBytes", bytes),
-              "scheduled for deletion: " + what);
-      return ExitCode.DONE;
+      return done(
+          Json.object("ordered", chosen.size(), "lengthBytes", bytes),
+          "scheduled for deletion: " + what);
     }
   }
 }

@@ -4,7 +4,6 @@ import static io.leasefs.proto.v1.ClientStateProto.CLIENT_STATE_EVICTED;
 import static io.leasefs.proto.v1.EvictionStageProto.EVICTION_STAGE_DONE;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Clients;
@@ -57,8 +56,7 @@ final class ClientEvictCommand extends BaseCommand {
       request.setKnown(progress.getStage());
       progress = await(client().admin().evictClient(request.build()));
     }
-    out().answer(Json.object("evicted", client.toString()), "client " + client + " was evicted");
-    return ExitCode.DONE;
+    return done(Json.object("evicted", client.toString()), "client " + client + " was evicted");
   }
 
   private void describeLoss(ClientKey client) {

@@ -3,7 +3,6 @@ package io.leasefs.cli.clients;
 import static io.leasefs.proto.v1.HoldingKindProto.HOLDING_KIND_REPORTED_OPEN;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.Clients;
@@ -48,8 +47,7 @@ final class ClientGetCommand extends BaseCommand {
         activity
             .map(found -> section("Its activity:", found.text()))
             .orElse("The master knows of no activity in the last minute."));
-    out().answer(json, String.join("\n\n", sections));
-    return ExitCode.DONE;
+    return done(json, String.join("\n\n", sections));
   }
 
   private static Map<String, Object> json(HoldingProto holding) {

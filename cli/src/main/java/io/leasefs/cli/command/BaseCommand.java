@@ -117,17 +117,21 @@ public abstract class BaseCommand implements Callable<Integer> {
     return withOutcome(GlobOption.explain(failure, Objects.requireNonNull(spec)));
   }
 
-  /** Closes the client after a failure, without waiting for unfinished writes to time out. */
   private void abandonClient() {
     if (client != null) {
-      Thread.currentThread().interrupt();
-      try {
-        client.close();
-      } catch (LeaseFsException e) {
-        // The command's own failure is the one to report.
-      } finally {
-        boolean _ = Thread.interrupted();
-      }
+      abandon(client);
+    }
+  }
+
+  /** Closes a client without waiting for unfinished writes to time out. */
+  protected static void abandon(LeaseFs client) {
+    Thread.currentThread().interrupt();
+    try {
+      client.close();
+    } catch (LeaseFsException e) {
+      // The command's own outcome is the one to report.
+    } finally {
+      boolean _ = Thread.interrupted();
     }
   }
 
@@ -212,6 +216,12 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** Standard output in the requested format. */
   public Output out() {
     return Objects.requireNonNull(output);
+  }
+
+  /** Prints the single result of a command that has succeeded, and returns its exit code. */
+  protected final int done(Map<String, Object> object, String text) {
+    out().answer(object, text);
+    return ExitCode.DONE;
   }
 
   private OutputFormat format() {

@@ -182,8 +182,7 @@ final class ContextCommand extends CommandGroup {
               config.masters().stream().map(ServerAddress::toString).toList(),
               config.clusterId(),
               config.credentials().map(ExportedContext.Pems::read));
-      out().answer(exported.json(), JsonText.pretty(exported.json()));
-      return ExitCode.DONE;
+      return done(exported.json(), JsonText.pretty(exported.json()));
     }
   }
 

@@ -3,18 +3,15 @@ package io.leasefs.cli.content;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
 import io.leasefs.common.api.ChunkApi.ReadMode;
-import java.util.ArrayList;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
     description = "Print files to standard output.",
@@ -44,10 +41,7 @@ final class CatCommand extends BaseCommand implements ReadOnlyCommand {
       description = "Read consistency, one of: ${COMPLETION-CANDIDATES}.")
   private ReadMode mode = ReadMode.DEFAULT;
 
-  @Mixin private GlobOption glob = new GlobOption();
-
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")
-  private List<String> paths = new ArrayList<>();
+  @Mixin private FileArguments arguments = new FileArguments();
 
   @Override
   protected boolean acceptsStaleLookups() {
@@ -56,7 +50,7 @@ final class CatCommand extends BaseCommand implements ReadOnlyCommand {
 
   @Override
   protected int run() throws Exception {
-    if (paths.contains("-")) {
+    if (arguments.typed().contains("-")) {
       throw invalid(
           "'-': cat reads files of the cluster, not standard input",
           "standard input is read by 'leasefs put - PATH' and 'leasefs append - PATH'");
@@ -64,7 +58,7 @@ final class CatCommand extends BaseCommand implements ReadOnlyCommand {
     long from = Quantities.parseSize(offset);
     long most = length.isEmpty() ? Long.MAX_VALUE : Quantities.parseSize(length);
     return each(
-        glob.expand(this, paths),
+        arguments.expand(this),
         path -> {
           try (FileReader reader = client().open(path.text(), mode)) {
             Contents.copy(reader, from, most, out().stream(), _ -> {});

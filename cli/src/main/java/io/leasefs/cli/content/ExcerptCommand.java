@@ -1,7 +1,7 @@
 package io.leasefs.cli.content;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
@@ -9,7 +9,6 @@ import io.leasefs.client.FileReader;
 import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Stack;
@@ -19,7 +18,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** What head and tail share: their arguments, and the headers between several files. */
 abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
@@ -46,10 +44,7 @@ abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
       description = "Bytes instead of lines.")
   private @Nullable String bytes;
 
-  @Mixin private GlobOption glob = new GlobOption();
-
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")
-  private List<String> paths = new ArrayList<>();
+  @Mixin private FileArguments arguments = new FileArguments();
 
   private boolean headers;
   private @Nullable FilePath current;
@@ -60,7 +55,7 @@ abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
   @Override
   protected int run() throws Exception {
     Count count = count();
-    List<String> files = glob.expand(this, paths);
+    List<String> files = arguments.expand(this);
     headers = verbose() || (files.size() > 1 && !quiet());
     return each(
         files,

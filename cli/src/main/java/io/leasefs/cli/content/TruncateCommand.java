@@ -2,19 +2,16 @@ package io.leasefs.cli.content;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.FencingToken;
-import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.util.ArrayList;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
     description = "Shorten or extend files to a given length.",
@@ -46,10 +43,7 @@ final class TruncateCommand extends BaseCommand {
 
   @Mixin private FencingToken token = new FencingToken();
 
-  @Mixin private GlobOption glob = new GlobOption();
-
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")
-  private List<String> paths = new ArrayList<>();
+  @Mixin private FileArguments arguments = new FileArguments();
 
   @Override
   protected int run() throws Exception {
@@ -58,7 +52,7 @@ final class TruncateCommand extends BaseCommand {
     if (bytes == 0 && operator.matches("[/%]")) {
       throw usageError("--size: cannot round to a multiple of 0");
     }
-    return each(glob.expand(this, paths), path -> resize(path, operator, bytes));
+    return each(arguments.expand(this), path -> resize(path, operator, bytes));
   }
 
   private void resize(FilePath path, String operator, long bytes) {

@@ -54,8 +54,7 @@ final class ElectCommand extends AcquiringCommand {
       return observe();
     }
     LockStatus leader = LockCommand.require(client().locks(), name);
-    out().answer(LockCommand.json(leader), Printable.of(leader.value()));
-    return ExitCode.DONE;
+    return done(LockCommand.json(leader), Printable.of(leader.value()));
   }
 
   private int campaign(LockOptions options) throws Exception {

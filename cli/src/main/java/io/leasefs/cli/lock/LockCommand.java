@@ -179,8 +179,7 @@ final class LockCommand extends CommandGroup {
     @Override
     protected int run() {
       Map<String, Object> lock = json(require(client().locks(), name));
-      out().answer(lock, HumanValues.lines(lock));
-      return ExitCode.DONE;
+      return done(lock, HumanValues.lines(lock));
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.leasefs.cli.mirror;
 
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.edge.Futures;
@@ -66,19 +65,17 @@ final class PromoteCommand extends SitesCommand {
       note("leasefs: warning: there was no site lease, so the old source may still accept writes");
     }
     Optional<String> asOf = round.map(last -> Quantities.instant(last.takenMillis()));
-    out()
-        .answer(
-            Json.object(
-                "source",
-                site.label(),
-                "round",
-                round.map(Round::number).orElse(null),
-                "asOf",
-                asOf.orElse(null),
-                "skipped",
-                skipped),
-            Printable.of(site + " is the source" + asOf.map(time -> ", as of " + time).orElse("")));
-    return ExitCode.DONE;
+    return done(
+        Json.object(
+            "source",
+            site.label(),
+            "round",
+            round.map(Round::number).orElse(null),
+            "asOf",
+            asOf.orElse(null),
+            "skipped",
+            skipped),
+        Printable.of(site + " is the source" + asOf.map(time -> ", as of " + time).orElse("")));
   }
 
   /** A search that fails must not prevent the promotion. */

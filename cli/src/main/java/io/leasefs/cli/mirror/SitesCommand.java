@@ -45,19 +45,9 @@ abstract class SitesCommand extends BaseCommand {
     try {
       return runOnSites();
     } finally {
-      clients.forEach(SitesCommand::abandon);
-    }
-  }
-
-  /** Does not wait for a cluster that is down. A mirror has closed the files that it finished. */
-  private static void abandon(LeaseFs client) {
-    Thread.currentThread().interrupt();
-    try {
-      client.close();
-    } catch (LeaseFsException unfinished) {
-      // The next round repeats these writes.
-    } finally {
-      boolean _ = Thread.interrupted();
+      // Does not wait for a cluster that is down. A mirror has closed the files that it finished,
+      // and the next round repeats the other writes.
+      clients.forEach(BaseCommand::abandon);
     }
   }
 

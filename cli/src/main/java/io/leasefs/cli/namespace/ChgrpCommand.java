@@ -1,7 +1,5 @@
 package io.leasefs.cli.namespace;
 
-import java.util.ArrayList;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -18,15 +16,8 @@ final class ChgrpCommand extends OwnershipCommand {
   @Parameters(index = "0", paramLabel = "GROUP", description = "The new group.")
   private String group = "";
 
-  @Parameters(
-      index = "1..*",
-      arity = "1..*",
-      paramLabel = "PATH",
-      description = "Files and directories.")
-  private List<String> paths = new ArrayList<>();
-
   @Override
   int walk() throws Exception {
-    return change(OwnerText.parse(":" + group), paths);
+    return change(OwnerText.parse(":" + group));
   }
 }

@@ -1,7 +1,5 @@
 package io.leasefs.cli.namespace;
 
-import java.util.ArrayList;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -21,15 +19,8 @@ final class ChownCommand extends OwnershipCommand {
   @Parameters(index = "0", paramLabel = "OWNER", description = "OWNER, OWNER:GROUP or :GROUP.")
   private String owner = "";
 
-  @Parameters(
-      index = "1..*",
-      arity = "1..*",
-      paramLabel = "PATH",
-      description = "Files and directories.")
-  private List<String> paths = new ArrayList<>();
-
   @Override
   int walk() throws Exception {
-    return change(OwnerText.parse(owner), paths);
+    return change(OwnerText.parse(owner));
   }
 }

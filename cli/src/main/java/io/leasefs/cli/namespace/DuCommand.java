@@ -7,12 +7,12 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -66,10 +66,7 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
       description = "Only the total of each path.")
   private boolean summary;
 
-  @Option(
-      names = {"-h", "--human-readable"},
-      description = "Sizes in KiB, MiB, GiB.")
-  private boolean human;
+  @Mixin private SizeOption sizes = new SizeOption();
 
   @Option(
       names = {"-d", "--max-depth"},
@@ -142,21 +139,18 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     if (!top.folder() || acceptsStaleLookups()) {
       return; // Only the leader lists snapshots.
     }
+    // The walk reports a directory that it cannot list.
+    List<SnapshotStatus> snapshots =
+        Tolerated.get(() -> client().snapshots().listBelow(top.path().text()), ErrorCode.PERMISSION)
+            .orElse(List.of());
     Map<FilePath, Held> below = new HashMap<>();
-    try {
-      for (SnapshotStatus snapshot : client().snapshots().listBelow(top.path().text())) {
-        Held one = new Held(1, snapshot.storedBytes());
-        FilePath at = snapshot.directory();
-        for (; !at.equals(top.path()) && !at.isRoot(); at = at.parent()) {
-          below.merge(at, one, Held::plus);
-        }
-        below.merge(top.path(), one, Held::plus);
+    for (SnapshotStatus snapshot : snapshots) {
+      Held one = new Held(1, snapshot.storedBytes());
+      FilePath at = snapshot.directory();
+      for (; !at.equals(top.path()) && !at.isRoot(); at = at.parent()) {
+        below.merge(at, one, Held::plus);
       }
-    } catch (LeaseFsException e) {
-      // The walk reports a directory that it cannot list.
-      if (e.code() != ErrorCode.PERMISSION) {
-        throw e;
-      }
+      below.merge(top.path(), one, Held::plus);
     }
     held.putAll(below);
   }
@@ -232,8 +226,8 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     listing.add(
         "total",
         Json.object("path", "total", "lengthBytes", length, "storedBytes", stored, "files", files),
-        Quantities.size(length, human),
-        Quantities.size(stored, human),
+        sizes.format(length),
+        sizes.format(stored),
         Long.toString(files),
         "total");
   }
@@ -265,8 +259,8 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
     listing.add(
         path.text(),
         object,
-        Quantities.size(usage.lengthBytes(), human),
-        Quantities.size(usage.storedBytes(), human),
+        sizes.format(usage.lengthBytes()),
+        sizes.format(usage.storedBytes()),
         Long.toString(usage.files()),
         path.text());
   }

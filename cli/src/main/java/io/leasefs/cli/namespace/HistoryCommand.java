@@ -7,6 +7,7 @@ import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.client.FileVersion;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -17,7 +18,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -34,10 +35,7 @@ import picocli.CommandLine.Parameters;
           leasefs history --json /today
         """)
 final class HistoryCommand extends BaseCommand implements ReadOnlyCommand {
-  @Option(
-      names = {"-h", "--human-readable"},
-      description = "Sizes in KiB, MiB, GiB.")
-  private boolean human;
+  @Mixin private SizeOption sizes = new SizeOption();
 
   @Parameters(paramLabel = "PATH", description = "A file or directory, which need not exist now.")
   private String path = "";
@@ -73,7 +71,7 @@ final class HistoryCommand extends BaseCommand implements ReadOnlyCommand {
               "until", version.until().map(Instant::toString).orElse(null)),
           second(status.modifiedTime()),
           version.until().map(HistoryCommand::second).orElse("-"),
-          status.isDirectory() ? "-" : Quantities.size(status.lengthBytes(), human),
+          status.isDirectory() ? "-" : sizes.format(status.lengthBytes()),
           FileMode.format(status.mode()) + FileRows.aclSuffix(status),
           FileStatus.displayName(status.owner()),
           source,

@@ -6,6 +6,7 @@ import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,10 +38,7 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
       description = "List directories themselves, not their contents.")
   private boolean itself;
 
-  @Option(
-      names = {"-h", "--human-readable"},
-      description = "Sizes in KiB, MiB, GiB.")
-  private boolean human;
+  @Mixin private SizeOption sizes = new SizeOption();
 
   @Option(
       names = {"-R", "--recursive"},
@@ -146,7 +144,7 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
         FileStatus.displayName(status.owner()),
         FileStatus.displayName(status.group()),
         status.openWriters() > 0 || status.lengthIncomplete() ? "open" : "",
-        FileRows.size(status, human),
+        FileRows.size(status, sizes),
         Quantities.minute(status.modifiedMillis()),
         status.folder()
             ? Quantities.count(status.chunkCount(), "entry", "entries")

@@ -1,9 +1,11 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.GlobOption;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** What chown and chgrp share. */
 abstract class OwnershipCommand extends WalkingCommand {
@@ -14,7 +16,14 @@ abstract class OwnershipCommand extends WalkingCommand {
 
   @Mixin private GlobOption glob = new GlobOption();
 
-  final int change(OwnerText newOwner, List<String> paths) throws Exception {
+  @Parameters(
+      index = "1..*",
+      arity = "1..*",
+      paramLabel = "PATH",
+      description = "Files and directories.")
+  private List<String> paths = new ArrayList<>();
+
+  final int change(OwnerText newOwner) throws Exception {
     return each(
         glob.expand(this, paths),
         path ->

@@ -9,6 +9,7 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
@@ -17,8 +18,10 @@ import io.leasefs.common.model.RetainedBytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -55,10 +58,7 @@ final class QuotaCommand extends CommandGroup {
             leasefs quota get --json /
           """)
   static final class Get extends BaseCommand implements ReadOnlyCommand {
-    @Option(
-        names = {"-h", "--human-readable"},
-        description = "Sizes in KiB, MiB, GiB.")
-    private boolean human;
+    @Mixin private SizeOption sizes = new SizeOption();
 
     @Option(
         names = "--id",
@@ -78,7 +78,7 @@ final class QuotaCommand extends CommandGroup {
         paths = List.of(client().stat(FilePath.ofId(new FileId(id)).text()).path().text());
       }
       Listing listing = listing(this);
-      int exit = each(paths, path -> add(listing, path, client().quota(path.text()), human));
+      int exit = each(paths, path -> add(listing, path, client().quota(path.text()), sizes));
       listing.finish();
       return exit;
     }
@@ -95,10 +95,7 @@ final class QuotaCommand extends CommandGroup {
             leasefs quota ls --json /
           """)
   static final class Ls extends WalkingCommand implements ReadOnlyCommand {
-    @Option(
-        names = {"-h", "--human-readable"},
-        description = "Sizes in KiB, MiB, GiB.")
-    private boolean human;
+    @Mixin private SizeOption sizes = new SizeOption();
 
     @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /")
     private String path = "/";
@@ -122,7 +119,7 @@ final class QuotaCommand extends CommandGroup {
     private void addIfLimited(Listing listing, FilePath directory) {
       QuotaUsage usage = client().quota(directory.text());
       if (!usage.quota().equals(Quota.NONE)) {
-        add(listing, directory, usage, human);
+        add(listing, directory, usage, sizes);
       }
     }
   }
@@ -176,7 +173,7 @@ final class QuotaCommand extends CommandGroup {
       if (evicted > mostEvicted(before, before.quota())) {
         confirm(
             "lower the quota of %s, which permanently deletes up to %s of its old versions in the trash"
-                .formatted(path, Quantities.size(evicted, /* human= */ true)));
+                .formatted(path, Quantities.human(evicted)));
       }
       client().setQuota(path.text(), quota);
       out()
@@ -266,21 +263,21 @@ final class QuotaCommand extends CommandGroup {
             ">BYTES", ">MAX-BYTES", ">FILES", ">MAX-FILES", ">RETAINED", ">MAX-RETAINED", "PATH");
   }
 
-  private static void add(Listing listing, FilePath path, QuotaUsage usage, boolean human) {
+  private static void add(Listing listing, FilePath path, QuotaUsage usage, SizeOption sizes) {
     listing.add(
         path.text(),
         json(path, usage),
-        cell(usage.usedBytes(), human),
-        cell(usage.quota().maxBytes(), human),
-        cell(usage.usedFiles(), /* withUnit= */ false),
-        cell(usage.quota().maxFiles(), /* withUnit= */ false),
-        usage.retained().map(retained -> cell(retained.totalBytes(), human)).orElse("-"),
-        cell(usage.quota().maxRetainedBytes(), human),
+        cell(usage.usedBytes(), sizes::format),
+        cell(usage.quota().maxBytes(), sizes::format),
+        Long.toString(usage.usedFiles()),
+        cell(usage.quota().maxFiles(), Long::toString),
+        usage.retained().map(retained -> cell(retained.totalBytes(), sizes::format)).orElse("-"),
+        cell(usage.quota().maxRetainedBytes(), sizes::format),
         path.text());
   }
 
-  private static String cell(long value, boolean withUnit) {
-    return value == Quota.UNLIMITED ? NO_LIMIT : Quantities.size(value, withUnit);
+  private static String cell(long value, LongFunction<String> format) {
+    return value == Quota.UNLIMITED ? NO_LIMIT : format.apply(value);
   }
 
   private static Map<String, Object> json(FilePath path, QuotaUsage usage) {

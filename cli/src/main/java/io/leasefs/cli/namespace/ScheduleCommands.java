@@ -230,11 +230,9 @@ final class ScheduleCommands {
                   "take no more snapshots of %s, and keep its %s for good"
                       .formatted(path, snapshots(old))));
       client().snapshots().clearSchedule(directory);
-      out()
-          .answer(
-              Json.object("unscheduled", path),
-              Printable.of(path) + " has no schedule now; its snapshots stay");
-      return ExitCode.DONE;
+      return done(
+          Json.object("unscheduled", path),
+          Printable.of(path) + " has no schedule now; its snapshots stay");
     }
   }
 
@@ -259,11 +257,8 @@ final class ScheduleCommands {
     protected int run() {
       client().snapshots().acknowledgeMove(directory);
       String path = FilePath.parse(directory).text();
-      out()
-          .answer(
-              Json.object("acknowledged", path),
-              "the schedule now belongs at " + Printable.of(path));
-      return ExitCode.DONE;
+      return done(
+          Json.object("acknowledged", path), "the schedule now belongs at " + Printable.of(path));
     }
   }
 

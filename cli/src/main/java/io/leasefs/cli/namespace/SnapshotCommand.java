@@ -6,6 +6,7 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.client.SnapshotChange;
 import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -85,8 +87,7 @@ final class SnapshotCommand extends CommandGroup {
 
     /** Prints the path of a snapshot's root. */
     final int print(FileStatus root) {
-      out().answer(json(root.path(), root.createdMillis()), Printable.of(root.path().text()));
-      return ExitCode.DONE;
+      return done(json(root.path(), root.createdMillis()), Printable.of(root.path().text()));
     }
   }
 
@@ -131,10 +132,7 @@ final class SnapshotCommand extends CommandGroup {
         description = "Include the snapshots of subdirectories.")
     private boolean recursive;
 
-    @Option(
-        names = {"-h", "--human-readable"},
-        description = "Sizes in KiB, MiB, GiB.")
-    private boolean human;
+    @Mixin private SizeOption sizes = new SizeOption();
 
     @Parameters(paramLabel = "DIR", arity = "0..1", description = "Default: /")
     private String directory = "/";
@@ -173,8 +171,8 @@ final class SnapshotCommand extends CommandGroup {
           cells,
           Quantities.minute(snapshot.createdMillis()),
           Long.toString(snapshot.files()),
-          Quantities.size(snapshot.lengthBytes(), human),
-          Quantities.size(snapshot.storedBytes(), human));
+          sizes.format(snapshot.lengthBytes()),
+          sizes.format(snapshot.storedBytes()));
       if (locks) {
         cells.add(SnapshotLockCommand.cell(snapshot.lockedMillis()));
       }

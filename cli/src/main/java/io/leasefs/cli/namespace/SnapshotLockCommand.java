@@ -1,6 +1,5 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
@@ -48,8 +47,7 @@ final class SnapshotLockCommand extends SnapshotCommand.OnSnapshot {
             .filter(snapshot -> snapshot.name().equals(name()))
             .mapToLong(SnapshotStatus::lockedMillis)
             .sum();
-    out().answer(Json.object("locked", path), Printable.of(path) + " " + outcome(time, leftMillis));
-    return ExitCode.DONE;
+    return done(Json.object("locked", path), Printable.of(path) + " " + outcome(time, leftMillis));
   }
 
   /** Says how long something is locked, after a request for this time. */

@@ -7,6 +7,7 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.client.History.TrashEntry;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
@@ -20,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -50,10 +52,7 @@ final class TrashCommand extends CommandGroup {
       description = "List the trash, newest first.",
       footer = {"", "Examples:", "  leasefs trash ls", "  leasefs trash ls --json"})
   static final class Ls extends BaseCommand implements ReadOnlyCommand {
-    @Option(
-        names = {"-h", "--human-readable"},
-        description = "Sizes in KiB, MiB, GiB.")
-    private boolean human;
+    @Mixin private SizeOption sizes = new SizeOption();
 
     @Override
     protected int run() {
@@ -70,7 +69,7 @@ final class TrashCommand extends CommandGroup {
                 "deleted", Quantities.instant(entry.deletedMillis()),
                 "lengthBytes", entry.lengthBytes()),
             Quantities.minute(entry.deletedMillis()),
-            Quantities.size(entry.lengthBytes(), human),
+            sizes.format(entry.lengthBytes()),
             entry.folder() ? "directory" : entry.symlink() ? "symlink" : "file",
             entry.path().text());
       }
@@ -145,11 +144,9 @@ final class TrashCommand extends CommandGroup {
                   : client().versions().isVersioned(path))) {
         note(OLD_VERSIONS_STAY);
       }
-      out()
-          .answer(
-              Json.object("removed", removed),
-              "removed " + Quantities.count(removed, "entry", "entries"));
-      return ExitCode.DONE;
+      return done(
+          Json.object("removed", removed),
+          "removed " + Quantities.count(removed, "entry", "entries"));
     }
 
     private Stream<TrashEntry> entriesOf(FilePath path) {
@@ -244,11 +241,9 @@ final class TrashCommand extends CommandGroup {
               .filter(entry -> entry.deletedMillis() <= before)
               .collect(Collectors.summarizingLong(MasterApi.Trashed::lengthBytes));
       if (dryRun) {
-        out()
-            .answer(
-                Json.object("wouldRemove", lengths.getCount(), "lengthBytes", lengths.getSum()),
-                "would remove " + total(lengths.getCount(), lengths.getSum()));
-        return ExitCode.DONE;
+        return done(
+            Json.object("wouldRemove", lengths.getCount(), "lengthBytes", lengths.getSum()),
+            "would remove " + total(lengths.getCount(), lengths.getSum()));
       }
       confirm(
           "empty the trash permanently, which deletes "
@@ -257,11 +252,9 @@ final class TrashCommand extends CommandGroup {
       if (hasVersionedBucket(client())) {
         note(OLD_VERSIONS_STAY);
       }
-      out()
-          .answer(
-              Json.object("removed", removed),
-              "removed " + Quantities.count(removed, "entry", "entries"));
-      return ExitCode.DONE;
+      return done(
+          Json.object("removed", removed),
+          "removed " + Quantities.count(removed, "entry", "entries"));
     }
   }
 }

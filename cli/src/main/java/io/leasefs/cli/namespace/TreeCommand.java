@@ -7,10 +7,12 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.common.json.JsonText;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -31,10 +33,7 @@ final class TreeCommand extends WalkingCommand implements ReadOnlyCommand {
       description = "Descend at most this many levels.")
   private int depth = Integer.MAX_VALUE;
 
-  @Option(
-      names = {"-h", "--human-readable"},
-      description = "Sizes in KiB, MiB, GiB.")
-  private boolean human;
+  @Mixin private SizeOption sizes = new SizeOption();
 
   @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /", defaultValue = "/")
   private String path = "/";
@@ -83,7 +82,7 @@ final class TreeCommand extends WalkingCommand implements ReadOnlyCommand {
     if (entry.isSymlink()) {
       return Printable.of(FileRows.linkSuffix(entry));
     }
-    return entry.folder() ? "/" : "  " + FileRows.size(entry, human);
+    return entry.folder() ? "/" : "  " + FileRows.size(entry, sizes);
   }
 
   /** Streams the nested objects, because a tree may be too large or too deep to build first. */

@@ -63,7 +63,7 @@ public final class FileRows {
     return !status.folder() && !status.isSymlink();
   }
 
-  public static String size(FileStatus status, boolean human) {
-    return isRegular(status) ? Quantities.size(status.lengthBytes(), human) : "-";
+  public static String size(FileStatus status, SizeOption sizes) {
+    return isRegular(status) ? sizes.format(status.lengthBytes()) : "-";
   }
 }

@@ -86,9 +86,4 @@ public final class Quantities {
       throw invalid("not a size: '" + text + "'", "write it as 4096, 64KiB or 1GiB");
     }
   }
-
-  /** Formats a size with a unit, or as a plain number of bytes. */
-  public static String size(long bytes, boolean human) {
-    return human ? human(bytes) : Long.toString(bytes);
-  }
 }

@@ -4,7 +4,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.output.VersionFields;
@@ -80,8 +79,7 @@ final class RetentionCommand extends CommandGroup {
           Json.object("path", path, "versionId", status.versionId().text());
       object.putAll(VersionFields.of(lock));
       String state = lock.equals(ObjectLock.NONE) ? "not locked" : VersionFields.cell(lock);
-      out().answer(object, Printable.of(path) + ": " + state);
-      return ExitCode.DONE;
+      return done(object, Printable.of(path) + ": " + state);
     }
   }
 

@@ -6,6 +6,7 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.SizeOption;
 import io.leasefs.cli.output.VersionFields;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -38,10 +40,7 @@ final class VersionListCommand extends BaseCommand implements ReadOnlyCommand {
       description = "Include subdirectories.")
   private boolean recursive;
 
-  @Option(
-      names = {"-h", "--human-readable"},
-      description = "Sizes in KiB, MiB, GiB.")
-  private boolean human;
+  @Mixin private SizeOption sizes = new SizeOption();
 
   @Parameters(paramLabel = "PATH", description = "A file or directory, which need not exist now.")
   private String typed = "";
@@ -87,7 +86,7 @@ final class VersionListCommand extends BaseCommand implements ReadOnlyCommand {
         status.path().text(),
         object,
         Quantities.minute(status.modifiedMillis()),
-        version.marker() ? "-" : Quantities.size(status.lengthBytes(), human),
+        version.marker() ? "-" : sizes.format(status.lengthBytes()),
         kind,
         version.id().text(),
         VersionFields.cell(status.objectLock()),

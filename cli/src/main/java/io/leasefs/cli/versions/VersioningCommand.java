@@ -4,7 +4,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
@@ -75,8 +74,7 @@ final class VersioningCommand extends CommandGroup {
       }
       Map<String, Object> object = Json.object("path", path.text());
       object.putAll(VersionFields.of(apply(bucket).versioning()));
-      out().answer(object, HumanValues.lines(object));
-      return ExitCode.DONE;
+      return done(object, HumanValues.lines(object));
     }
   }
 
