@@ -1,16 +1,17 @@
 package io.leasefs.csi.rpc;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
+import static io.leasefs.csi.rpc.Replies.answer;
 import static io.leasefs.csi.rpc.RequestCodec.require;
 import static io.leasefs.csi.rpc.RequestCodec.required;
 
 import com.google.protobuf.Timestamp;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.csi.rpc.spec.ControllerExpandVolumeRequest;
 import io.leasefs.csi.rpc.spec.ControllerExpandVolumeResponse;
-import io.leasefs.csi.rpc.spec.ControllerGetCapabilitiesRequest;
 import io.leasefs.csi.rpc.spec.ControllerGetCapabilitiesResponse;
 import io.leasefs.csi.rpc.spec.ControllerGrpc;
 import io.leasefs.csi.rpc.spec.ControllerServiceCapability;
@@ -42,7 +43,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Serves the sidecars' calls from a {@link VolumeStore}. */
-final class ControllerService extends ControllerGrpc.ControllerImplBase {
+final class ControllerService implements BindableService {
   private static final int MAX_PAGE = 1000;
   private static final String TOKEN_PREFIX = "after:";
 
@@ -53,96 +54,56 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerGetCapabilities(
-      ControllerGetCapabilitiesRequest request,
-      StreamObserver<ControllerGetCapabilitiesResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          var response = ControllerGetCapabilitiesResponse.newBuilder();
-          for (var type : ControllerServiceCapability.RPC.Type.getDescriptor().getValues()) {
-            if (type.getNumber() != ControllerServiceCapability.RPC.Type.UNKNOWN_VALUE) {
-              response.addCapabilitiesBuilder().getRpcBuilder().setTypeValue(type.getNumber());
-            }
-          }
-          return response.build();
-        });
+  public ServerServiceDefinition bindService() {
+    return Replies.service(
+        ControllerGrpc.getServiceDescriptor(),
+        answer(ControllerGrpc.getControllerGetCapabilitiesMethod(), _ -> capabilities()),
+        answer(ControllerGrpc.getCreateVolumeMethod(), this::createVolume),
+        answer(ControllerGrpc.getDeleteVolumeMethod(), this::deleteVolume),
+        answer(ControllerGrpc.getControllerExpandVolumeMethod(), this::expandVolume),
+        answer(ControllerGrpc.getValidateVolumeCapabilitiesMethod(), this::validate),
+        answer(ControllerGrpc.getListVolumesMethod(), this::volumes),
+        answer(ControllerGrpc.getCreateSnapshotMethod(), this::createSnapshot),
+        answer(ControllerGrpc.getDeleteSnapshotMethod(), this::deleteSnapshot),
+        answer(ControllerGrpc.getListSnapshotsMethod(), this::snapshots));
   }
 
-  @Override
-  public void createVolume(
-      CreateVolumeRequest request, StreamObserver<CreateVolumeResponse> reply) {
-    Replies.send(reply, () -> CreateVolumeResponse.newBuilder().setVolume(create(request)).build());
+  private static ControllerGetCapabilitiesResponse capabilities() {
+    var response = ControllerGetCapabilitiesResponse.newBuilder();
+    for (var type : ControllerServiceCapability.RPC.Type.getDescriptor().getValues()) {
+      if (type.getNumber() != ControllerServiceCapability.RPC.Type.UNKNOWN_VALUE) {
+        response.addCapabilitiesBuilder().getRpcBuilder().setTypeValue(type.getNumber());
+      }
+    }
+    return response.build();
   }
 
-  @Override
-  public void deleteVolume(
-      DeleteVolumeRequest request, StreamObserver<DeleteVolumeResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          store.deleteVolume(required("volume_id", request.getVolumeId()));
-          return DeleteVolumeResponse.getDefaultInstance();
-        });
+  private DeleteVolumeResponse deleteVolume(DeleteVolumeRequest request) {
+    store.deleteVolume(required("volume_id", request.getVolumeId()));
+    return DeleteVolumeResponse.getDefaultInstance();
   }
 
-  @Override
-  public void controllerExpandVolume(
-      ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          String id = required("volume_id", request.getVolumeId());
-          require("capacity_range", request.hasCapacityRange());
-          long bytes = store.expandVolume(id, RequestCodec.size(request.getCapacityRange()));
-          return ControllerExpandVolumeResponse.newBuilder().setCapacityBytes(bytes).build();
-        });
+  private ControllerExpandVolumeResponse expandVolume(ControllerExpandVolumeRequest request) {
+    String id = required("volume_id", request.getVolumeId());
+    require("capacity_range", request.hasCapacityRange());
+    long bytes = store.expandVolume(id, RequestCodec.size(request.getCapacityRange()));
+    return ControllerExpandVolumeResponse.newBuilder().setCapacityBytes(bytes).build();
   }
 
-  @Override
-  public void validateVolumeCapabilities(
-      ValidateVolumeCapabilitiesRequest request,
-      StreamObserver<ValidateVolumeCapabilitiesResponse> reply) {
-    Replies.send(reply, () -> validate(request));
+  private CreateSnapshotResponse createSnapshot(CreateSnapshotRequest request) {
+    StoredSnapshot snapshot =
+        store.createSnapshot(
+            required("name", request.getName()),
+            required("source_volume_id", request.getSourceVolumeId()));
+    return CreateSnapshotResponse.newBuilder().setSnapshot(toProto(snapshot)).build();
   }
 
-  @Override
-  public void listVolumes(ListVolumesRequest request, StreamObserver<ListVolumesResponse> reply) {
-    Replies.send(reply, () -> volumes(request));
+  private DeleteSnapshotResponse deleteSnapshot(DeleteSnapshotRequest request) {
+    store.deleteSnapshot(required("snapshot_id", request.getSnapshotId()));
+    return DeleteSnapshotResponse.getDefaultInstance();
   }
 
-  @Override
-  public void createSnapshot(
-      CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          StoredSnapshot snapshot =
-              store.createSnapshot(
-                  required("name", request.getName()),
-                  required("source_volume_id", request.getSourceVolumeId()));
-          return CreateSnapshotResponse.newBuilder().setSnapshot(toProto(snapshot)).build();
-        });
-  }
-
-  @Override
-  public void deleteSnapshot(
-      DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          store.deleteSnapshot(required("snapshot_id", request.getSnapshotId()));
-          return DeleteSnapshotResponse.getDefaultInstance();
-        });
-  }
-
-  @Override
-  public void listSnapshots(
-      ListSnapshotsRequest request, StreamObserver<ListSnapshotsResponse> reply) {
-    Replies.send(reply, () -> snapshots(request));
-  }
-
-  private Volume.Builder create(CreateVolumeRequest request) {
+  private CreateVolumeResponse createVolume(CreateVolumeRequest request) {
     String name = required("name", request.getName());
     require("volume_capabilities", request.getVolumeCapabilitiesCount() > 0);
     request.getVolumeCapabilitiesList().forEach(one -> RequestCodec.flags(one));
@@ -158,7 +119,7 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
                 VolumeParameters.parse(request.getParametersMap()),
                 source.map(RequestCodec::source)));
     source.ifPresent(volume::setContentSource);
-    return volume;
+    return CreateVolumeResponse.newBuilder().setVolume(volume).build();
   }
 
   private ValidateVolumeCapabilitiesResponse validate(ValidateVolumeCapabilitiesRequest request) {

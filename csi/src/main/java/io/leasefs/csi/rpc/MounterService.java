@@ -1,18 +1,18 @@
 package io.leasefs.csi.rpc;
 
+import static io.leasefs.csi.rpc.Replies.answer;
 import static io.leasefs.csi.rpc.RequestCodec.localPath;
 import static io.leasefs.csi.rpc.RequestCodec.required;
 
+import io.grpc.BindableService;
 import io.grpc.Context;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.csi.mount.MountFlags;
 import io.leasefs.csi.mount.Mounter;
-import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesRequest;
 import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesResponse;
-import io.leasefs.csi.rpc.spec.NodeGetInfoRequest;
 import io.leasefs.csi.rpc.spec.NodeGetInfoResponse;
 import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsRequest;
 import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsResponse;
@@ -34,7 +34,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /** Serves the calls that {@link NodeService} forwards. */
-final class MounterService extends NodeGrpc.NodeImplBase {
+final class MounterService implements BindableService {
   private final Mounter mounter;
   private final VolumeLayout layout;
   private final VolumeRoots roots;
@@ -46,99 +46,75 @@ final class MounterService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> reply) {
-    Replies.send(
-        reply,
-        () -> NodeGetInfoResponse.newBuilder().setMaxVolumesPerNode(mounter.maxVolumes()).build());
+  public ServerServiceDefinition bindService() {
+    return Replies.service(
+        NodeGrpc.getServiceDescriptor(),
+        answer(NodeGrpc.getNodeGetInfoMethod(), _ -> info()),
+        answer(NodeGrpc.getNodeGetCapabilitiesMethod(), _ -> capabilities()),
+        answer(NodeGrpc.getNodeStageVolumeMethod(), this::stage),
+        answer(NodeGrpc.getNodeUnstageVolumeMethod(), this::unstage),
+        answer(NodeGrpc.getNodePublishVolumeMethod(), this::publish),
+        answer(NodeGrpc.getNodeUnpublishVolumeMethod(), this::unpublish),
+        answer(NodeGrpc.getNodeGetVolumeStatsMethod(), this::statistics));
   }
 
-  @Override
-  public void nodeGetCapabilities(
-      NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          var response = NodeGetCapabilitiesResponse.newBuilder();
-          for (var type : NodeServiceCapability.RPC.Type.getDescriptor().getValues()) {
-            if (type.getNumber() != NodeServiceCapability.RPC.Type.UNKNOWN_VALUE) {
-              response.addCapabilitiesBuilder().getRpcBuilder().setTypeValue(type.getNumber());
-            }
-          }
-          return response.build();
-        });
+  private NodeGetInfoResponse info() {
+    return NodeGetInfoResponse.newBuilder().setMaxVolumesPerNode(mounter.maxVolumes()).build();
   }
 
-  @Override
-  public void nodeStageVolume(
-      NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          String id = required("volume_id", request.getVolumeId());
-          Path staging = localPath("staging_target_path", request.getStagingTargetPath());
-          MountFlags flags = RequestCodec.flags(request.getVolumeCapability());
-          mounter.stage(id, layout.directory(id, request.getVolumeContextMap()), staging, flags);
-          return NodeStageVolumeResponse.getDefaultInstance();
-        });
+  private static NodeGetCapabilitiesResponse capabilities() {
+    var response = NodeGetCapabilitiesResponse.newBuilder();
+    for (var type : NodeServiceCapability.RPC.Type.getDescriptor().getValues()) {
+      if (type.getNumber() != NodeServiceCapability.RPC.Type.UNKNOWN_VALUE) {
+        response.addCapabilitiesBuilder().getRpcBuilder().setTypeValue(type.getNumber());
+      }
+    }
+    return response.build();
   }
 
-  @Override
-  public void nodeUnstageVolume(
-      NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          mounter.unstage(
-              required("volume_id", request.getVolumeId()),
-              localPath("staging_target_path", request.getStagingTargetPath()));
-          return NodeUnstageVolumeResponse.getDefaultInstance();
-        });
+  private NodeStageVolumeResponse stage(NodeStageVolumeRequest request) throws IOException {
+    String id = required("volume_id", request.getVolumeId());
+    Path staging = localPath("staging_target_path", request.getStagingTargetPath());
+    MountFlags flags = RequestCodec.flags(request.getVolumeCapability());
+    mounter.stage(id, layout.directory(id, request.getVolumeContextMap()), staging, flags);
+    return NodeStageVolumeResponse.getDefaultInstance();
   }
 
-  @Override
-  public void nodePublishVolume(
-      NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          String id = required("volume_id", request.getVolumeId());
-          Path target = localPath("target_path", request.getTargetPath());
-          MountFlags flags = RequestCodec.flags(request.getVolumeCapability());
-          Path staging = localPath("staging_target_path", request.getStagingTargetPath());
-          String group = request.getVolumeCapability().getMount().getVolumeMountGroup();
-          if (!group.isEmpty() && !flags.readOnly() && !request.getReadonly()) {
-            mounter.directoryAt(id, staging).ifPresent(root -> share(root, group));
-          }
-          mounter.publish(id, staging, target, flags, request.getReadonly());
-          return NodePublishVolumeResponse.getDefaultInstance();
-        });
+  private NodeUnstageVolumeResponse unstage(NodeUnstageVolumeRequest request) throws IOException {
+    mounter.unstage(
+        required("volume_id", request.getVolumeId()),
+        localPath("staging_target_path", request.getStagingTargetPath()));
+    return NodeUnstageVolumeResponse.getDefaultInstance();
   }
 
-  @Override
-  public void nodeUnpublishVolume(
-      NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          mounter.unpublish(
-              required("volume_id", request.getVolumeId()),
-              localPath("target_path", request.getTargetPath()));
-          return NodeUnpublishVolumeResponse.getDefaultInstance();
-        });
+  private NodePublishVolumeResponse publish(NodePublishVolumeRequest request) throws IOException {
+    String id = required("volume_id", request.getVolumeId());
+    Path target = localPath("target_path", request.getTargetPath());
+    MountFlags flags = RequestCodec.flags(request.getVolumeCapability());
+    Path staging = localPath("staging_target_path", request.getStagingTargetPath());
+    String group = request.getVolumeCapability().getMount().getVolumeMountGroup();
+    if (!group.isEmpty() && !flags.readOnly() && !request.getReadonly()) {
+      mounter.directoryAt(id, staging).ifPresent(root -> share(root, group));
+    }
+    mounter.publish(id, staging, target, flags, request.getReadonly());
+    return NodePublishVolumeResponse.getDefaultInstance();
   }
 
-  @Override
-  public void nodeGetVolumeStats(
-      NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> reply) {
-    Replies.send(
-        reply,
-        () -> {
-          VolumeRoots.Statistics statistics = roots.statistics(directory(request));
-          return NodeGetVolumeStatsResponse.newBuilder()
-              .addUsage(toProto(statistics.bytes()).setUnit(VolumeUsage.Unit.BYTES))
-              .addUsage(toProto(statistics.files()).setUnit(VolumeUsage.Unit.INODES))
-              .build();
-        });
+  private NodeUnpublishVolumeResponse unpublish(NodeUnpublishVolumeRequest request)
+      throws IOException {
+    mounter.unpublish(
+        required("volume_id", request.getVolumeId()),
+        localPath("target_path", request.getTargetPath()));
+    return NodeUnpublishVolumeResponse.getDefaultInstance();
+  }
+
+  private NodeGetVolumeStatsResponse statistics(NodeGetVolumeStatsRequest request)
+      throws IOException {
+    VolumeRoots.Statistics statistics = roots.statistics(directory(request));
+    return NodeGetVolumeStatsResponse.newBuilder()
+        .addUsage(toProto(statistics.bytes()).setUnit(VolumeUsage.Unit.BYTES))
+        .addUsage(toProto(statistics.files()).setUnit(VolumeUsage.Unit.INODES))
+        .build();
   }
 
   /**

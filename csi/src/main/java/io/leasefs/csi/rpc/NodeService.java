@@ -1,38 +1,32 @@
 package io.leasefs.csi.rpc;
 
+import static io.leasefs.csi.rpc.Replies.answer;
+
+import io.grpc.BindableService;
+import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
+import io.grpc.stub.ClientCalls;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesRequest;
-import io.leasefs.csi.rpc.spec.NodeGetCapabilitiesResponse;
 import io.leasefs.csi.rpc.spec.NodeGetInfoRequest;
 import io.leasefs.csi.rpc.spec.NodeGetInfoResponse;
-import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsRequest;
-import io.leasefs.csi.rpc.spec.NodeGetVolumeStatsResponse;
 import io.leasefs.csi.rpc.spec.NodeGrpc;
-import io.leasefs.csi.rpc.spec.NodePublishVolumeRequest;
-import io.leasefs.csi.rpc.spec.NodePublishVolumeResponse;
-import io.leasefs.csi.rpc.spec.NodeStageVolumeRequest;
-import io.leasefs.csi.rpc.spec.NodeStageVolumeResponse;
-import io.leasefs.csi.rpc.spec.NodeUnpublishVolumeRequest;
-import io.leasefs.csi.rpc.spec.NodeUnpublishVolumeResponse;
-import io.leasefs.csi.rpc.spec.NodeUnstageVolumeRequest;
-import io.leasefs.csi.rpc.spec.NodeUnstageVolumeResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Forwards the kubelet's calls to the mounter. It has no state, so its process may end at any time.
  */
-final class NodeService extends NodeGrpc.NodeImplBase {
+final class NodeService implements BindableService {
   private static final Logger LOG = LoggerFactory.getLogger(NodeService.class);
 
   private final String nodeId;
@@ -44,56 +38,34 @@ final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> reply) {
-    Replies.send(
-        reply,
-        () ->
-            NodeGetInfoResponse.newBuilder()
-                .setNodeId(nodeId)
-                .setMaxVolumesPerNode(maxVolumes(request))
-                .build());
+  public ServerServiceDefinition bindService() {
+    return Replies.service(
+        NodeGrpc.getServiceDescriptor(),
+        answer(NodeGrpc.getNodeGetInfoMethod(), this::info),
+        forwarded(NodeGrpc.getNodeGetCapabilitiesMethod()),
+        forwarded(NodeGrpc.getNodeStageVolumeMethod()),
+        forwarded(NodeGrpc.getNodeUnstageVolumeMethod()),
+        forwarded(NodeGrpc.getNodePublishVolumeMethod()),
+        forwarded(NodeGrpc.getNodeUnpublishVolumeMethod()),
+        forwarded(NodeGrpc.getNodeGetVolumeStatsMethod()));
   }
 
-  @Override
-  public void nodeGetCapabilities(
-      NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> reply) {
-    Replies.send(reply, () -> forward(stub -> stub.nodeGetCapabilities(request)));
+  private <Q, R> ServerMethodDefinition<Q, R> forwarded(MethodDescriptor<Q, R> method) {
+    return answer(method, request -> forward(method, CallOptions.DEFAULT, request));
   }
 
-  @Override
-  public void nodeStageVolume(
-      NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> reply) {
-    Replies.send(reply, () -> forward(stub -> stub.nodeStageVolume(request)));
-  }
-
-  @Override
-  public void nodeUnstageVolume(
-      NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> reply) {
-    Replies.send(reply, () -> forward(stub -> stub.nodeUnstageVolume(request)));
-  }
-
-  @Override
-  public void nodePublishVolume(
-      NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> reply) {
-    Replies.send(reply, () -> forward(stub -> stub.nodePublishVolume(request)));
-  }
-
-  @Override
-  public void nodeUnpublishVolume(
-      NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> reply) {
-    Replies.send(reply, () -> forward(stub -> stub.nodeUnpublishVolume(request)));
-  }
-
-  @Override
-  public void nodeGetVolumeStats(
-      NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> reply) {
-    Replies.send(reply, () -> forward(stub -> stub.nodeGetVolumeStats(request)));
+  private NodeGetInfoResponse info(NodeGetInfoRequest request) {
+    return NodeGetInfoResponse.newBuilder()
+        .setNodeId(nodeId)
+        .setMaxVolumesPerNode(maxVolumes(request))
+        .build();
   }
 
   /** Returns 0, which means no limit, if the mounter is absent or too old to tell. */
   private long maxVolumes(NodeGetInfoRequest request) {
     try {
-      return forward(stub -> awaitingStart(stub).nodeGetInfo(request)).getMaxVolumesPerNode();
+      return forward(NodeGrpc.getNodeGetInfoMethod(), awaitingStart(), request)
+          .getMaxVolumesPerNode();
     } catch (StatusRuntimeException | LeaseFsException unknown) {
       LOG.warn("reporting no volume limit error={}", unknown.getMessage());
       return 0;
@@ -101,20 +73,21 @@ final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   /** The kubelet asks only once, so a mounter that is starting gets half of the call's time. */
-  private static NodeGrpc.NodeBlockingStub awaitingStart(NodeGrpc.NodeBlockingStub stub) {
+  private static CallOptions awaitingStart() {
     Deadline deadline = Context.current().getDeadline();
     return deadline == null
-        ? stub
-        : stub.withWaitForReady()
+        ? CallOptions.DEFAULT
+        : CallOptions.DEFAULT
+            .withWaitForReady()
             .withDeadlineAfter(
                 deadline.timeRemaining(TimeUnit.MILLISECONDS) / 2, TimeUnit.MILLISECONDS);
   }
 
   /** The call inherits the kubelet's deadline. A new channel finds a restarted mounter at once. */
-  private <T> T forward(Function<NodeGrpc.NodeBlockingStub, T> call) {
+  private <Q, R> R forward(MethodDescriptor<Q, R> method, CallOptions options, Q request) {
     ManagedChannel channel = UnixSockets.connect(mounter);
     try {
-      return call.apply(NodeGrpc.newBlockingStub(channel));
+      return ClientCalls.blockingUnaryCall(channel, method, options, request);
     } catch (StatusRuntimeException failure) {
       if (failure.getCause() instanceof IOException) {
         throw new LeaseFsException(

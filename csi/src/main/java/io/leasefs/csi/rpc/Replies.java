@@ -1,12 +1,18 @@
 package io.leasefs.csi.rpc;
 
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.csi.volume.RefusedException;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
@@ -19,7 +25,27 @@ final class Replies {
   /** Bounds the threads that block while the cluster does not answer. */
   private static final Semaphore CALLS = new Semaphore(256);
 
+  /** Computes the response to one call. */
+  interface Handler<Q, R> {
+    R handle(Q request) throws IOException;
+  }
+
   private Replies() {}
+
+  /** Fails unless there is an answer to every method of the service. */
+  static ServerServiceDefinition service(
+      ServiceDescriptor service, ServerMethodDefinition<?, ?>... answers) {
+    ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service);
+    List.of(answers).forEach(builder::addMethod);
+    return builder.build();
+  }
+
+  static <Q, R> ServerMethodDefinition<Q, R> answer(
+      MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
+    return ServerMethodDefinition.create(
+        method,
+        ServerCalls.asyncUnaryCall((request, reply) -> send(reply, () -> handler.handle(request))));
+  }
 
   static <T> void send(StreamObserver<T> reply, Callable<T> call) {
     if (!CALLS.tryAcquire()) {
