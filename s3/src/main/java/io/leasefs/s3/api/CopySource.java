@@ -97,7 +97,7 @@ final class CopySource {
   private static void checkConditions(S3Request request, StoredObject source) {
     ReadConditions conditions = new ReadConditions(request, HEADER + "-", source);
     if (conditions.fail() || conditions.isNotModified()) {
-      throw ReadConditions.failure();
+      throw S3Exception.preconditionFailed();
     }
   }
 }

@@ -48,10 +48,7 @@ final class DeleteOperations {
   }
 
   static S3Response batch(S3Call call) {
-    XmlElement request =
-        XmlElement.parse(
-                RequestContent.document(call, ChecksumHeaders.sent(call.request())), "Delete")
-            .only("Object", "Quiet");
+    XmlElement request = RequestContent.xml(call, "Delete").only("Object", "Quiet");
     List<XmlElement> objects = request.all("Object");
     if (objects.isEmpty() || objects.size() > MAX_KEYS) {
       throw XmlElement.malformed("it must list 1 to " + MAX_KEYS + " objects");

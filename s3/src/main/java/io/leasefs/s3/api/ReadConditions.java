@@ -1,7 +1,5 @@
 package io.leasefs.s3.api;
 
-import io.leasefs.s3.protocol.S3Error;
-import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.store.StoredObject;
@@ -13,10 +11,6 @@ import java.util.Optional;
  * @param prefix what precedes {@code if-} in their names
  */
 record ReadConditions(S3Request request, String prefix, StoredObject object) {
-  static S3Exception failure() {
-    return S3Error.PRECONDITION_FAILED.exception(
-        "The condition does not hold for the current object.");
-  }
 
   boolean fail() {
     return matches("if-match")

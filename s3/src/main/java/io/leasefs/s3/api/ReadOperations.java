@@ -2,6 +2,7 @@ package io.leasefs.s3.api;
 
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.Tags;
@@ -45,7 +46,7 @@ final class ReadOperations {
     }
     ReadConditions conditions = new ReadConditions(request, "", object);
     if (conditions.fail()) {
-      throw ReadConditions.failure();
+      throw S3Exception.preconditionFailed();
     }
     if (conditions.isNotModified()) {
       return describe(new S3Response(304), call, object);

@@ -74,8 +74,7 @@ final class SettingOperations {
   }
 
   static S3Response putCors(S3Call call) {
-    return putXml(
-        call, Setting.CORS, XmlElement.parse(body(call), CorsRules.ROOT), CorsRules::parse);
+    return putXml(call, Setting.CORS, RequestContent.xml(call, CorsRules.ROOT), CorsRules::parse);
   }
 
   static S3Response putLifecycle(S3Call call) {
@@ -84,7 +83,7 @@ final class SettingOperations {
   }
 
   static S3Response putPublicAccessBlock(S3Call call) {
-    XmlElement block = XmlElement.parse(body(call), PublicAccessBlock.ROOT);
+    XmlElement block = RequestContent.xml(call, PublicAccessBlock.ROOT);
     return putXml(call, Setting.PUBLIC_ACCESS_BLOCK, block, PublicAccessBlock::parse);
   }
 
@@ -134,8 +133,7 @@ final class SettingOperations {
   /** ACLs are always disabled, so the only change accepted is to disable them. */
   static S3Response putOwnership(S3Call call) {
     FileStatus bucket = directory(call);
-    List<XmlElement> rules =
-        XmlElement.parse(body(call), "OwnershipControls").only("Rule").children();
+    List<XmlElement> rules = RequestContent.xml(call, "OwnershipControls").only("Rule").children();
     if (rules.size() != 1
         || !rules
             .getFirst()

@@ -37,6 +37,12 @@ public final class S3Exception extends RuntimeException {
         });
   }
 
+  /** The failure of a conditional read, write or delete. */
+  public static S3Exception preconditionFailed() {
+    return S3Error.PRECONDITION_FAILED.exception(
+        "The condition does not hold for the current object.");
+  }
+
   private static S3Error errorOf(LeaseFsException failure) {
     return switch (failure.code()) {
       case PERMISSION -> S3Error.ACCESS_DENIED;

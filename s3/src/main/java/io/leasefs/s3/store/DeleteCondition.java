@@ -1,6 +1,5 @@
 package io.leasefs.s3.store;
 
-import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import java.time.Instant;
 import java.util.Optional;
@@ -16,16 +15,11 @@ public record DeleteCondition(
     if (!object.matches(ifMatch.orElse("*"))
         || size.orElse(object.size()) != object.size()
         || modified.map(Instant::getEpochSecond).orElse(seconds) != seconds) {
-      throw failure();
+      throw S3Exception.preconditionFailed();
     }
   }
 
   boolean isNone() {
     return equals(NONE);
-  }
-
-  static S3Exception failure() {
-    return S3Error.PRECONDITION_FAILED.exception(
-        "The condition does not hold for the current object.");
   }
 }

@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +45,7 @@ final class VersionDeletion {
         return Optional.of(Deletion.of(key));
       }
       if (found.get().marker()) {
-        throw DeleteCondition.failure();
+        throw S3Exception.preconditionFailed();
       }
       StoredObject object = lookup.readable(key, found.get().status());
       condition.check(object);

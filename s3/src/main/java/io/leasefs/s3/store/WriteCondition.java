@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import java.time.Instant;
 import java.util.Optional;
@@ -45,8 +46,7 @@ public record WriteCondition(
     }
     current.ifPresent(object -> {
       if (!object.matches(ifMatch.orElse("*")) || ifNoneMatch.filter(object::matches).isPresent()) {
-        throw S3Error.PRECONDITION_FAILED.exception(
-            "The condition does not hold for the current object.");
+        throw S3Exception.preconditionFailed();
       }
     });
   }
