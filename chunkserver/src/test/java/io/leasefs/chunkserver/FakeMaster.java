@@ -204,7 +204,7 @@ final class FakeMaster implements ClusterApi {
   @Override
   public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
     return CompletableFuture.completedFuture(
-        new SmallFiles.Reservation(new SessionId(1), chunk, new FileId(1), 1, targets, true, true));
+        new SmallFiles.Reservation(new SessionId(1), chunk, new FileId(1), 1, targets));
   }
 
   @Override

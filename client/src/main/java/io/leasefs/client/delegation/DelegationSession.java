@@ -187,7 +187,7 @@ final class DelegationSession {
     if (count > revocations) {
       while (revocations < count) {
         int index = (int) (revocations++ - reported);
-        carryOut(reply.demand(index), reply.revoked().get(index));
+        carryOut(reply.demands().get(index), reply.revoked().get(index));
       }
       whenReturned(() -> acknowledge(count));
     }

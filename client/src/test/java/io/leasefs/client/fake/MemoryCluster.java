@@ -250,9 +250,7 @@ public final class MemoryCluster {
               new ChunkHandle(1 << 20),
               new FileId(1 << 20),
               count,
-              List.of(target),
-              true,
-              true));
+              List.of(target)));
     }
 
     @Override

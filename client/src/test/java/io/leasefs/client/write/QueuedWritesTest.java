@@ -316,8 +316,7 @@ class QueuedWritesTest {
       var targets = List.of(new Target(Layouts.server(1), new DiskId("d"), Layouts.address(1)));
       return after(
           MILLI,
-          new Reservation(
-              SESSION, new ChunkHandle(first), new FileId(first), count, targets, false, false));
+          new Reservation(SESSION, new ChunkHandle(first), new FileId(first), count, targets));
     }
 
     @Override

@@ -61,7 +61,7 @@ public interface AdminApi {
    * @param stripesWithoutRoom stripes that stay coded until their replicas have room
    * @param leaderProblems those that the other fields do not show; {@link ClusterHealth} has all
    * @param expiryMillis the Unix time that the servers' clocks have certainly reached; 0 until the
-   *     leader has compared them, and empty from an older master
+   *     leader has compared them, and empty only from a master before 0.7
    */
   record ClusterStatus(
       String clusterId,
@@ -205,10 +205,7 @@ public interface AdminApi {
   /** Lists chunk leases, optionally only those of one server. */
   CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server);
 
-  /**
-   * Up to {@code limit} leases of chunks above {@code after}, ascending. An older master returns
-   * all.
-   */
+  /** Up to {@code limit} leases of chunks above {@code after}, ascending. */
   CompletableFuture<List<LeaseStatus>> leases(
       Optional<ServerId> server, ChunkHandle after, int limit);
 

@@ -29,7 +29,7 @@ public final class Caching {
    *     number, the master ignores releases up to it. It begins at 1, and is 0 if the master does
    *     not accept releases.
    * @param cooperative in a delegation session, whether both sides know demands, conditions and
-   *     allowances. The master sets it, and an older client does not send it back.
+   *     allowances. The master sets it, and only a client before 0.7 may not send it back.
    * @param knowsAcls likewise, whether both sides know ACLs and file defaults. Otherwise nothing
    *     that has either is delegated, because the holder would give wrong modes or settings to the
    *     entries that it creates.
@@ -60,7 +60,7 @@ public final class Caching {
    * @param ended the client must discard everything, then close the session
    * @param renewed whether the session is valid for another TTL
    * @param revoked the revocations that follow the acknowledged ones
-   * @param demands one for each revocation of a delegation; none from an older master
+   * @param demands one for each revocation of a delegation
    */
   public record Renewal(
       boolean ended, boolean renewed, List<FilePath> revoked, List<Delegating.Demand> demands) {
@@ -69,11 +69,6 @@ public final class Caching {
     public Renewal {
       revoked = List.copyOf(revoked);
       demands = List.copyOf(demands);
-    }
-
-    /** What the revocation at this index asks for. */
-    public Delegating.Demand demand(int index) {
-      return demands.isEmpty() ? Delegating.Demand.YIELD : demands.get(index);
     }
   }
 

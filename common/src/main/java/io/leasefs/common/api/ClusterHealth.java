@@ -11,7 +11,7 @@ import java.util.Locale;
 
 /**
  * All problems of a cluster, the most serious first, as the command line, the console and the
- * metrics show them. It is computed by the caller, so that it also works with older masters.
+ * metrics show them. It is computed by the caller.
  *
  * @param electionsLastHour the most that any master has seen
  */
@@ -59,17 +59,6 @@ public record ClusterHealth(State state, List<Problem> problems, int electionsLa
               "",
               "the chunkservers are still reporting their replicas",
               "leasefs wait --for healthy"));
-    }
-    // An older master only counts the servers.
-    if (to.stream()
-        .map(Problem::kind)
-        .noneMatch(kind -> kind == Kind.SERVER_DOWN || kind == Kind.SERVER_UNREACHABLE)) {
-      addCount(
-          to,
-          Kind.SERVER_DOWN,
-          status.nodesDead() + status.nodesSilent(),
-          "unresponsive node",
-          "node ls");
     }
     addCount(to, Kind.CHUNKS_UNAVAILABLE, status.unavailable(), "unavailable chunk", "fsck");
     addCount(to, Kind.REPLICAS_CORRUPT, status.damaged(), "corrupt replica", "fsck");

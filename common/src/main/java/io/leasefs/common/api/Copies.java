@@ -55,7 +55,7 @@ public final class Copies {
    */
   public record Report(
       List<ChunkHandle> progressing, boolean servesClients, Rate rate, List<PeerRate> peerRates) {
-    /** Stands for the report of an older server. */
+    /** A report of no copies, at the default rate. */
     public static final Report NONE = new Report(List.of(), false, Rate.DEFAULT, List.of());
   }
 }

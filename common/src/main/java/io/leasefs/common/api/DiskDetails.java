@@ -23,7 +23,7 @@ public record DiskDetails(
     boolean scrubbing,
     boolean draining,
     boolean drainBlocked) {
-  /** An older server reports no details. */
+  /** Stands in where the details are not known. */
   public static final DiskDetails UNKNOWN = unopened("", "");
 
   /** The details of a disk that could not be opened. */

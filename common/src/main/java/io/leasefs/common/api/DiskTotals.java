@@ -4,7 +4,7 @@ import io.leasefs.common.api.Heartbeat.DiskReport;
 import java.util.List;
 
 /**
- * A summary of disks. The figures on scrubbing omit failed disks and those of older servers.
+ * A summary of disks. The figures on scrubbing omit failed disks and those without details.
  *
  * @param oldestScrubSeconds the longest time since a disk completed its last scrub
  */

@@ -51,7 +51,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
    * @param leaseTtlNanos T: a cached layout is used at most this long
    * @param smallFiles whether the cluster supports the protocol of {@link SmallFiles}
    * @param fileDetails whether it supports {@link PathChange}, publish options and paths by id
-   * @param featureLevel a lower bound: the level may rise later, and an older master reports 0
+   * @param featureLevel a lower bound: the level may rise later
    * @param clientRack the rack of the chunkservers on the client's host, or empty
    */
   record Greeting(
@@ -168,7 +168,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /**
    * Like {@link #close}, for a writer that knows when its application last wrote. That time becomes
    * the modification time if it is later than the file's and within a minute of the master's clock,
-   * and the seal that follows keeps it. Older masters ignore it.
+   * and the seal that follows keeps it.
    */
   CompletableFuture<FileStatus> closeWritten(
       RequestId id,
@@ -277,8 +277,8 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /**
    * An entry of the trash.
    *
-   * @param lengthBytes for a directory, the length of all its files, or 0 from an older master
-   * @param symlink whether it is a symbolic link; false from an older master
+   * @param lengthBytes for a directory, the length of all its files
+   * @param symlink whether it is a symbolic link
    */
   record Trashed(
       FilePath path,

@@ -6,6 +6,6 @@ public enum ProbeAnswer {
   WORKING,
   /** Each of its disks has work and completes nothing. */
   DISK_STALLED,
-  /** A request's disk may be stalled: only some are, or the server is of an older release. */
+  /** A request's disk may be stalled: only some are, or the probe was refused. */
   UNKNOWN
 }

@@ -62,18 +62,13 @@ public final class SmallFiles {
 
   /**
    * {@code count} consecutive handles, each paired with the file id that a {@link Put} of it gets.
-   *
-   * @param forwards whether the targets can forward chunks to each other
-   * @param syncs whether they obey {@link Chunk#sync}
    */
   public record Reservation(
       SessionId session,
       ChunkHandle firstChunk,
       FileId firstFile,
       int count,
-      List<Target> targets,
-      boolean forwards,
-      boolean syncs) {
+      List<Target> targets) {
     public Reservation {
       targets = List.copyOf(targets);
     }
@@ -89,7 +84,7 @@ public final class SmallFiles {
   /**
    * A whole chunk with its CRC32C. Its version is 1 and its replica id equals its handle.
    *
-   * @param sync whether to fsync it whatever its durability; older servers ignore this
+   * @param sync whether to fsync it whatever its durability
    */
   public record Chunk(ChunkSpec spec, int checksum, ByteBuffer content, boolean sync) {
 
@@ -316,7 +311,7 @@ public final class SmallFiles {
    */
   public record Failed(ErrorCode code, String message, ErrorReason reason, String path)
       implements Outcome {
-    /** A failure as an older master reports it. */
+    /** A failure without a path, whose reason follows from its message. */
     public Failed(ErrorCode code, String message) {
       this(code, message, ErrorReason.decode(code, message), "");
     }

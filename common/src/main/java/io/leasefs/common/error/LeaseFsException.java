@@ -98,7 +98,7 @@ public final class LeaseFsException extends RuntimeException {
     return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, hint, null);
   }
 
-  /** Returns the failure that an older server reported as a code and a message. */
+  /** Returns a failure whose reason follows from its code and message. */
   public static LeaseFsException decode(ErrorCode code, String message) {
     return new LeaseFsException(code, ErrorReason.decode(code, message), message);
   }

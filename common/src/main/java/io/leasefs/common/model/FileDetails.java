@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The attributes of a file or directory that older masters do not keep.
+ * The further attributes of a file or directory.
  *
  * @param changedMillis when its content, name or attributes last changed (POSIX ctime)
  * @param contentVersion with the file's id, identifies its content; compare it only for equality.
@@ -13,17 +13,15 @@ import java.util.OptionalLong;
  *     it is derived from the modification time and the length.
  * @param linkTarget present for a symbolic link
  * @param xattrs empty in the reply to a change, and for a caller without read permission
- * @param links the names of a file outside the trash, or 2 plus the subdirectories of a directory;
- *     always 1 from an older master
+ * @param links the names of a file outside the trash, or 2 plus the subdirectories of a directory
  * @param times the access time if one has been set, and the modification time if it has been set
  *     more exactly than in milliseconds
  * @param holeBytes present for a sparse file: its bytes that are in no chunk. Its chunks may have
  *     further holes.
  * @param xattrsHidden whether it is a directory with extended attributes that the caller may not
- *     read; false in the reply to a change, and from an older master
+ *     read; false in the reply to a change
  * @param timeSetSinceWrite whether the file is open for writing, and a user has set its
- *     modification time since the last acknowledged write; false in the reply to a change, and from
- *     an older master
+ *     modification time since the last acknowledged write; false in the reply to a change
  * @param acl see {@link FileStatus#acl}
  * @param versions its version id and lock, or the settings of a versioned bucket
  * @param arrivedMillis when it, or a directory above it, was last moved or restored to its path; 0
@@ -46,7 +44,7 @@ public record FileDetails(
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
-  /** The details in the replies of older masters. */
+  /** The details of a status that has none. */
   public static final FileDetails UNKNOWN =
       new FileDetails(
           0,

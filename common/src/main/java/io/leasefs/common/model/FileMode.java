@@ -28,8 +28,7 @@ public final class FileMode {
    * Combines a mode and a umask into a value that every creation accepts as its mode. As on Linux,
    * the umask applies unless the directory has a default {@link Acl}.
    *
-   * <p>The low 16 bits, which are all that an older master reads, have the umask applied. The bits
-   * that it has removed follow them.
+   * <p>The low 16 bits have the umask applied. The bits that it has removed follow them.
    */
   public static int withUmask(int mode, int umask) {
     int whole = beforeUmask(mode);

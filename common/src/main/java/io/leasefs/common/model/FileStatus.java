@@ -130,7 +130,7 @@ public record FileStatus(
     return !folder && details.links() > 1;
   }
 
-  /** Whether this is a symbolic link, which older clients see as an empty file. */
+  /** Whether this is a symbolic link. */
   public boolean isSymlink() {
     return details.linkTarget().isPresent();
   }

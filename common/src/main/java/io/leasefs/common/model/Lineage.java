@@ -16,7 +16,7 @@ package io.leasefs.common.model;
  *     abandoned
  */
 public record Lineage(long confirmed, long mark, boolean restored) {
-  /** The lineage of a server or log entry from an older release, which has only an incarnation. */
+  /** The lineage of a new disk, and of a disk or log entry that was stored without one. */
   public static final Lineage UNKNOWN = new Lineage(0, 0, false);
 
   /** Whether this disk's history includes the registration with this incarnation and mark. */

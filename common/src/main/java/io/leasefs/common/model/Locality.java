@@ -11,7 +11,7 @@ import java.util.Locale;
  * @param rack empty if it is unknown
  */
 public record Locality(List<String> hostNames, String rack) {
-  /** The locality of an older client. */
+  /** The locality of a client that names neither its host nor its rack. */
   public static final Locality UNKNOWN = new Locality(List.of(), "");
 
   public static final int SAME_HOST = 0;

@@ -122,7 +122,7 @@ public final class FailureDetector {
     actions.forEach(Runnable::run);
   }
 
-  /** A server that refuses a probe, as older releases do, is alive. */
+  /** A server that refuses a probe is alive. */
   private static boolean isRefusal(Throwable failure) {
     return Causes.unwrap(failure) instanceof LeaseFsException known
         && known.code().reaction() != ErrorCode.Reaction.RETRY;

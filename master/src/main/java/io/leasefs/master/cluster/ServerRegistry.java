@@ -493,7 +493,7 @@ public final class ServerRegistry {
     server.release = Optional.of(release);
   }
 
-  /** Records the wall clock in the latest heartbeat, which is 0 from an older server. */
+  /** Records the wall clock in the latest heartbeat, unless that is 0, for unknown. */
   public void clockReported(Server server, long wallMillis) {
     if (wallMillis != 0) {
       server.clockOffsetMillis = Optional.of(wallMillis - server.lastContactNanos / 1_000_000);

@@ -56,9 +56,7 @@ final class StripeEncoder {
   /** Protects a few servers that have most of the cold chunks, or most of the free space. */
   private static final int MAX_PER_SERVER = 6;
 
-  /**
-   * The longest time without progress. Older servers report none, so time for the bytes is added.
-   */
+  /** The longest time without progress, to which time for the bytes is added. */
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final long NANOS_PER_BYTE = 500;

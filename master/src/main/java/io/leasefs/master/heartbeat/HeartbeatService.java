@@ -266,7 +266,7 @@ public final class HeartbeatService {
       return Status.WRONG_CLUSTER;
     }
     Optional<ServerEntry> logged = metadata.read(view -> view.server(request.server()));
-    // An older server may have registered while the upgrade was being finalized.
+    // A server of release 0.7 may have registered while the upgrade was being finalized.
     if (logged.isEmpty() || !request.release().supports(metadata.read(StateView::featureLevel))) {
       return Status.UNKNOWN_SESSION;
     }

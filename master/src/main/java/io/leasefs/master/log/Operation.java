@@ -292,7 +292,8 @@ public sealed interface Operation {
    *
    * @param term the term of the leader that chose the placements. The entry is rejected in any
    *     other, because a later leader may have refused the request without logging anything, and
-   *     the file would never be closed; 0 in entries of older releases, which apply in any term
+   *     the file would never be closed; 0 in entries stored by older releases, which apply in any
+   *     term
    */
   record CreateFile(
       ClientCall call,

@@ -222,7 +222,7 @@ public final class Layouts {
     return layout.status().hasOtherNames() ? layout.withPath(view.canonical(path)) : layout;
   }
 
-  /** Keeps a reader, also of an older release, from taking a symbolic link for an empty file. */
+  /** Keeps a reader from taking a symbolic link for an empty file. */
   static FileLayout refuseSymlink(FilePath path, FileLayout layout) {
     if (layout.status().isSymlink()) {
       throw ErrorReason.IS_A_SYMLINK.at(path.text());

@@ -49,8 +49,6 @@ public final class ReservationReplies {
         new ChunkHandle(reserved.firstChunk()),
         new FileId(reserved.firstFile()),
         reserved.count(),
-        targets,
-        /* forwards= */ true,
-        /* syncs= */ true);
+        targets);
   }
 }

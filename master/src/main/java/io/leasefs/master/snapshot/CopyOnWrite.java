@@ -59,9 +59,7 @@ import java.util.function.Consumer;
 public final class CopyOnWrite {
   private static final int MAX_COPIES = 1024;
 
-  /**
-   * The longest time without progress. Older servers report none, so time for the bytes is added.
-   */
+  /** The longest time without progress, to which time for the bytes is added. */
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
   private static final long NANOS_PER_BYTE = 250;

@@ -54,7 +54,7 @@ final class PathChangeApplier {
     this.times = new ModificationTimes(namespace, chunks);
   }
 
-  /** Compares the attributes that the caller sees. Older clients do not see approvals. */
+  /** Compares the attributes that the caller sees. Clients before 0.7 do not see approvals. */
   Inode require(FilePath path, PathChange.Require condition, ChangeContext in) {
     Inode inode = require(path, condition.file(), condition.contentVersion());
     if (condition.xattrs().isPresent()) {

@@ -11,7 +11,7 @@ final class Terms {
    * Rejects an entry from another term. A decision based on what only the leader knows, such as its
    * clock or the health of servers, is valid only in the term in which it was made.
    *
-   * @param decidedIn 0 in entries of older releases, which did not record it
+   * @param decidedIn 0 in entries stored by older releases, which did not record it
    */
   static void checkSame(long decidedIn, long entryTerm) {
     if (decidedIn != 0 && decidedIn != entryTerm) {

@@ -264,9 +264,7 @@ public final class ServerView implements Reconfiguration.Servers {
     leaseCounts.merge(server, difference, Integer::sum);
   }
 
-  /**
-   * Whether the copy or block repair of this replica makes progress. Older servers never say so.
-   */
+  /** Whether the copy or block repair of this replica makes progress. */
   public boolean isCopying(ChunkHandle chunk, Member target) {
     return status(target.server()).isResponsive()
         && registry.isCopying(target.server(), replicas.diskOf(chunk, target), chunk);

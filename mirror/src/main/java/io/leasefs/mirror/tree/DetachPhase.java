@@ -44,7 +44,9 @@ final class DetachPhase {
     return target.setMode(path, present, Narrowing.narrowedMode(present, wanted));
   }
 
-  /** An older release gives a copy no ACL, so the old snapshot does not tell what the copy has. */
+  /**
+   * A copy stored by release 0.6 has no ACL, so the old snapshot does not tell what the copy has.
+   */
   private CompletableFuture<Void> narrowIfChanged(FilePath path, Side old) {
     FileStatus wanted = old.counterpart().orElseThrow();
     return Narrowing.sameAccess(old.status(), wanted)

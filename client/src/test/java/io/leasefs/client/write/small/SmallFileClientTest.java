@@ -369,8 +369,7 @@ class SmallFileClientTest {
       }
       long first = 10_000L * (reservations.size() + 1);
       Reservation reservation =
-          new Reservation(
-              SESSION, new ChunkHandle(first), new FileId(first), count, targets, true, true);
+          new Reservation(SESSION, new ChunkHandle(first), new FileId(first), count, targets);
       reservations.add(reservation);
       return later(reservation);
     }

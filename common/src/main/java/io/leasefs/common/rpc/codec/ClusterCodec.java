@@ -333,7 +333,7 @@ public final class ClusterCodec {
         .build();
   }
 
-  /** An older server names no failure, and a newer one may name an unknown one. */
+  /** A newer server may name an unknown failure. */
   public static Heartbeat.FailedMember toModel(FailedMemberProto value) {
     return new Heartbeat.FailedMember(
         new ChunkHandle(value.getChunk()),

@@ -35,7 +35,7 @@ public final class CopiesCodec {
         .build();
   }
 
-  /** An older server sends no rate, which means the default. */
+  /** An absent rate means the default. */
   public static Copies.Rate toModel(CopyRateProto from) {
     return from.getBytesPerSecond() == 0
         ? Copies.Rate.DEFAULT

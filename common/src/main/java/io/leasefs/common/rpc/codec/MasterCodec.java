@@ -294,14 +294,8 @@ public final class MasterCodec {
             .setNodesSilent(value.nodesSilent())
             .setLimitedByServers(value.limitedByServers())
             .setDisks(toProto(value.disks()))
-            .setErasure(ErasureCodec.toProto(value.erasure()));
-    for (Problem problem : value.leaderProblems()) {
-      if (problem.kind() == Problem.Kind.TRASH_EVICTED || builder.getNewerProblemsCount() > 0) {
-        builder.addNewerProblems(toProto(problem));
-      } else {
-        builder.addLeaderProblems(toProto(problem));
-      }
-    }
+            .setErasure(ErasureCodec.toProto(value.erasure()))
+            .addAllLeaderProblems(each(value.leaderProblems(), MasterCodec::toProto));
     value.expiryMillis().ifPresent(builder::setExpiryMillis);
     value.featureLevel().ifPresent(level -> builder.setFeatureLevel(level.number()));
     value
@@ -355,6 +349,7 @@ public final class MasterCodec {
         value.getStripesWithoutRoom(),
         optional(value.hasFeatureLevel(), value.getFeatureLevel(), FeatureLevel::new),
         toModel(value.getDisks()),
+        // A master of release 0.7 splits the problems into two lists.
         Stream.concat(value.getLeaderProblemsList().stream(), value.getNewerProblemsList().stream())
             .map(MasterCodec::toModel)
             .toList(),

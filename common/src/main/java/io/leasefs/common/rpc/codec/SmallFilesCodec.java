@@ -46,8 +46,9 @@ public final class SmallFilesCodec {
             .setFirstChunk(value.firstChunk().value())
             .setFirstFile(value.firstFile().value())
             .setCount(value.count())
-            .setForwards(value.forwards())
-            .setSyncs(value.syncs());
+            // A client of release 0.7 needs these two.
+            .setForwards(true)
+            .setSyncs(true);
     for (Target target : value.targets()) {
       to.addTargets(
           ReservationProto.Target.newBuilder()
@@ -64,9 +65,7 @@ public final class SmallFilesCodec {
         new ChunkHandle(from.getFirstChunk()),
         new FileId(from.getFirstFile()),
         from.getCount(),
-        each(from.getTargetsList(), SmallFilesCodec::toModel),
-        from.getForwards(),
-        from.getSyncs());
+        each(from.getTargetsList(), SmallFilesCodec::toModel));
   }
 
   private static Target toModel(ReservationProto.Target from) {

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Names the sender's cluster in each Raft request, and refuses the requests of other clusters.
  *
  * <p>All clusters have the same Raft group id and the same names for their masters. The cluster's
- * id travels in a protobuf field that Ratis does not define, so older masters ignore it. A request
- * without the field is accepted, because its sender is older or has not learnt its cluster yet. A
- * refusal is no Raft reply, so neither side adopts the other's term. Thread-safe.
+ * id travels in a protobuf field that Ratis does not define, so masters of release 0.7 ignore it. A
+ * request without the field is accepted, because its sender is one of those or has not learnt its
+ * cluster yet. A refusal is no Raft reply, so neither side adopts the other's term. Thread-safe.
  */
 final class ClusterStamp {
   private static final int FIELD = 9800;

@@ -54,7 +54,8 @@ final class ResultCodec {
         sink.number(0);
         sink.text(rejected.code().name());
         sink.text(rejected.message());
-        // An older master cannot read this name. The reader derives it from the message.
+        // Release 0.7 does not store this name, and all masters must store the same bytes.
+        // The reader derives it from the message.
         boolean derived = rejected.reason() == ErrorReason.UNSUPPORTED;
         sink.text((derived ? ErrorReason.UNSPECIFIED : rejected.reason()).name());
         sink.text(rejected.path());
