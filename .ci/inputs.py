@@ -153,7 +153,7 @@ WHOLE = {
     "torture_masters": lambda: running(commands("Torture")),
     "fuzz": lambda: NOT_JAVA | closure(matching(r"\.ci/fuzz", r".*/(FuzzDriver|\w+FuzzTarget)\.java")),
     "simulations": lambda: BUILD
-    | matching(f"(proto|{SIMULATED})/src/main/.*", "simulator/src/test/.*", r"ARCHITECTURE\.md", "docs/internals/.*"),
+    | matching(f"(proto|{SIMULATED})/src/main/.*", "simulator/src/test/.*", r"(ARCHITECTURE|.*/protocol)\.md"),
     "storm": lambda: running(commands("Simulate")),
     "model": lambda: matching("simulator/model/.*"),
     "long_model": lambda: matching("simulator/model/.*"),
