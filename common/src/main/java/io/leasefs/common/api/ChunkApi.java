@@ -267,8 +267,7 @@ public interface ChunkApi {
    * overwrites a replica. After a failure, any of them may have been stored.
    *
    * @param chain other targets, along which the chunks are forwarded. The call completes when all
-   *     have stored them, and fails with BUSY if one has not. It must be empty unless the
-   *     reservation {@linkplain SmallFiles.Reservation#forwards forwards}.
+   *     have stored them, and fails with BUSY if one has not.
    */
   CompletableFuture<Void> storeChunks(
       DiskId disk, List<SmallFiles.Chunk> chunks, List<ServerId> chain);
