@@ -99,7 +99,7 @@ class IdentitiesTest {
       }
 
       assertRefused(
-          () -> ask(evicted, m -> m.renewLockSession(locks, Optional.empty())),
+          () -> ask(evicted, m -> m.renewLockSession(locks, Optional.of(key))),
           ErrorCode.UNKNOWN_SESSION,
           "evicted");
     }
