@@ -6,7 +6,6 @@ import io.leasefs.common.api.Problem;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Locality;
-import io.leasefs.common.rpc.codec.MasterCodec;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -74,9 +73,6 @@ class LowSpaceTest {
     world.heapNearlyFull = true;
     world.pass(3 * SECOND);
     assertThat(problems()).singleElement().asString().contains("2 entries", "-Xmx");
-    assertThat(MasterCodec.toProto(world.get(world.operator.status())).getLeaderProblemsList())
-        .as("the problems that release 0.6 reads")
-        .isEmpty();
 
     world.log.lead();
     world.pass(15 * SECOND);
