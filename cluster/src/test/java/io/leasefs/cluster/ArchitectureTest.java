@@ -270,7 +270,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .haveNameMatching(
-              ".*\\.master\\.state\\..*\\.(Namespace|Inode|Inode(Lookup|Table|Tree)|TreeCopy|(Chunk|Link|Session|Writer)Table)");
+              ".*\\.master\\.state\\..*\\.(Namespace|CoreTables|Inode|Inode(Lookup|Table|Tree)|TreeCopy|(Chunk|Link|Session|Writer)Table)");
 
   /** Rule 9: the conditions of a chunkserver are read through its status. */
   @ArchTest

@@ -26,7 +26,6 @@ public final class ChunkLeaseFence {
   private final LeaseTable leaseTable;
   private final SiteLeases sites;
   private final Backlog<ChunkHandle> toRevoke;
-  private final ChunkLeases chunkLeases;
 
   /** The sessions that hold no forbidden lease. They are granted none, so one check is enough. */
   private final Map<ServerId, SessionId> checked = new HashMap<>();
@@ -36,11 +35,11 @@ public final class ChunkLeaseFence {
 
   public ChunkLeaseFence(
       TermContext context, LeaseTable leaseTable, SiteLeases sites, ChunkLeases chunkLeases) {
-    this.chunkLeases = chunkLeases;
     this.metadata = context.metadata();
     this.leaseTable = leaseTable;
     this.sites = sites;
-    this.toRevoke = new Backlog<>(context.clock(), context.tasks()::urgent, this::revoke);
+    this.toRevoke =
+        new Backlog<>(context.clock(), context.tasks()::urgent, chunkLeases::revokeAndSeal);
   }
 
   /**
@@ -96,9 +95,5 @@ public final class ChunkLeaseFence {
    */
   private static boolean onlyTrims(ChunkEntry chunk, LeaseTable.Lease lease, MirrorEntry mirror) {
     return chunk.hasFixedLength() && mirror.isStopped() && lease.token() > mirror.stoppedAt();
-  }
-
-  private void revoke(ChunkHandle chunk) {
-    chunkLeases.revokeAndSeal(chunk);
   }
 }

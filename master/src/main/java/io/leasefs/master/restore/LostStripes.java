@@ -219,18 +219,17 @@ final class LostStripes {
             OriginCodec.encode(coded.origin()));
     long firstSession = Ordinal.of(metadata.read(StateView::generation), 0);
     return new CopyCommand(
-            spec,
-            target,
-            coded.version(),
-            target,
-            servers.address(target.server()),
-            Optional.of(coded.seal()),
-            Optional.empty(),
-            Optional.of(
-                new Erasure.Rebuild(
-                    source.from(), /* encodes= */ false, coded.firstSerial(), firstSession)),
-            Copies.Priority.NORMAL,
-            /* partial= */ false)
-        .withPriority(Copies.Priority.URGENT);
+        spec,
+        target,
+        coded.version(),
+        target,
+        servers.address(target.server()),
+        Optional.of(coded.seal()),
+        Optional.empty(),
+        Optional.of(
+            new Erasure.Rebuild(
+                source.from(), /* encodes= */ false, coded.firstSerial(), firstSession)),
+        Copies.Priority.URGENT,
+        /* partial= */ false);
   }
 }

@@ -57,7 +57,7 @@ final class CacheSessionApplier {
     for (SessionId id : operation.sessions()) {
       Optional<CacheSessionEntry> ended = sessions.find(id);
       sessions.remove(id);
-      namespace.quotas().allowances().releaseAll(id);
+      namespace.quotas.allowances().releaseAll(id);
       ended
           .filter(entry -> operation.expiresOpenings() && entry.delegates() && !hasSuccessor(entry))
           .ifPresent(entry -> markOpenings(entry, /* expired= */ true));
@@ -67,12 +67,12 @@ final class CacheSessionApplier {
   }
 
   Value end(Operation.EndExpiredOpenings operation) {
-    WriterTable writers = namespace.writers();
+    WriterTable writers = namespace.writers;
     for (FileId file : operation.files()) {
       if (writers.isExpired(file)) {
         FileEntry.Opening held = writers.exclusiveOpening(file).orElseThrow();
         writers.close(file, held.session(), held.openNumber());
-        namespace.objectLocks().closed(file, 0);
+        namespace.objectLocks.closed(file, 0);
       }
     }
     return Done.DONE;
@@ -84,7 +84,7 @@ final class CacheSessionApplier {
       throw new LeaseFsException(
           ErrorCode.FENCED, "session " + session + " cannot have allowances");
     }
-    Quotas quotas = namespace.quotas();
+    Quotas quotas = namespace.quotas;
     operation
         .atLeast()
         .ifPresentOrElse(
@@ -101,7 +101,7 @@ final class CacheSessionApplier {
   private void markOpenings(CacheSessionEntry holder, boolean expired) {
     for (SessionId writer : history.sessionsOf(holder.client().high())) {
       if (hasSameOwner(writer, holder)) {
-        namespace.writers().setExpired(writer, expired);
+        namespace.writers.setExpired(writer, expired);
       }
     }
   }

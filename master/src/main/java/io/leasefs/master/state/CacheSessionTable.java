@@ -6,7 +6,6 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.Comparator;
@@ -75,7 +74,7 @@ final class CacheSessionTable {
       sink.number(entry.client().low());
       sink.text(entry.name());
       sink.number(entry.ttlNanos());
-      ChunkEntryCodec.writeOptional(sink, entry.firstId(), id -> sink.number(id.value()));
+      sink.optional(entry.firstId(), id -> sink.number(id.value()));
     }
   }
 
@@ -88,7 +87,7 @@ final class CacheSessionTable {
               source.text(),
               source.number(),
               source.format() >= 7
-                  ? ChunkEntryCodec.readOptional(source, from -> new FileId(from.number()))
+                  ? source.optional(() -> new FileId(source.number()))
                   : Optional.empty()));
     }
   }

@@ -19,7 +19,6 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.ChangeRules.Rule;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.access.OperationPermissions;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.namespace.Namespace;
@@ -45,7 +44,6 @@ final class ChangeApplier {
 
   ChangeApplier(
       Namespace namespace,
-      ChunkTable chunks,
       FileApplier files,
       SmallFileApplier smallFiles,
       SpareApplier spares,
@@ -62,7 +60,7 @@ final class ChangeApplier {
     this.newOrdinal = newOrdinal;
     this.paths = files.pathChangeApplier;
     this.delegated = new DelegationApplier(namespace, cacheSessions);
-    this.guard = new SnapshotGuard(namespace, chunks);
+    this.guard = new SnapshotGuard(namespace);
   }
 
   Value apply(FileOperation single, FileAccess access, SessionId session, long ordinal, long term) {
@@ -98,7 +96,7 @@ final class ChangeApplier {
     for (SmallFiles.Change change : write.batch().changes()) {
       results.addAll(
           change instanceof Delegating.Changes held
-              ? namespace.quotas().spendAllowance(() -> applyInOrder(held, access, in))
+              ? namespace.quotas.spendAllowance(() -> applyInOrder(held, access, in))
               : applyAtomically(change.members(), access, in));
     }
     smallFiles.finish(write.batch(), in);

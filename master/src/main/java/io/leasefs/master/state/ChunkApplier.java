@@ -68,11 +68,11 @@ final class ChunkApplier {
   private final SessionTable sessions;
   private final ModificationTimes times;
 
-  ChunkApplier(Namespace namespace, ChunkTable chunks, SessionTable sessions) {
+  ChunkApplier(Namespace namespace, SessionTable sessions) {
     this.namespace = namespace;
-    this.chunks = chunks;
+    this.chunks = namespace.chunks;
     this.sessions = sessions;
-    this.times = new ModificationTimes(namespace, chunks);
+    this.times = new ModificationTimes(namespace);
   }
 
   Value apply(ChunkOperation operation, long ordinal, long term) {
@@ -157,7 +157,7 @@ final class ChunkApplier {
   // ---------------------------------------------------------------- begin, recover, activate
 
   Value begin(BeginReconfiguration operation, long ordinal) {
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     if (operation.version() != chunk.lastVersion() + 1) {
       throw stale(chunk, "version " + operation.version() + " is not the next one");
     }
@@ -204,9 +204,9 @@ final class ChunkApplier {
             : chunk.fixedLength();
     if ((!last && fixedLength.isEmpty())
         || chunks.isImmutable(chunk)
-        || namespace.snapshots().isFrozen(file)
+        || namespace.snapshots.isFrozen(file)
         // A former writer may have asked for this. A truncated chunk must still be trimmed.
-        || (namespace.objectLocks().isLocked(file) && chunk.isShareable())
+        || (namespace.objectLocks.isLocked(file) && chunk.isShareable())
         || operation.seal()
         || namespace.lookup.placeOf(file) == Place.DELETING) {
       throw stale(chunk, "cannot be reopened");
@@ -235,12 +235,12 @@ final class ChunkApplier {
         && !chunks.isImmutable(chunk)
         && namespace.lookup.find(chunk.spec().file()) instanceof Inode.File file
         && chunk.index() == file.chunks.size() - 1
-        && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
+        && !namespace.writers.openings(chunk.spec().file()).isEmpty()) {
       long growth = chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow();
-      namespace.quotas().checkOpenChunk(file, growth);
+      namespace.quotas.checkOpenChunk(file, growth);
       if (namespace.has(RuleChange.REVISED_RULES)
           && growth > 0
-          && !ChunkSizing.mayReserve(growth, namespace.quotas().room(file))) {
+          && !ChunkSizing.mayReserve(growth, namespace.quotas.room(file))) {
         throw new LeaseFsException(
             ErrorCode.QUOTA_EXCEEDED,
             "chunk " + chunk.handle() + ": would reserve too much of a quota");
@@ -258,7 +258,7 @@ final class ChunkApplier {
   }
 
   Value recover(RecoverReconfiguration operation) {
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     Pending pending = requirePending(chunk, operation.version());
     if (pending.seed().isPresent() && !pending.seed().get().equals(operation.seed())) {
       throw stale(chunk, "version " + pending.version() + " has another seed");
@@ -287,7 +287,7 @@ final class ChunkApplier {
   }
 
   Value activate(Activate operation, long ordinal) {
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     Pending pending = requirePending(chunk, operation.version());
     List<Member> members =
         checkMembers(chunk, pending, operation.members(), operation.minReplicas());
@@ -329,7 +329,7 @@ final class ChunkApplier {
   }
 
   Value abandon(AbandonReconfiguration operation) {
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     Optional<Pending> pending = chunk.pending();
     if (pending.isEmpty() || pending.get().version() != operation.version()) {
       throw stale(chunk, "version " + operation.version() + " is not pending");
@@ -402,7 +402,7 @@ final class ChunkApplier {
   // ---------------------------------------------------------------- seals
 
   Value seal(SealChunk operation) {
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     if (chunk.seal().equals(Optional.of(operation.seal()))
         && chunk.active().version() == operation.version()) {
       return Done.DONE;
@@ -573,7 +573,7 @@ final class ChunkApplier {
 
   Value order(OrderReplica operation, long ordinal, long entryTerm) {
     Terms.checkSame(operation.term(), entryTerm);
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     checkPlacement(operation.place());
     ServerId server = operation.place().server();
     Optional<Member> member = chunk.active().memberAt(server);
@@ -606,7 +606,7 @@ final class ChunkApplier {
   }
 
   Value join(JoinReplica operation) {
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     Learner learner =
         chunk
             .learner(operation.server(), operation.replica())
@@ -633,7 +633,7 @@ final class ChunkApplier {
 
   Value readmit(Operation.ReadmitReplica operation, long entryTerm) {
     Terms.checkSame(operation.term(), entryTerm);
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     Member returned = operation.replica().member();
     checkIncarnation(chunk, operation.replica());
     if (chunk.seal().isEmpty()
@@ -659,7 +659,7 @@ final class ChunkApplier {
 
   Value remove(RemoveReplica operation, long entryTerm) {
     Terms.checkSame(operation.term(), entryTerm);
-    ChunkEntry chunk = require(operation.chunk());
+    ChunkEntry chunk = chunks.require(operation.chunk());
     Optional<Learner> learner = chunk.learner(operation.server(), operation.replica());
     if (learner.isPresent()) {
       List<Learner> left = new ArrayList<>(chunk.learners());
@@ -713,18 +713,14 @@ final class ChunkApplier {
   }
 
   private ChunkEntry requireChunkOrSpare(ChunkHandle handle) {
-    return sessions.spares().find(handle).map(Spare::chunk).orElseGet(() -> require(handle));
+    return sessions.spares().find(handle).map(Spare::chunk).orElseGet(() -> chunks.require(handle));
   }
 
-  private ChunkEntry require(ChunkHandle handle) {
-    ChunkEntry chunk = chunks.find(handle);
-    if (chunk == null) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, "chunk " + handle + ": no such chunk");
-    }
-    return chunk;
+  static LeaseFsException stale(ChunkEntry chunk, String why) {
+    return stale(chunk.handle(), why);
   }
 
-  private static LeaseFsException stale(ChunkEntry chunk, String why) {
-    return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk.handle() + ": " + why);
+  static LeaseFsException stale(ChunkHandle chunk, String why) {
+    return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk + ": " + why);
   }
 }

@@ -39,7 +39,7 @@ public final class ClientReads {
 
   /** Like {@link StateView#openFiles}, without a copy. */
   public Collection<FileId> openFiles(SessionId session) {
-    return Collections.unmodifiableCollection(view.namespace.writers().openFiles(session));
+    return Collections.unmodifiableCollection(view.namespace.writers.openFiles(session));
   }
 
   /** The files that stay usable for this session even if they are deleted. */

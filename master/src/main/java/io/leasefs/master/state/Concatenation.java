@@ -48,12 +48,12 @@ public final class Concatenation {
   static Inode.File apply(Namespace namespace, ChunkTable chunks, Operation.Concat operation) {
     Inode.File target = requireClosed(namespace, chunks, operation.target());
     Set<Inode.File> sources = checkSources(namespace, chunks, operation, target);
-    namespace.quotas().checkConcat(target, sources);
+    namespace.quotas.checkConcat(target, sources);
     FileId id = new FileId(target.id);
     int index = target.chunks.size();
     LongStream.Builder added = LongStream.builder();
     for (Inode.File source : sources) {
-      namespace.links().evictNames(source);
+      namespace.links.evictNames(source);
       namespace.purges.collapse(source);
       for (int i = 0; i < source.chunks.size(); i++) {
         long handle = source.chunks.value(i);
@@ -96,8 +96,8 @@ public final class Concatenation {
       if (source == target || !sources.add(source)) {
         throw invalid(path + ": is named twice in one concat");
       }
-      namespace.versions().checkMove(namespace.lookup.requireEntry(path), path, operation.target());
-      if (namespace.links().hasSeveralKeptNames(source)) {
+      namespace.versions.checkMove(namespace.lookup.requireEntry(path), path, operation.target());
+      if (namespace.links.hasSeveralKeptNames(source)) {
         throw invalid(path + ": has hard links, which would lose their content");
       }
       if (source.durability().ofChunks() != target.durability().ofChunks()) {
@@ -113,8 +113,8 @@ public final class Concatenation {
   private static Inode.File requireClosed(Namespace namespace, ChunkTable chunks, FilePath path) {
     Inode.File file = namespace.lookup.requireRegularFile(namespace.lookup.entryPath(path));
     FileId id = new FileId(file.id);
-    namespace.writers().checkNoWriter(path, id);
-    if (namespace.writers().fenceFloor(id) > 0) {
+    namespace.writers.checkNoWriter(path, id);
+    if (namespace.writers.fenceFloor(id) > 0) {
       throw LeaseFsException.at(
           path.text(), ErrorCode.FENCED, "has a fencing token and cannot be concatenated");
     }

@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.master.state.ChunkApplier.stale;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
@@ -14,7 +16,6 @@ import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
@@ -35,14 +36,11 @@ final class CopyOnWriteApplier {
   private static final int MIN_REPLICAS = 2;
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final SessionTable sessions;
   private final ChunkApplier chunkApplier;
 
-  CopyOnWriteApplier(
-      Namespace namespace, ChunkTable chunks, SessionTable sessions, ChunkApplier chunkApplier) {
+  CopyOnWriteApplier(Namespace namespace, SessionTable sessions, ChunkApplier chunkApplier) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.sessions = sessions;
     this.chunkApplier = chunkApplier;
   }
@@ -73,23 +71,23 @@ final class CopyOnWriteApplier {
         || index >= file.chunks.size()
         || file.chunks.value(index) != operation.source().value()
         || namespace.lookup.placeOf(file) == Place.DELETING
-        || namespace.writers().openings(operation.file()).isEmpty()) {
-      throw stale(operation, "is no longer in an open file");
+        || namespace.writers.openings(operation.file()).isEmpty()) {
+      throw stale(operation.source(), "is no longer in an open file");
     }
-    ChunkEntry source = new FileReads(namespace, chunks).chunk(file, index);
+    ChunkEntry source = new FileReads(namespace).chunk(file, index);
     // A chunk that stopped being shared may have been overwritten since it was copied.
-    if (!chunks.isImmutable(source)
+    if (!namespace.chunks.isImmutable(source)
         || !Truncation.isQuiescent(source)
         || !source.isShareable()
         || !source.seal().equals(Optional.of(operation.seal()))) {
-      throw stale(operation, "has changed since it was copied");
+      throw stale(operation.source(), "has changed since it was copied");
     }
     Reserved reservation =
         sessions
             .reservations()
             .findActive(operation.copy())
-            .filter(_ -> chunks.find(operation.copy()) == null)
-            .orElseThrow(() -> stale(operation, "the reservation of its copy has ended"));
+            .filter(_ -> namespace.chunks.find(operation.copy()) == null)
+            .orElseThrow(() -> stale(operation.source(), "the reservation of its copy has ended"));
     List<Member> members = new ArrayList<>();
     for (Placement place : reservation.placements()) {
       if (operation.servers().contains(place.server())
@@ -99,7 +97,7 @@ final class CopyOnWriteApplier {
       }
     }
     if (members.size() < Math.min(MIN_REPLICAS, file.replication())) {
-      throw stale(operation, ReplaceChunk.TOO_FEW_REPLICAS);
+      throw stale(operation.source(), ReplaceChunk.TOO_FEW_REPLICAS);
     }
     release(reservation);
     ChunkSpec spec =
@@ -108,9 +106,8 @@ final class CopyOnWriteApplier {
             operation.file(),
             source.spec().capacityBytes(),
             source.spec().durability());
-    namespace
-        .references()
-        .replaceRetaining(ChunkEntry.sealed(spec, index, members, operation.seal()), ordinal);
+    namespace.references.replaceRetaining(
+        ChunkEntry.sealed(spec, index, members, operation.seal()), ordinal);
     return Done.DONE;
   }
 
@@ -123,10 +120,5 @@ final class CopyOnWriteApplier {
 
   private void release(Reserved reservation) {
     sessions.reservations().release(reservation.session(), reservation.firstChunk());
-  }
-
-  private static LeaseFsException stale(ReplaceChunk operation, String why) {
-    return new LeaseFsException(
-        ErrorCode.STALE_VERSION, "chunk " + operation.source() + ": " + why);
   }
 }

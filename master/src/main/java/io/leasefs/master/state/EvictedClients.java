@@ -9,8 +9,6 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.Namespace;
@@ -32,7 +30,6 @@ public final class EvictedClients {
   private final CacheSessionTable cacheSessions;
   private final LockTable locks;
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final Set<ClientKey> unfinished = new LinkedHashSet<>();
   private final SequencedSet<ClientKey> finished = new LinkedHashSet<>();
   private final FormerWriters formerWriters;
@@ -42,14 +39,12 @@ public final class EvictedClients {
       RequestHistory history,
       CacheSessionTable cacheSessions,
       LockTable locks,
-      Namespace namespace,
-      ChunkTable chunks) {
+      Namespace namespace) {
     this.history = history;
     this.cacheSessions = cacheSessions;
     this.locks = locks;
     this.namespace = namespace;
-    this.chunks = chunks;
-    this.formerWriters = new FormerWriters(file -> !chunks.inUse(file).isEmpty());
+    this.formerWriters = new FormerWriters(file -> !namespace.chunks.inUse(file).isEmpty());
   }
 
   /** Whether the client's eviction has begun, or finished. */
@@ -80,8 +75,8 @@ public final class EvictedClients {
   public List<ChunkEntry> chunksLeftOpen(ClientKey client) {
     return formerWriters
         .filesOf(client)
-        .flatMap(file -> chunks.inUse(file).stream())
-        .map(chunks::get)
+        .flatMap(file -> namespace.chunks.inUse(file).stream())
+        .map(namespace.chunks::get)
         .toList();
   }
 
@@ -133,7 +128,7 @@ public final class EvictedClients {
 
   /** Called before the session's files are closed. */
   void sessionEnding(ClientKey client, SessionId session, long ordinal) {
-    namespace.writers().openFiles(session).forEach(file -> closed(file, client));
+    namespace.writers.openFiles(session).forEach(file -> closed(file, client));
     if (contains(client)) {
       requiredWatermark = ordinal;
     }
@@ -152,14 +147,13 @@ public final class EvictedClients {
 
   /** Called when the feature level allows evictions. Nothing tells who has closed a file before. */
   void enabled() {
-    chunks.filesInUse().forEach(formerWriters::addUnknown);
+    namespace.chunks.filesInUse().forEach(formerWriters::addUnknown);
   }
 
   void write(StateSink sink) {
     sink.number(requiredWatermark);
     for (Set<ClientKey> clients : List.of(unfinished, finished)) {
-      sink.number(clients.size());
-      clients.forEach(client -> sink.number(client.value()));
+      sink.list(clients, client -> sink.number(client.value()));
     }
     formerWriters.write(sink);
   }
@@ -167,7 +161,7 @@ public final class EvictedClients {
   void read(StateSource source) {
     requiredWatermark = source.number();
     for (Set<ClientKey> clients : List.of(unfinished, finished)) {
-      clients.addAll(ChunkEntryCodec.readList(source, from -> new ClientKey(from.number())));
+      clients.addAll(source.list(() -> new ClientKey(source.number())));
     }
     formerWriters.read(source);
   }

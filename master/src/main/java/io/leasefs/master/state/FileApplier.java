@@ -70,19 +70,18 @@ final class FileApplier {
 
   FileApplier(
       Namespace namespace,
-      ChunkTable chunks,
       ChunkApplier chunkApplier,
       SessionApplier sessionApplier,
       MirrorGuard mirrorGuard) {
     this.namespace = namespace;
-    this.chunks = chunks;
+    this.chunks = namespace.chunks;
     this.chunkApplier = chunkApplier;
     this.sessionApplier = sessionApplier;
     this.mirrorGuard = mirrorGuard;
-    this.reads = new FileReads(namespace, chunks);
-    this.pathChangeApplier = new PathChangeApplier(namespace, chunks, sessionApplier::owner);
+    this.reads = new FileReads(namespace);
+    this.pathChangeApplier = new PathChangeApplier(namespace, sessionApplier::owner);
     this.locks = new ObjectLockApplier(namespace);
-    this.times = new ModificationTimes(namespace, chunks);
+    this.times = new ModificationTimes(namespace);
   }
 
   /** Decides the reply now, because a later operation may move or remove the inode. */
@@ -125,9 +124,8 @@ final class FileApplier {
     checkNewFile(create, maxReplication, in);
     boolean replaces = create.overwrite() && namespace.lookup.findOrNull(create.path()) != null;
     if (replaces) {
-      namespace
-          .removals()
-          .deleteForOverwrite(create.path(), in.user(), in.ordinal(), in.wallMillis());
+      namespace.removals.deleteForOverwrite(
+          create.path(), in.user(), in.ordinal(), in.wallMillis());
     }
     InodeLookup.Slot slot = namespace.lookup.slotFor(create.path(), create.parents());
     chunkApplier.checkPlacements(firstChunk);
@@ -140,14 +138,14 @@ final class FileApplier {
             && create.replication() == request.replication() // The servers were chosen for that.
             && (!namespace.has(RuleChange.REVISED_RULES)
                 || ChunkSizing.mayReserve(
-                    create.chunkBytes(), namespace.quotas().room(slot.existing())));
+                    create.chunkBytes(), namespace.quotas.room(slot.existing())));
     if (withChunk) {
-      namespace.quotas().checkOpenChunk(slot.existing(), create.chunkBytes());
+      namespace.quotas.checkOpenChunk(slot.existing(), create.chunkBytes());
     }
     Inode.File file =
         namespace.createFile(
             slot, create, in.session(), in.user(), in.ids(namespace), in.wallMillis());
-    namespace.writers().open(file, new Opening(in.session(), in.ordinal(), 0, create.exclusive()));
+    namespace.writers.open(file, new Opening(in.session(), in.ordinal(), 0, create.exclusive()));
     if (withChunk) {
       var _ = chunkApplier.create(file, file.chunkBytes(), firstChunk, in.ordinal());
     }
@@ -178,17 +176,16 @@ final class FileApplier {
       throw LeaseFsException.at(
           operation.path().text(), ErrorCode.NOT_FOUND, "the file has been moved or replaced");
     }
-    if (namespace.writers().exclusiveOpening(id).isPresent()) {
-      namespace.writers().checkNoWriter(operation.path(), id);
+    if (namespace.writers.exclusiveOpening(id).isPresent()) {
+      namespace.writers.checkNoWriter(operation.path(), id);
     }
     namespace.holds.checkWritable(file, session);
     checkToken(file, operation.token());
-    if (operation.token() > namespace.writers().fenceFloor(id)) {
+    if (operation.token() > namespace.writers.fenceFloor(id)) {
       chunks.inUse(id).forEach(chunks.effects()::changed);
     }
-    namespace
-        .writers()
-        .open(file, new Opening(session, ordinal, operation.token(), /* exclusive= */ false));
+    namespace.writers.open(
+        file, new Opening(session, ordinal, operation.token(), /* exclusive= */ false));
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), /* born= */ false, Optional.empty());
@@ -199,12 +196,12 @@ final class FileApplier {
     FileId id = new FileId(file.id);
     namespace.holds.checkWritable(file, session);
     checkToken(file, 0);
-    namespace.writers().checkNoWriter(operation.path(), id);
+    namespace.writers.checkNoWriter(operation.path(), id);
     // Until the seal, the previous writer can still append in the version that it knows.
     if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
       throw LeaseFsException.at(operation.path().text(), ErrorCode.BUSY, "is still being closed");
     }
-    namespace.writers().open(file, new Opening(session, ordinal, 0, /* exclusive= */ true));
+    namespace.writers.open(file, new Opening(session, ordinal, 0, /* exclusive= */ true));
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), /* born= */ false, Optional.empty());
@@ -213,12 +210,12 @@ final class FileApplier {
   Value recoverLease(Operation.RecoverLease operation) {
     Inode.File file = namespace.lookup.requireFile(operation.path());
     FileId id = new FileId(file.id);
-    WriterTable writers = namespace.writers();
+    WriterTable writers = namespace.writers;
     writers
         .exclusiveOpening(id)
         .ifPresent(held -> {
           writers.close(id, held.session(), held.openNumber());
-          namespace.objectLocks().closed(id, 0);
+          namespace.objectLocks.closed(id, 0);
         });
     return touched(file);
   }
@@ -234,7 +231,7 @@ final class FileApplier {
     Inode.File file = requireOpen(operation.file(), session);
     int count = file.chunks.size();
     // Truncation reuses indexes, so the client's index and seal may be those of a removed chunk.
-    boolean truncated = namespace.references().reusesIndexes(operation.file());
+    boolean truncated = namespace.references.reusesIndexes(operation.file());
     Optional<ChunkHandle> last = lastChunk(file);
     if (truncated && last.isPresent() && chunks.get(last.get()).loggedLength().isEmpty()) {
       return Added.ofExisting(last.get(), count - 1);
@@ -266,16 +263,16 @@ final class FileApplier {
     Optional<ChunkHandle> last = lastChunk(file);
     long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
     if (!namespace.has(RuleChange.REVISED_RULES)) {
-      namespace.quotas().checkOpenChunk(file, file.chunkBytes() - released);
+      namespace.quotas.checkOpenChunk(file, file.chunkBytes() - released);
       return file.chunkBytes();
     }
-    long room = namespace.quotas().room(file);
+    long room = namespace.quotas.room(file);
     if (room == Long.MAX_VALUE) {
       return file.chunkBytes();
     }
     long needed =
         neededBytes > 0 ? Math.min(neededBytes, ChunkSpec.MIN_CAPACITY) : ChunkSpec.MIN_CAPACITY;
-    namespace.quotas().checkGrowth(file, needed - released);
+    namespace.quotas.checkGrowth(file, needed - released);
     long previous =
         last.map(
                 chunk -> chunks.usage(chunk).lengthBytes() + chunks.reservedBytes(chunk) - released)
@@ -299,8 +296,7 @@ final class FileApplier {
     if (seal.isPresent()) {
       chunkApplier.checkSeal(last, seal.get());
     } else if (!last.isSealed()) {
-      throw new LeaseFsException(
-          ErrorCode.STALE_VERSION, "chunk " + last.handle() + ": its length is not known yet");
+      throw ChunkApplier.stale(last, "its length is not known yet");
     }
     if (last.isSealed() && last.pending().isPresent()) {
       // An earlier attempt of this change may already have reopened the chunk at some member.
@@ -326,7 +322,7 @@ final class FileApplier {
   Value makeHole(Operation.MakeHole operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
     checkNotDeleted(file);
-    new Holes(namespace, chunks, file).apply(operation.change(), ordinal, operation.wallMillis());
+    new Holes(namespace, file).apply(operation.change(), ordinal, operation.wallMillis());
     reportIfInUse(operation.file());
     return Done.DONE;
   }
@@ -335,7 +331,7 @@ final class FileApplier {
     Inode.File target = Concatenation.apply(namespace, chunks, operation);
     namespace.inodes.newContentVersion(target, ordinal);
     namespace.privileged.beforeWrite(target, operation.call().caller());
-    namespace.objectLocks().closed(new FileId(target.id), operation.wallMillis());
+    namespace.objectLocks.closed(new FileId(target.id), operation.wallMillis());
     return touched(target);
   }
 
@@ -344,11 +340,11 @@ final class FileApplier {
     Inode.File file = namespace.lookup.requireFile(operation.file());
     Optional<ChunkEntry> last = lastChunk(file).map(chunks::get);
     boolean open =
-        namespace.writers().openings(operation.file()).stream()
+        namespace.writers.openings(operation.file()).stream()
             .anyMatch(o ->
                 o.session().equals(session)
                     && o.openNumber() == operation.openNumber()
-                    && o.token() >= namespace.writers().fenceFloor(operation.file()));
+                    && o.token() >= namespace.writers.fenceFloor(operation.file()));
     boolean seals = open && last.isPresent() && isOf(last.get(), operation.sealed());
     if (seals) {
       chunkApplier.checkSeal(last.get(), operation.sealed().orElseThrow().seal());
@@ -367,7 +363,7 @@ final class FileApplier {
           operation.wallMillis());
     }
     ModificationTimes.Times before = times.settled(file);
-    boolean keepsTime = !withContent && namespace.writers().isTimeSetSinceWrite(operation.file());
+    boolean keepsTime = !withContent && namespace.writers.isTimeSetSinceWrite(operation.file());
     if (open) {
       times.closing(operation.file());
     }
@@ -375,7 +371,7 @@ final class FileApplier {
       chunkApplier.logSeal(
           last.get(), operation.sealed().orElseThrow().seal(), operation.wallMillis());
     }
-    namespace.writers().close(operation.file(), session, operation.openNumber());
+    namespace.writers.close(operation.file(), session, operation.openNumber());
     // A mirror that has stopped the writers may have sent the file's time in its last round.
     if (open
         && operation.writtenMillis().isPresent()
@@ -390,7 +386,7 @@ final class FileApplier {
     if (operation.publication().isPresent()) {
       locks.published(file, operation.publication().get().options(), operation.wallMillis());
     } else if (open) {
-      namespace.objectLocks().closed(operation.file(), operation.wallMillis());
+      namespace.objectLocks.closed(operation.file(), operation.wallMillis());
     }
     if (operation.endSession()) {
       sessionApplier.end(session, ordinal, operation.wallMillis());
@@ -402,8 +398,7 @@ final class FileApplier {
   private void publish(
       Inode.File file, Publication publication, String user, long ordinal, long wallMillis) {
     FilePath from = namespace.lookup.pathOf(file);
-    if (namespace.lookup.placeOf(file) != Place.VISIBLE
-        || namespace.lookup.findOrNull(from) != file) {
+    if (!namespace.lookup.isVisible(file) || namespace.lookup.findOrNull(from) != file) {
       throw LeaseFsException.at(from.text(), ErrorCode.NOT_FOUND, "has been deleted");
     }
     if (namespace.tree.links.hasSeveralNames(file)) {
@@ -436,7 +431,7 @@ final class FileApplier {
       checkNotDeleted(file);
     }
     long token = -1;
-    for (Opening opening : namespace.writers().openings(id)) {
+    for (Opening opening : namespace.writers.openings(id)) {
       if (opening.session().equals(session)) {
         token = Math.max(token, opening.token());
       }
@@ -450,7 +445,7 @@ final class FileApplier {
   }
 
   private void checkToken(Inode.File file, long token) {
-    long floor = namespace.writers().fenceFloor(new FileId(file.id));
+    long floor = namespace.writers.fenceFloor(new FileId(file.id));
     if (token < floor) {
       throw LeaseFsException.at(
           namespace.lookup.pathOf(file).text(),
@@ -467,11 +462,9 @@ final class FileApplier {
 
   Value emptyTrash(EmptyTrash operation) {
     return new Counted(
-        namespace
-            .removals()
-            .emptyTrash(
-                operation.deletedBeforeMillis(),
-                FileAccess.trashOwner(operation.call().flatMap(Operation.ClientCall::caller))));
+        namespace.removals.emptyTrash(
+            operation.deletedBeforeMillis(),
+            FileAccess.trashOwner(operation.call().flatMap(Operation.ClientCall::caller))));
   }
 
   Value purge(PurgeFiles operation) {
@@ -500,7 +493,7 @@ final class FileApplier {
   /** The first step of a purge checks all chunks, and each later step only its own. */
   static boolean mayPurge(Namespace namespace, ChunkTable chunks, Inode.File file) {
     Purges purges = namespace.purges;
-    return !namespace.objectLocks().isLocked(file)
+    return !namespace.objectLocks.isLocked(file)
         && isFree(
             chunks,
             purges.isPartlyPurged(new FileId(file.id)) ? purges.nextToPurge(file) : file.chunks);

@@ -2,7 +2,6 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.model.FileId;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.LinkedHashMap;
@@ -78,15 +77,13 @@ final class FormerWriters {
     sink.number(files.size());
     files.forEach((file, clients) -> {
       sink.number(file.value());
-      ChunkEntryCodec.writeList(sink, clients, client -> sink.number(client.value()));
+      sink.list(clients, client -> sink.number(client.value()));
     });
   }
 
   void read(StateSource source) {
     for (long left = source.number(); left > 0; left--) {
-      files.put(
-          new FileId(source.number()),
-          ChunkEntryCodec.readList(source, from -> new ClientKey(from.number())));
+      files.put(new FileId(source.number()), source.list(() -> new ClientKey(source.number())));
     }
   }
 }

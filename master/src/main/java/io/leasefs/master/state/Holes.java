@@ -5,7 +5,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileIndex;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
@@ -19,12 +18,10 @@ import java.util.Objects;
  */
 final class Holes {
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final Inode.File file;
 
-  Holes(Namespace namespace, ChunkTable chunks, Inode.File file) {
+  Holes(Namespace namespace, Inode.File file) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.file = file;
   }
 
@@ -42,7 +39,7 @@ final class Holes {
         };
     namespace.inodes.markSparse(file);
     if (changed) {
-      new ModificationTimes(namespace, chunks).contentChanged(file, wallMillis);
+      new ModificationTimes(namespace).contentChanged(file, wallMillis);
     }
   }
 
@@ -56,7 +53,7 @@ final class Holes {
       }
       case HoleChange.Punch range ->
           within(range).stream()
-              .map(index -> chunks.findActive(handle(index)))
+              .map(index -> namespace.chunks.findActive(handle(index)))
               .filter(Objects::nonNull)
               .filter(chunk -> !Truncation.isQuiescent(chunk))
               .toList();
@@ -81,9 +78,9 @@ final class Holes {
               + HoleChange.MAX_CHUNKS
               + " chunks");
     }
-    namespace.quotas().checkGrowth(file, missing);
-    namespace.references().removeFrom(file, kept);
-    namespace.references().addHoles(file, trailing + missing);
+    namespace.quotas.checkGrowth(file, missing);
+    namespace.references.removeFrom(file, kept);
+    namespace.references.addHoles(file, trailing + missing);
     return true;
   }
 
@@ -91,7 +88,7 @@ final class Holes {
     List<Integer> indexes = within(range);
     FileIndex lengths = namespace.tree.index(file);
     indexes.removeIf(index -> lengths.length(index) == 0);
-    namespace.references().replaceByHoles(file, indexes, ordinal);
+    namespace.references.replaceByHoles(file, indexes, ordinal);
     return !indexes.isEmpty();
   }
 
@@ -121,6 +118,6 @@ final class Holes {
   }
 
   private ChunkEntry chunk(int index) {
-    return chunks.get(handle(index));
+    return namespace.chunks.get(handle(index));
   }
 }

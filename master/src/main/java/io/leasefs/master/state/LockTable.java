@@ -12,7 +12,6 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.LockUpdate;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
@@ -329,7 +328,7 @@ public final class LockTable {
       sink.flag(state.session.detached());
       sink.number(state.session.elapsedNanos());
       sink.number(state.highestNumber);
-      ChunkEntryCodec.writeList(sink, List.copyOf(state.revoked), sink::number);
+      sink.numbers(state.revoked);
     }
   }
 
@@ -351,7 +350,7 @@ public final class LockTable {
           new SessionState(
               new Session(id, source.text(), source.number(), source.flag(), source.number()));
       state.highestNumber = source.number();
-      state.revoked.addAll(ChunkEntryCodec.readList(source, StateSource::number));
+      source.numbers(state.revoked::add);
       sessions.put(id, state);
     }
     for (long left = source.number(); left > 0; left--) {

@@ -67,7 +67,7 @@ final class LostLockFence {
     }
     state.evicted.requireWatermark(ordinal);
     for (SessionId writer : state.history.sessionsOf(client.value())) {
-      List<FileId> files = List.copyOf(state.namespace.writers().openFiles(writer));
+      List<FileId> files = List.copyOf(state.namespace.writers.openFiles(writer));
       if (files.stream().anyMatch(locked)
           && state.identities.owner(writer).equals(state.identities.owner(lost))
           && canResume(writer, files)) {
@@ -81,7 +81,7 @@ final class LostLockFence {
 
   /** Whether a new session can replace this one. That holds for every session that overwrites. */
   private boolean canResume(SessionId session, List<FileId> files) {
-    WriterTable writers = state.namespace.writers();
+    WriterTable writers = state.namespace.writers;
     return state.namespace.holds.heldBy(session).isEmpty()
         && !writers.hasUnfinishedPuts(session)
         && files.stream()

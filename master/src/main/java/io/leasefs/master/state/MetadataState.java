@@ -44,12 +44,14 @@ import io.leasefs.master.log.OperationResult.Applied;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.mirror.MirrorApplier;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.RequestHistory;
@@ -95,50 +97,38 @@ public final class MetadataState extends StateView {
 
   /** The state before the first entry. */
   public MetadataState() {
-    this(new ChunkTable());
+    this(new Namespace(), new SessionTable(), new RequestHistory());
   }
 
-  private MetadataState(ChunkTable chunks) {
-    this(new Namespace(chunks), chunks, new SessionTable(), new RequestHistory());
-  }
-
-  private MetadataState(
-      Namespace namespace, ChunkTable chunks, SessionTable sessions, RequestHistory history) {
-    super(namespace, chunks, sessions, history);
+  private MetadataState(Namespace namespace, SessionTable sessions, RequestHistory history) {
+    super(namespace, sessions, history);
     sessions.spares().onChange(chunks.effects()::changed);
     sessions.reservations().onCopyEnded(chunks.effects()::changed);
     sessionApplier =
-        new SessionApplier(sessions, history, identities, evicted, namespace, chunks, chunkApplier);
+        new SessionApplier(sessions, history, identities, evicted, namespace, chunkApplier);
     namespace.takeOrdinalsFrom(() -> reserveOrdinals(1));
-    namespace.writers().onClose(sessionApplier::closed);
+    namespace.writers.onClose(sessionApplier::closed);
     cacheSessionApplier = new CacheSessionApplier(cacheSessions, history, identities, namespace);
     lostLocks = new LostLockFence(this, sessionApplier);
-    fileApplier = new FileApplier(namespace, chunks, chunkApplier, sessionApplier, mirrorGuard);
-    restoreApplier = new RestoreApplier(namespace, chunks, sessions);
-    snapshotApplier = new SnapshotApplier(namespace, chunks, mirrors());
+    fileApplier = new FileApplier(namespace, chunkApplier, sessionApplier, mirrorGuard);
+    restoreApplier = new RestoreApplier(namespace, sessions);
+    snapshotApplier = new SnapshotApplier(namespace, mirrors());
     lockApplier = new SnapshotLockApplier(namespace);
     scheduleApplier = new ScheduleApplier(namespace);
-    copyOnWrite = new CopyOnWriteApplier(namespace, chunks, sessions, chunkApplier);
-    stripeApplier = new StripeApplier(namespace, chunks, sessions, stripes());
-    mirrorApplier = new MirrorApplier(namespace, chunks, mirrors());
-    guard = new SnapshotGuard(namespace, chunks);
+    copyOnWrite = new CopyOnWriteApplier(namespace, sessions, chunkApplier);
+    stripeApplier = new StripeApplier(namespace, sessions, stripes());
+    mirrorApplier = new MirrorApplier(namespace, mirrors());
+    guard = new SnapshotGuard(namespace);
     nameGuard = new SnapshotNameGuard(namespace, mirrors());
     smallFiles =
         new SmallFileApplier(
-            namespace,
-            chunks,
-            sessions,
-            chunkApplier,
-            fileApplier,
-            sessionApplier,
-            this::reserveOrdinals);
+            namespace, sessions, chunkApplier, fileApplier, sessionApplier, this::reserveOrdinals);
     changes =
         new ChangeApplier(
             namespace,
-            chunks,
             fileApplier,
             smallFiles,
-            new SpareApplier(namespace, chunks, sessions, chunkApplier, fileApplier),
+            new SpareApplier(namespace, sessions, chunkApplier, fileApplier),
             cacheSessions,
             mirrorGuard,
             nameGuard,
@@ -157,14 +147,14 @@ public final class MetadataState extends StateView {
   public OperationResult apply(long ordinal, long entryTerm, Operation operation) {
     checkState(ordinal > lastApplied, "entry %s after entry %s", ordinal, lastApplied);
     lastApplied = ordinal;
-    namespace.quotas().beginEntry();
+    namespace.quotas.beginEntry();
     try {
       cacheSessions.checkTerm(operation, entryTerm);
       return route(ordinal, entryTerm, operation);
     } catch (LeaseFsException e) {
       return new Rejected(e);
     } finally {
-      effects = chunks.effects().take(namespace.quotas().endEntry(), tablesOf(operation));
+      effects = chunks.effects().take(namespace.quotas.endEntry(), tablesOf(operation));
     }
   }
 
@@ -231,7 +221,7 @@ public final class MetadataState extends StateView {
       case EmptyTrash o -> emptyTrash(o, at, term);
       case Operation.EvictVersions o ->
           applied(
-              new OperationResult.Counted(namespace.removals().evict(o.deletions(), o.anyKind())));
+              new OperationResult.Counted(namespace.removals.evict(o.deletions(), o.anyKind())));
       case PurgeFiles o -> applied(fileApplier.purge(o));
       case FileOperation o ->
           once(
@@ -281,15 +271,15 @@ public final class MetadataState extends StateView {
   private OperationResult route(long at, long term, SnapshotOperation operation) {
     return switch (operation) {
       case CopyTree o ->
-          once(
+          touching(
               o.call(),
               at,
               term,
-              _ -> {
+              access -> {
                 guard.checkNotFrozen(o);
                 mirrorGuard.checkCopy(o);
                 nameGuard.checkCopy(o);
-                return fileApplier.touched(snapshotApplier.copy(o, access(o.call().caller()), at));
+                return snapshotApplier.copy(o, access, at);
               });
       case StageCopy(CopyTree o) ->
           applied(
@@ -305,48 +295,28 @@ public final class MetadataState extends StateView {
                 return snapshotApplier.delete(o, access(o.call().caller()));
               });
       case RenameSnapshot o ->
-          once(
+          touching(
               o.call(),
               at,
               term,
-              _ -> {
+              access -> {
                 mirrorGuard.checkRename(o);
-                return fileApplier.touched(snapshotApplier.rename(o, access(o.call().caller())));
+                return snapshotApplier.rename(o, access);
               });
       case Operation.SetSnapshotSchedule o ->
-          once(
-              o.call(),
-              at,
-              term,
-              _ -> fileApplier.touched(scheduleApplier.set(o, access(o.call().caller()))));
+          touching(o.call(), at, term, access -> scheduleApplier.set(o, access));
       case Operation.ExpireSnapshot o -> {
         mirrorGuard.checkNotPinned(o.snapshot());
         yield applied(snapshotApplier.expire(o, access(Optional.empty())));
       }
       case Operation.LockSnapshot o ->
-          once(
-              o.call(),
-              at,
-              term,
-              _ -> fileApplier.touched(lockApplier.lock(o, access(o.call().caller()), at)));
+          touching(o.call(), at, term, access -> lockApplier.lock(o, access, at));
       case Operation.LockSchedule o ->
-          once(
-              o.call(),
-              at,
-              term,
-              _ -> fileApplier.touched(scheduleApplier.lock(o, access(o.call().caller()), at)));
+          touching(o.call(), at, term, access -> scheduleApplier.lock(o, access, at));
       case Operation.ChangeSchedule o ->
-          once(
-              o.call(),
-              at,
-              term,
-              _ -> fileApplier.touched(scheduleApplier.change(o, access(o.call().caller()), at)));
+          touching(o.call(), at, term, access -> scheduleApplier.change(o, access, at));
       case Operation.AcknowledgeScheduleMove o ->
-          once(
-              o.call(),
-              at,
-              term,
-              _ -> fileApplier.touched(scheduleApplier.acknowledge(o, access(o.call().caller()))));
+          touching(o.call(), at, term, access -> scheduleApplier.acknowledge(o, access));
       case Operation.AdvanceLockClock o -> {
         Terms.checkSame(o.term(), term);
         yield applied(lockApplier.advance(o));
@@ -369,6 +339,13 @@ public final class MetadataState extends StateView {
     };
   }
 
+  /** Like {@link #once}, for a change whose reply describes one inode. */
+  private OperationResult touching(
+      ClientCall call, long ordinal, long entryTerm, Function<FileAccess, Inode> change) {
+    return once(
+        call, ordinal, entryTerm, _ -> fileApplier.touched(change.apply(access(call.caller()))));
+  }
+
   private OperationResult once(
       ClientCall call, long ordinal, long entryTerm, Function<SessionId, Value> body) {
     if (call.upgradesRules()) {
@@ -378,7 +355,7 @@ public final class MetadataState extends StateView {
       Terms.checkSame(call.term(), entryTerm);
     }
     if (mirrors().isPromoting(call)) {
-      namespace.quotas().waiveForEntry();
+      namespace.quotas.waiveForEntry();
     }
     return sessionApplier.once(call, forgotten, ordinal, body);
   }
@@ -480,7 +457,7 @@ public final class MetadataState extends StateView {
     snapshot.add(identities::write);
     restores().capture(snapshot);
     snapshot.add(sessions.maintenance()::write);
-    snapshot.add(namespace.quotas().allowances()::write);
+    snapshot.add(namespace.quotas.allowances()::write);
     snapshot.add(this::writeRebalance);
     chunks.captureDetached(snapshot);
     namespace.purges.capturePartlyPurged(snapshot);
@@ -504,7 +481,6 @@ public final class MetadataState extends StateView {
     sink.number(generation);
     sink.number(forgotten);
     sessions.write(sink);
-    sessions.writeStops(sink);
     history.write(sink);
   }
 
@@ -522,11 +498,11 @@ public final class MetadataState extends StateView {
     long forgotten = source.number();
     SessionTable sessions = SessionTable.read(source);
     RequestHistory history = RequestHistory.read(source);
-    ChunkTable chunks = new ChunkTable();
-    Namespace namespace = new Namespace(chunks, source);
+    Namespace namespace = new Namespace(source);
+    ChunkTable chunks = namespace.chunks;
     chunks.read(source);
     namespace.readOrigins(source);
-    MetadataState state = new MetadataState(namespace, chunks, sessions, history);
+    MetadataState state = new MetadataState(namespace, sessions, history);
     state.lastApplied = lastApplied;
     state.clusterId = clusterId;
     state.generation = generation;
@@ -538,7 +514,7 @@ public final class MetadataState extends StateView {
     state.identities.read(source);
     state.restores().read(source);
     sessions.maintenance().read(source);
-    namespace.quotas().allowances().read(source);
+    namespace.quotas.allowances().read(source);
     if (source.format() >= 12 && source.flag()) {
       state.rebalance = Optional.of(new Rebalance.Settings((int) source.number(), source.number()));
     }
@@ -612,8 +588,7 @@ public final class MetadataState extends StateView {
     }
     for (SessionEntry session : sessions.sessions().values()) {
       check(
-          session.client().isPresent()
-              || namespace.writers().openFiles(session.session()).isEmpty(),
+          session.client().isPresent() || namespace.writers.openFiles(session.session()).isEmpty(),
           "a server's session has files open",
           session);
     }

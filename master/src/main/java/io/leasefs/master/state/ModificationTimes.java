@@ -1,7 +1,6 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.model.FileId;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.open.WriterTable;
@@ -32,11 +31,9 @@ final class ModificationTimes {
   private static final long MAX_SKEW_MILLIS = 60_000;
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
 
-  ModificationTimes(Namespace namespace, ChunkTable chunks) {
+  ModificationTimes(Namespace namespace) {
     this.namespace = namespace;
-    this.chunks = chunks;
   }
 
   /** A client's time if it is near the master's, and otherwise the master's. */
@@ -53,21 +50,21 @@ final class ModificationTimes {
     namespace.edit(inode).modifiedMillis = modifiedMillis;
     FileId id = new FileId(inode.id);
     if (inode instanceof Inode.File file && openChunks(file) > 0) {
-      namespace.writers().setFinalTime(id, /* isFinal= */ true);
+      namespace.writers.setFinalTime(id, /* isFinal= */ true);
     } else if (namespace.has(RuleChange.TIMES_SET_WHILE_OPEN)
-        && !namespace.writers().openings(id).isEmpty()) {
-      namespace.writers().markTimeSetSinceWrite(id, /* isSet= */ true);
+        && !namespace.writers.openings(id).isEmpty()) {
+      namespace.writers.markTimeSetSinceWrite(id, /* isSet= */ true);
     }
   }
 
   /** The file's content has changed, or can change from now on without the master's knowledge. */
   void mayBeWritten(FileId file) {
-    namespace.writers().markTimeSetSinceWrite(file, /* isSet= */ false);
+    namespace.writers.markTimeSetSinceWrite(file, /* isSet= */ false);
   }
 
   /** A writer is closing the file, and may have written since a time was set. */
   void closing(FileId file) {
-    namespace.writers().setFinalTime(file, /* isFinal= */ false);
+    namespace.writers.setFinalTime(file, /* isFinal= */ false);
   }
 
   /** A file's times at one moment. */
@@ -81,15 +78,11 @@ final class ModificationTimes {
   void contentChanged(Inode.File file, long wallMillis) {
     FileId id = new FileId(file.id);
     mayBeWritten(id);
-    if (namespace.has(RuleChange.PROVISIONAL_TIMES)
-        && !namespace.writers().openings(id).isEmpty()) {
+    if (namespace.has(RuleChange.PROVISIONAL_TIMES) && !namespace.writers.openings(id).isEmpty()) {
       Times former = settled(file);
-      namespace
-          .writers()
-          .setProvisionalTime(
-              id,
-              new WriterTable.ProvisionalTime(
-                  wallMillis, former.modifiedMillis, former.changedMillis));
+      namespace.writers.setProvisionalTime(
+          id,
+          new WriterTable.ProvisionalTime(wallMillis, former.modifiedMillis, former.changedMillis));
     }
     namespace.edit(file).setModified(wallMillis);
   }
@@ -97,10 +90,10 @@ final class ModificationTimes {
   /** The file's times without a provisional one, unless that may stand for another writer. */
   Times settled(Inode.File file) {
     FileId id = new FileId(file.id);
-    WriterTable.ProvisionalTime time = namespace.writers().provisionalTime(id).orElse(null);
+    WriterTable.ProvisionalTime time = namespace.writers.provisionalTime(id).orElse(null);
     if (time == null
         || time.millis() != file.modifiedMillis
-        || namespace.writers().openings(id).size() > 1) {
+        || namespace.writers.openings(id).size() > 1) {
       return Times.of(file);
     }
     return new Times(
@@ -123,8 +116,8 @@ final class ModificationTimes {
     namespace.edit(file).modifiedMillis = time;
     file.changedMillis = Math.max(before.changedMillis, time);
     FileId id = new FileId(file.id);
-    if (namespace.writers().openings(id).isEmpty() && openChunks(file) > 0) {
-      namespace.writers().setFinalTime(id, /* isFinal= */ true);
+    if (namespace.writers.openings(id).isEmpty() && openChunks(file) > 0) {
+      namespace.writers.setFinalTime(id, /* isFinal= */ true);
     }
   }
 
@@ -134,17 +127,17 @@ final class ModificationTimes {
    */
   void reopened(FileId file) {
     mayBeWritten(file);
-    if (namespace.writers().openings(file).isEmpty()
+    if (namespace.writers.openings(file).isEmpty()
         && openChunks(namespace.lookup.requireFile(file)) == 1) {
-      namespace.writers().setFinalTime(file, /* isFinal= */ true);
+      namespace.writers.setFinalTime(file, /* isFinal= */ true);
     }
   }
 
   /** An open chunk of the file has been sealed. */
   void sealed(FileId id, boolean hasData, long wallMillis) {
     Inode.File file = namespace.lookup.requireFile(id);
-    if (namespace.writers().hasFinalTime(id)) {
-      namespace.writers().setFinalTime(id, openChunks(file) > 0);
+    if (namespace.writers.hasFinalTime(id)) {
+      namespace.writers.setFinalTime(id, openChunks(file) > 0);
     } else if (hasData) {
       contentChanged(file, wallMillis);
     }
@@ -152,8 +145,8 @@ final class ModificationTimes {
 
   /** Counts no further than two, because a file may have hundreds. */
   private long openChunks(Inode.File file) {
-    return chunks.inUse(new FileId(file.id)).stream()
-        .filter(chunks.unsealed()::contains)
+    return namespace.chunks.inUse(new FileId(file.id)).stream()
+        .filter(namespace.chunks.unsealed()::contains)
         .limit(2)
         .count();
   }

@@ -31,7 +31,7 @@ public final class ObjectLockApplier {
 
   ObjectLockApplier(Namespace namespace) {
     this.namespace = namespace;
-    this.locks = namespace.objectLocks();
+    this.locks = namespace.objectLocks;
     this.guard = namespace.lockGuard;
   }
 
@@ -42,7 +42,7 @@ public final class ObjectLockApplier {
   }
 
   Inode setRetention(FilePath path, PathChange.SetRetention set, ChangeContext in) {
-    FileAccess access = accessOf(in);
+    FileAccess access = namespace.accessByName(in.call().caller());
     Inode entry = requireVersion(path, set.version(), access);
     Inode.File file = (Inode.File) entry.named();
     set.retention().ifPresent(it -> checkDuration(path, it, set.clientMillis(), in.wallMillis()));
@@ -58,14 +58,15 @@ public final class ObjectLockApplier {
   }
 
   Inode setLegalHold(FilePath path, PathChange.SetLegalHold set, ChangeContext in) {
+    FileAccess access = namespace.accessByName(in.call().caller());
     if (!set.on() && set.version().isEmpty() && namespace.has(Feature.HOLDS_AFTER_RESTORE)) {
-      accessOf(in).check(path, 0);
+      access.check(path, 0);
       if (namespace.lookup.findOrNull(path) instanceof Inode.Directory bucket
-          && namespace.buckets().of(bucket).objectLock()) {
-        return releaseBucket(path, bucket, accessOf(in));
+          && namespace.buckets.of(bucket).objectLock()) {
+        return releaseBucket(path, bucket, access);
       }
     }
-    Inode entry = requireVersion(path, set.version(), accessOf(in));
+    Inode entry = requireVersion(path, set.version(), access);
     Inode.File file = (Inode.File) entry.named();
     if (set.on()) {
       checkSettled(path, file);
@@ -92,8 +93,9 @@ public final class ObjectLockApplier {
     if (!options.lock().isNone()) {
       Inode.File file = namespace.lookup.requireRegularFile(from);
       checkOptions(to.target(), options, in.wallMillis());
-      if (!accessOf(in).owns(file)) {
-        accessOf(in).require(from, file, FileMode.WRITE);
+      FileAccess access = namespace.accessByName(in.call().caller());
+      if (!access.owns(file)) {
+        access.require(from, file, FileMode.WRITE);
       }
       checkSettled(from, file);
       Optional<Retention> retention = options.lock().retention();
@@ -111,8 +113,8 @@ public final class ObjectLockApplier {
   void checkClose(Inode.File file, FilePath target, PublishOptions options, long wallMillis) {
     checkOptions(target, options, wallMillis);
     FileId id = new FileId(file.id);
-    if (!options.lock().isNone() && namespace.writers().openings(id).size() > 1) {
-      namespace.writers().checkNoWriter(namespace.lookup.pathOf(file), id);
+    if (!options.lock().isNone() && namespace.writers.openings(id).size() > 1) {
+      namespace.writers.checkNoWriter(namespace.lookup.pathOf(file), id);
     }
   }
 
@@ -154,14 +156,14 @@ public final class ObjectLockApplier {
   private Inode requireVersion(FilePath path, Optional<VersionId> version, FileAccess access) {
     access.check(path, 0);
     checkBucket(path);
-    Inode entry = namespace.versions().requireVersion(path, version, access);
+    Inode entry = namespace.versions.requireVersion(path, version, access);
     access.require(path, entry.named(), FileMode.WRITE);
     return entry;
   }
 
   private void checkBucket(FilePath path) {
-    Inode.Directory bucket = namespace.buckets().bucketOf(path);
-    if (bucket == null || !namespace.buckets().of(bucket).objectLock()) {
+    Inode.Directory bucket = namespace.buckets.bucketOf(path);
+    if (bucket == null || !namespace.buckets.of(bucket).objectLock()) {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.INVALID_ARGUMENT,
@@ -172,7 +174,7 @@ public final class ObjectLockApplier {
 
   /** A former writer can still change a chunk until it is sealed. */
   private void checkSettled(FilePath path, Inode.File file) {
-    namespace.writers().checkNoWriter(path, new FileId(file.id));
+    namespace.writers.checkNoWriter(path, new FileId(file.id));
     if (!locks.unsettledChunks(file).isEmpty()) {
       throw LeaseFsException.at(path.text(), ErrorCode.BUSY, "is still being closed");
     }
@@ -187,9 +189,5 @@ public final class ObjectLockApplier {
           ErrorCode.INVALID_ARGUMENT,
           "a retention must end in the next 200 years, not at " + retention.until());
     }
-  }
-
-  private FileAccess accessOf(ChangeContext in) {
-    return namespace.access(in.call().caller(), _ -> Optional.empty());
   }
 }

@@ -20,7 +20,6 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.access.FileAccess;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.lookup.InodeLookup;
@@ -40,18 +39,15 @@ final class PathChangeApplier {
   private static final int WHITEOUT_REPLICATION = 3;
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final Function<SessionId, Optional<String>> sessionOwners;
   private final FileReads reads;
   private final ModificationTimes times;
 
-  PathChangeApplier(
-      Namespace namespace, ChunkTable chunks, Function<SessionId, Optional<String>> sessionOwners) {
+  PathChangeApplier(Namespace namespace, Function<SessionId, Optional<String>> sessionOwners) {
     this.sessionOwners = sessionOwners;
     this.namespace = namespace;
-    this.chunks = chunks;
-    this.reads = new FileReads(namespace, chunks);
-    this.times = new ModificationTimes(namespace, chunks);
+    this.reads = new FileReads(namespace);
+    this.times = new ModificationTimes(namespace);
   }
 
   /** Compares the attributes that the caller sees. Clients before 0.7 do not see approvals. */
@@ -111,9 +107,8 @@ final class PathChangeApplier {
   }
 
   Inode link(FilePath path, PathChange.CreateLink link, ChangeContext in) {
-    return namespace
-        .links()
-        .create(path, link.existing(), in.session(), in.ordinal(), in.wallMillis());
+    return namespace.links.create(
+        path, link.existing(), in.session(), in.ordinal(), in.wallMillis());
   }
 
   Inode exchange(FilePath path, PathChange.Exchange exchange, ChangeContext in) {
@@ -143,7 +138,7 @@ final class PathChangeApplier {
       while (!to.isWithin(common)) {
         common = common.parent();
       }
-      namespace.quotas().checkAdd(namespace.lookup.requireDirectory(common), 0, 1, null);
+      namespace.quotas.checkAdd(namespace.lookup.requireDirectory(common), 0, 1, null);
     }
     Inode moved = move.get();
     // A move onto another name of the same file changes nothing.
@@ -168,35 +163,29 @@ final class PathChangeApplier {
 
   Inode delete(FilePath path, PathChange.Delete delete, ChangeContext in) {
     if (delete.skipTrash() && delete.expendable() && !delete.recursive()) {
-      return namespace.removals().unlink(path, in.user(), in.trashOrdinal(), in.wallMillis());
+      return namespace.removals.unlink(path, in.user(), in.trashOrdinal(), in.wallMillis());
     }
     IfExists removal = IfExists.removal(delete.skipTrash(), delete.expendable());
-    return namespace
-        .removals()
-        .delete(path, delete.recursive(), removal, in.user(), in.trashOrdinal(), in.wallMillis());
+    return namespace.removals.delete(
+        path, delete.recursive(), removal, in.user(), in.trashOrdinal(), in.wallMillis());
   }
 
   Inode setVersioning(FilePath path, PathChange.SetVersioning set, ChangeContext in) {
-    return namespace.buckets().set(path, set, in.wallMillis());
+    return namespace.buckets.set(path, set, in.wallMillis());
   }
 
   Inode deleteVersion(FilePath path, PathChange.DeleteVersion delete, ChangeContext in) {
-    return namespace.versions().delete(path, delete, accessByName(in), in.user(), in.wallMillis());
+    FileAccess access = namespace.accessByName(in.call().caller());
+    return namespace.versions.delete(path, delete, access, in.user(), in.wallMillis());
   }
 
   Inode restore(FilePath path, ChangeContext in) {
-    return namespace
-        .removals()
-        .restore(path, FileAccess.trashOwner(in.call().caller()), in.wallMillis());
+    return namespace.removals.restore(
+        path, FileAccess.trashOwner(in.call().caller()), in.wallMillis());
   }
 
   Recoveries recoveries(ChangeContext in) {
-    return new Recoveries(namespace, chunks, accessByName(in));
-  }
-
-  /** Holding a deleted file gives no right to its name, so no session counts as the caller's. */
-  FileAccess accessByName(ChangeContext in) {
-    return namespace.access(in.call().caller(), _ -> Optional.empty());
+    return new Recoveries(namespace, namespace.accessByName(in.call().caller()));
   }
 
   Inode copy(FilePath path, PathChange.CopyVersion copy, ChangeContext in) {

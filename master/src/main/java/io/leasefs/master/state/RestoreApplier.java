@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import static io.leasefs.master.state.ChunkApplier.stale;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -28,7 +30,6 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.session.SessionTable;
 import java.util.List;
 import java.util.Optional;
@@ -45,11 +46,11 @@ final class RestoreApplier {
   private final SessionTable sessions;
   private final RestoreTable restores;
 
-  RestoreApplier(Namespace namespace, ChunkTable chunks, SessionTable sessions) {
+  RestoreApplier(Namespace namespace, SessionTable sessions) {
     this.namespace = namespace;
-    this.chunks = chunks;
+    this.chunks = namespace.chunks;
     this.sessions = sessions;
-    this.restores = namespace.restores();
+    this.restores = namespace.restores;
   }
 
   Value apply(RestoreOperation operation, long ordinal) {
@@ -74,7 +75,7 @@ final class RestoreApplier {
   /** Begins the generation after a restore. Open chunks keep what was written after the backup. */
   void resume(long ordinal) {
     restores.resume(ordinal);
-    namespace.objectLocks().holdAllBuckets();
+    namespace.objectLocks.holdAllBuckets();
     chunks.unsealed().forEach(chunk -> noteNewerContent(chunks.get(chunk)));
   }
 
@@ -108,7 +109,7 @@ final class RestoreApplier {
   }
 
   private boolean isMixed(FilePath path) {
-    Inode inode = new FileReads(namespace, chunks).find(path);
+    Inode inode = namespace.lookup.tryFind(path);
     return inode != null && restores.isMixed(new FileId(inode.id));
   }
 
@@ -143,7 +144,7 @@ final class RestoreApplier {
     ChunkReference position = new ChunkReference(operation.file(), operation.index());
     AdoptReplicas found = operation.replicas();
     checkMembers(lost, found.members());
-    if (!namespace.references().of(lost).contains(position)
+    if (!namespace.references.of(lost).contains(position)
         || chunks.find(found.chunk()) != null
         || !restores.isOld(found.chunk().value())
         || !restores.isOld(found.version())) {
@@ -155,7 +156,7 @@ final class RestoreApplier {
             found.version(),
             found.members(),
             found.version() == 1 ? 0 : found.committedSerial());
-    namespace.references().replace(position, fitIntoFile(lost.at(position), adopted, found));
+    namespace.references.replace(position, fitIntoFile(lost.at(position), adopted, found));
     contentChanged(adopted, found, ordinal);
     if (operation.unconfirmed()) {
       restores.markMixed(operation.file());
@@ -207,8 +208,8 @@ final class RestoreApplier {
       throw new LeaseFsException(
           ErrorCode.BUSY, "chunk " + last.handle() + ": a later chunk has a lease");
     }
-    namespace.references().removeFrom(file, last.index() + 1);
-    namespace.writers().markTruncated(last.spec().file());
+    namespace.references.removeFrom(file, last.index() + 1);
+    namespace.writers.markTruncated(last.spec().file());
   }
 
   /**
@@ -228,7 +229,7 @@ final class RestoreApplier {
       ChunkEntry lost =
           ChunkEntry.sealed(
               spec, first.index(), missing(chunk, ordinal), chunk.seal().orElseThrow());
-      sharers.forEach(sharer -> namespace.references().replace(sharer, lost));
+      sharers.forEach(sharer -> namespace.references.replace(sharer, lost));
     }
   }
 
@@ -271,17 +272,10 @@ final class RestoreApplier {
    * Such a chunk has no lease: raising the generation ended it, and a grant needs a new version.
    */
   private ChunkEntry requireRestored(ChunkHandle handle) {
-    ChunkEntry chunk = chunks.find(handle);
-    if (chunk == null) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, "chunk " + handle + ": no such chunk");
-    }
+    ChunkEntry chunk = chunks.require(handle);
     if (!restores.isRestored(chunk)) {
       throw stale(chunk, "has a version from after the restore");
     }
     return chunk;
-  }
-
-  private static LeaseFsException stale(ChunkEntry chunk, String why) {
-    return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk.handle() + ": " + why);
   }
 }

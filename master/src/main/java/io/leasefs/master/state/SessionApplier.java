@@ -22,7 +22,6 @@ import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Registered;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.log.OperationResult.Value;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.MaintenanceTable;
@@ -45,7 +44,6 @@ final class SessionApplier {
   private final IdentityTable identities;
   private final EvictedClients evicted;
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final ChunkApplier chunkApplier;
 
   SessionApplier(
@@ -54,14 +52,12 @@ final class SessionApplier {
       IdentityTable identities,
       EvictedClients evicted,
       Namespace namespace,
-      ChunkTable chunks,
       ChunkApplier chunkApplier) {
     this.sessions = sessions;
     this.history = history;
     this.identities = identities;
     this.evicted = evicted;
     this.namespace = namespace;
-    this.chunks = chunks;
     this.chunkApplier = chunkApplier;
   }
 
@@ -214,12 +210,12 @@ final class SessionApplier {
           ErrorCode.NOT_EMPTY, server.server() + ": is still running; stop it first");
     }
     long onlyLearners =
-        chunks.learning().stream()
-            .map(chunks::get)
+        namespace.chunks.learning().stream()
+            .map(namespace.chunks::get)
             .filter(chunk -> chunk.learnerAt(server.server()).isPresent())
             .filter(chunk -> chunk.active().memberAt(server.server()).isEmpty())
             .count();
-    long members = chunks.countAt(server.server()) - onlyLearners;
+    long members = namespace.chunks.countAt(server.server()) - onlyLearners;
     if (members > 0) {
       throw new LeaseFsException(
           ErrorCode.NOT_EMPTY,
@@ -265,9 +261,9 @@ final class SessionApplier {
     }
     if (entry.client().isPresent()) {
       evicted.sessionEnding(ClientKey.of(entry.client().get()), session, ordinal);
-      List<FileId> open = List.copyOf(namespace.writers().openFiles(session));
+      List<FileId> open = List.copyOf(namespace.writers.openFiles(session));
       namespace.holds.endSession(session);
-      open.forEach(file -> namespace.objectLocks().closed(file, wallMillis));
+      open.forEach(file -> namespace.objectLocks.closed(file, wallMillis));
       history.end(entry.client().get(), ordinal, wallMillis);
     }
   }

@@ -1,6 +1,7 @@
 package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
+import static io.leasefs.master.state.ChunkApplier.stale;
 
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -25,7 +26,6 @@ import io.leasefs.master.log.Operation.ReserveChunks;
 import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileEntry.Opening;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
@@ -48,7 +48,6 @@ final class SmallFileApplier {
   private static final int MIN_REPLICAS = 2;
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final SessionTable sessions;
   private final ChunkApplier chunkApplier;
   private final FileApplier fileApplier;
@@ -61,14 +60,12 @@ final class SmallFileApplier {
    */
   SmallFileApplier(
       Namespace namespace,
-      ChunkTable chunks,
       SessionTable sessions,
       ChunkApplier chunkApplier,
       FileApplier fileApplier,
       SessionApplier sessionApplier,
       IntToLongFunction ordinals) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.sessions = sessions;
     this.chunkApplier = chunkApplier;
     this.fileApplier = fileApplier;
@@ -100,7 +97,7 @@ final class SmallFileApplier {
     for (ChunkHandle first : batch.released()) {
       sessions.reservations().release(in.session(), first.value());
     }
-    if (batch.endSession() && namespace.writers().openFiles(in.session()).isEmpty()) {
+    if (batch.endSession() && namespace.writers.openFiles(in.session()).isEmpty()) {
       sessionApplier.end(in.session(), in.ordinal(), in.wallMillis());
     }
   }
@@ -134,7 +131,7 @@ final class SmallFileApplier {
             in.trashOrdinal());
     if (reservation != null) {
       attach(file, close.content().orElseThrow(), reservation);
-      namespace.objectLocks().closed(close.file(), in.wallMillis());
+      namespace.objectLocks.closed(close.file(), in.wallMillis());
       namespace.privileged.beforeWrite(file, in.call().caller());
     }
     if (reservation != null && close.writtenMillis().isEmpty()) {
@@ -152,9 +149,9 @@ final class SmallFileApplier {
                 namespace.lookup.canonical(publication.get().target()).parent())
             instanceof Inode.Directory target) {
       Inode replaced = namespace.lookup.findOrNull(publication.get().target());
-      namespace.quotas().checkMove(file, bytes, target, replaced);
+      namespace.quotas.checkMove(file, bytes, target, replaced);
     } else {
-      namespace.quotas().checkGrowth(file, bytes);
+      namespace.quotas.checkGrowth(file, bytes);
     }
   }
 
@@ -215,12 +212,12 @@ final class SmallFileApplier {
     Inode.File file = namespace.lookup.requireRegularFile(FilePath.ofId(rewrite.file()));
     namespace.holds.checkWritable(file, in.session());
     if (file.chunks.size() > 1
-        || namespace.writers().fenceFloor(rewrite.file()) > 0
-        || !namespace.writers().openings(rewrite.file()).isEmpty()) {
+        || namespace.writers.fenceFloor(rewrite.file()) > 0
+        || !namespace.writers.openings(rewrite.file()).isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.NOT_EMPTY, "file " + rewrite.file() + ": has another writer");
     }
-    if (!FileApplier.isFree(chunks, file.chunks)) {
+    if (!FileApplier.isFree(namespace.chunks, file.chunks)) {
       throw new LeaseFsException(ErrorCode.BUSY, "file " + rewrite.file() + ": is being repaired");
     }
     Optional<Reserved> reservation =
@@ -228,13 +225,13 @@ final class SmallFileApplier {
     rewrite
         .content()
         .ifPresent(content -> checkQuota(file, content.lengthBytes(), Optional.empty()));
-    namespace.references().truncate(file, 0, in.ordinal());
+    namespace.references.truncate(file, 0, in.ordinal());
     reservation.ifPresent(reserved -> attach(file, rewrite.content().orElseThrow(), reserved));
     namespace.inodes.newContentVersion(file, in.trashOrdinal());
     namespace.privileged.beforeWrite(file, in.call().caller());
     namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
     file.changedMillis = in.wallMillis();
-    namespace.objectLocks().closed(rewrite.file(), in.wallMillis());
+    namespace.objectLocks.closed(rewrite.file(), in.wallMillis());
     return file;
   }
 
@@ -248,7 +245,7 @@ final class SmallFileApplier {
     for (Placement place : reservation.placements()) {
       members.add(new Member(place.server(), place.disk(), replica));
     }
-    chunks.addSmall(
+    namespace.chunks.addSmall(
         ChunkEntry.sealed(
             new ChunkSpec(
                 content.chunk(), new FileId(file.id), file.chunkBytes(), file.durability()),
@@ -262,13 +259,13 @@ final class SmallFileApplier {
   private void checkOnlyWriter(Inode.File file, Opening opening) {
     FileId id = new FileId(file.id);
     fileApplier.checkNotDeleted(file);
-    if (opening.exclusive() && !namespace.writers().openings(id).contains(opening)) {
+    if (opening.exclusive() && !namespace.writers.openings(id).contains(opening)) {
       throw new LeaseFsException(
           ErrorCode.FENCED, "file " + id + ": the writer has lost its lease");
     }
     if (!file.chunks.isEmpty()
-        || namespace.writers().fenceFloor(id) > 0
-        || !namespace.writers().openings(id).stream().allMatch(opening::equals)) {
+        || namespace.writers.fenceFloor(id) > 0
+        || !namespace.writers.openings(id).stream().allMatch(opening::equals)) {
       throw new LeaseFsException(ErrorCode.NOT_EMPTY, "file " + id + ": has another writer");
     }
   }
@@ -284,7 +281,7 @@ final class SmallFileApplier {
             .findActive(chunk)
             .filter(found -> found.session().equals(session))
             .orElseThrow(() -> stale(chunk, "its reservation has ended"));
-    if (chunks.find(chunk) != null
+    if (namespace.chunks.find(chunk) != null
         || namespace.lookup.find(new FileId(fileId(reservation, content))) != null) {
       throw invalid("chunk " + chunk + ": is already committed");
     }
@@ -308,11 +305,7 @@ final class SmallFileApplier {
   /** An unfinished drain also moves the new replica, which costs less than storing all again. */
   private boolean isDrained(ServerEntry server) {
     return server.draining()
-        && (chunks.countAt(server.server()) == 0
+        && (namespace.chunks.countAt(server.server()) == 0
             || !namespace.has(RuleChange.COMMITS_DURING_DRAINS));
-  }
-
-  private static LeaseFsException stale(ChunkHandle chunk, String reason) {
-    return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk + ": " + reason);
   }
 }

@@ -46,18 +46,8 @@ final class SnapshotNameGuard {
   }
 
   void checkMove(FilePath path, PathChange change) {
-    if (!isActive()) {
-      return;
-    }
-    if (change instanceof PathChange.Exchange exchange) {
-      checkArrival(path, exchange.other());
-      checkArrival(exchange.other(), path);
-    } else if (change instanceof PathChange.Rename rename) {
-      FilePath target = rename.target();
-      boolean into =
-          rename.mode() == PathChange.Rename.Mode.INTO_DIRECTORY
-              && namespace.lookup.findOrNull(target) instanceof Inode.Directory;
-      checkArrival(path, into ? target.child(namespace.lookup.canonical(path).name()) : target);
+    if (isActive()) {
+      namespace.lookup.forEachMove(path, change, this::checkArrival);
     }
   }
 

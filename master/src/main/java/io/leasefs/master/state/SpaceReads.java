@@ -26,7 +26,7 @@ public final class SpaceReads {
   public FilePath requireListable(FilePath path, Optional<Identity> caller) {
     view.access(caller).checkListByName(path);
     if (view.exists(path)
-        && view.namespace.snapshots().isReadOnly(view.namespace.lookup.requireDirectory(path))) {
+        && view.namespace.snapshots.isReadOnly(view.namespace.lookup.requireDirectory(path))) {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.INVALID_ARGUMENT,
@@ -47,6 +47,6 @@ public final class SpaceReads {
   /** See {@link QuotaFill#after}. */
   public QuotaFill.Page quotasAfter(long id, int count) {
     Namespace namespace = view.namespace;
-    return QuotaFill.after(namespace.inodes, namespace.lookup, namespace.snapshots(), id, count);
+    return QuotaFill.after(namespace.inodes, namespace.lookup, namespace.snapshots, id, count);
   }
 }

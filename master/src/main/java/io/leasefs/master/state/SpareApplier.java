@@ -11,7 +11,6 @@ import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.SessionTable;
@@ -21,19 +20,13 @@ import java.util.Optional;
 /** Allocates spare chunks and adds them to their files (protocol, section 5). */
 final class SpareApplier {
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final SessionTable sessions;
   private final ChunkApplier chunkApplier;
   private final FileApplier files;
 
   SpareApplier(
-      Namespace namespace,
-      ChunkTable chunks,
-      SessionTable sessions,
-      ChunkApplier chunkApplier,
-      FileApplier files) {
+      Namespace namespace, SessionTable sessions, ChunkApplier chunkApplier, FileApplier files) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.sessions = sessions;
     this.chunkApplier = chunkApplier;
     this.files = files;
@@ -47,7 +40,7 @@ final class SpareApplier {
       throw refusal(
           ErrorCode.STALE_VERSION, id, "its last chunk is not " + operation.predecessor());
     }
-    if (!ChunkSizing.mayReserve(file.chunkBytes(), namespace.quotas().room(file))) {
+    if (!ChunkSizing.mayReserve(file.chunkBytes(), namespace.quotas.room(file))) {
       throw refusal(ErrorCode.QUOTA_EXCEEDED, id, "its quota has no room for a whole chunk");
     }
     if (!sessions.spares().hasRoomFor(session)) {
@@ -66,7 +59,7 @@ final class SpareApplier {
                 chunk,
                 session,
                 operation.predecessor(),
-                namespace.writers().fenceFloor(id),
+                namespace.writers.fenceFloor(id),
                 operation.placements()));
     return Added.ofNew(chunk.handle(), chunk.index());
   }
@@ -107,8 +100,8 @@ final class SpareApplier {
     return namespace.lookup.find(id) instanceof Inode.File file
         && file.chunks.size() == spare.chunk().index()
         && FileApplier.lastChunk(file).equals(Optional.of(spare.predecessor()))
-        && namespace.writers().fenceFloor(id) == spare.fenceFloor()
-        && namespace.writers().openings(id).stream()
+        && namespace.writers.fenceFloor(id) == spare.fenceFloor()
+        && namespace.writers.openings(id).stream()
             .anyMatch(opening ->
                 opening.session().equals(spare.writer())
                     && opening.token() >= spare.fenceFloor()
@@ -122,7 +115,7 @@ final class SpareApplier {
     try {
       files.checkNotDeleted(file);
       chunkApplier.checkPlacements(spare.placements());
-      if (chunks.get(spare.predecessor()).hasFixedLength()
+      if (namespace.chunks.get(spare.predecessor()).hasFixedLength()
           || files.checkedCapacity(file, seal, 0) != spare.chunk().spec().capacityBytes()) {
         return false;
       }
@@ -140,11 +133,11 @@ final class SpareApplier {
     }
     FileId id = operation.file();
     var _ = files.requireOpen(id, session);
-    ChunkEntry chunk = chunks.find(operation.spare());
+    ChunkEntry chunk = namespace.chunks.find(operation.spare());
     if (chunk != null && chunk.spec().file().equals(id)) {
       return Added.ofExisting(chunk.handle(), chunk.index());
     }
-    if (chunk != null || namespace.references().reusesIndexes(id)) {
+    if (chunk != null || namespace.references.reusesIndexes(id)) {
       throw refusal(ErrorCode.NOT_FOUND, id, "was truncated during the write");
     }
     return Done.DONE;

@@ -35,7 +35,6 @@ import io.leasefs.master.state.clock.LockClock;
 import io.leasefs.master.state.content.ChunkReferences;
 import io.leasefs.master.state.content.ErasurePolicies;
 import io.leasefs.master.state.inode.FileEntry;
-import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.mirror.MirrorTable;
@@ -89,16 +88,16 @@ public abstract sealed class StateView permits MetadataState {
   long lastApplied;
   Optional<Rebalance.Settings> rebalance = Optional.empty();
 
-  StateView(Namespace namespace, ChunkTable chunks, SessionTable sessions, RequestHistory history) {
+  StateView(Namespace namespace, SessionTable sessions, RequestHistory history) {
     this.namespace = namespace;
-    this.chunks = chunks;
+    this.chunks = namespace.chunks;
     this.sessions = sessions;
     this.history = history;
-    namespace.writers().setFirstLockToken(locks::firstToken);
-    evicted = new EvictedClients(history, cacheSessions, locks, namespace, chunks);
-    files = new FileReads(namespace, chunks);
-    chunkApplier = new ChunkApplier(namespace, chunks, sessions);
-    mirrors = new MirrorTable(namespace, chunks);
+    namespace.writers.setFirstLockToken(locks::firstToken);
+    evicted = new EvictedClients(history, cacheSessions, locks, namespace);
+    files = new FileReads(namespace);
+    chunkApplier = new ChunkApplier(namespace, sessions);
+    mirrors = new MirrorTable(namespace);
     mirrorGuard = new MirrorGuard(namespace, mirrors);
   }
 
@@ -119,7 +118,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The state of the latest restore from a backup. */
   public RestoreTable restores() {
-    return namespace.restores();
+    return namespace.restores;
   }
 
   /** Clients whose session ended at or before this ordinal may have been forgotten. */
@@ -191,7 +190,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Whether the file's exclusive opening is to end as soon as another writer wants the file. */
   public boolean hasExpiredOpening(FileId file) {
-    return namespace.writers().isExpired(file);
+    return namespace.writers.isExpired(file);
   }
 
   public Optional<ClientEntry> client(ClientId client) {
@@ -305,12 +304,12 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The chunks of an open file that accept writes, or are about to. Empty for other paths. */
   public List<ChunkEntry> writableChunks(FilePath path) {
-    Inode inode = files.find(path);
+    Inode inode = namespace.lookup.tryFind(path);
     if (inode == null) {
       return List.of();
     }
     FileId file = new FileId(inode.named().id);
-    return namespace.writers().openings(file).isEmpty()
+    return namespace.writers.openings(file).isEmpty()
         ? List.of()
         : chunks.inUse(file).stream()
             .map(chunks::get)
@@ -345,13 +344,13 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Whether a truncation has ever removed a chunk of the file, or a hole may have replaced one. */
   public boolean wasTruncated(FileId file) {
-    return namespace.references().reusesIndexes(file);
+    return namespace.references.reusesIndexes(file);
   }
 
   /** The chunks that must be sealed before the change can be applied. */
   public List<ChunkEntry> chunksInTheWay(FileId id, HoleChange change) {
     return namespace.lookup.find(id) instanceof Inode.File file
-        ? new Holes(namespace, chunks, file).inTheWay(change)
+        ? new Holes(namespace, file).inTheWay(change)
         : List.of();
   }
 
@@ -388,7 +387,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Whether a file or directory has this path. Never throws. */
   public boolean exists(FilePath path) {
-    return files.find(path) != null;
+    return namespace.lookup.tryFind(path) != null;
   }
 
   /** False while a write in progress can change the path's status without naming the path. */
@@ -408,17 +407,17 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The directories for which a session has allowances. */
   public List<FilePath> allowances(SessionId session) {
-    return namespace.quotas().allowances().directories(session);
+    return namespace.quotas.allowances().directories(session);
   }
 
   /** What a directory's quotas leave beside the allowances of other delegations. */
   public Delegating.Allowance roomFor(SessionId session, FilePath directory) {
-    return namespace.quotas().roomFor(session, directory);
+    return namespace.quotas.roomFor(session, directory);
   }
 
   /** What a holder can add to a directory from now on without being refused. */
   public Delegating.Allowance spendable(SessionId session, FilePath directory) {
-    return namespace.quotas().spendable(session, directory);
+    return namespace.quotas.spendable(session, directory);
   }
 
   /** Whether the state allows this caller a delegation of the directory at a canonical path. */
@@ -449,7 +448,7 @@ public abstract sealed class StateView permits MetadataState {
   /** The path of a file or directory; empty unless it is visible. */
   public Optional<FilePath> path(FileId file) {
     Inode inode = namespace.lookup.find(file);
-    return inode == null || namespace.lookup.placeOf(inode) != Place.VISIBLE
+    return inode == null || !namespace.lookup.isVisible(inode)
         ? Optional.empty()
         : Optional.of(namespace.lookup.pathOf(inode));
   }
@@ -492,11 +491,11 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   public long quotaRefusals() {
-    return namespace.quotas().refusals();
+    return namespace.quotas.refusals();
   }
 
   public QuotaUsage quota(FilePath directory) {
-    return namespace.quotas().usage(namespace.lookup.requireDirectory(directory));
+    return namespace.quotas.usage(namespace.lookup.requireDirectory(directory));
   }
 
   /** Present if a quota keeps writers from reopening this chunk in order to extend it. */
@@ -520,7 +519,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Files that this session has open for writing. */
   public List<FileId> openFiles(SessionId session) {
-    return List.copyOf(namespace.writers().openFiles(session));
+    return List.copyOf(namespace.writers.openFiles(session));
   }
 
   /** The number of visible files, which excludes the trash and permanently deleted files. */
@@ -548,68 +547,65 @@ public abstract sealed class StateView permits MetadataState {
   }
 
   public Versions.Page versions(Versions.Query query, Optional<Identity> caller) {
-    // Holding a deleted file gives no right to its names.
-    FileAccess access = namespace.access(caller, _ -> Optional.empty());
-    return new VersionReads(namespace, files, access).page(query);
+    return new VersionReads(namespace, files, namespace.accessByName(caller)).page(query);
   }
 
   public KeyVersions.Page keyVersions(KeyVersions.Query query, Optional<Identity> caller) {
-    FileAccess access = namespace.access(caller, _ -> Optional.empty());
-    return new KeyVersionReads(namespace, files, access).page(query);
+    return new KeyVersionReads(namespace, files, namespace.accessByName(caller)).page(query);
   }
 
   /** Whether a removal at this path keeps versions. */
   public boolean keepsVersions(FilePath path) {
-    return namespace.buckets().bucketOf(path) != null;
+    return namespace.buckets.bucketOf(path) != null;
   }
 
   public LockClock lockClock() {
-    return namespace.lockClock();
+    return namespace.lockClock;
   }
 
   public ObjectLocks objectLocks() {
-    return namespace.objectLocks();
+    return namespace.objectLocks;
   }
 
   /** The chunks that keep a file without writers from being locked. */
   public List<ChunkEntry> chunksOfFormerWriters(FilePath path) {
-    return files.find(path) instanceof Inode.File file
-            && namespace.writers().openings(new FileId(file.id)).isEmpty()
+    return namespace.lookup.tryFind(path) instanceof Inode.File file
+            && namespace.writers.openings(new FileId(file.id)).isEmpty()
         ? objectLocks().unsettledChunks(file)
         : List.of();
   }
 
   /** The number of old versions and delete markers in all buckets. */
   public int oldVersionCount() {
-    return namespace.trash().keptCount();
+    return namespace.trash.keptCount();
   }
 
   public Checksums.Page checksums(Checksums.Request request, Optional<Identity> caller) {
-    return new ChecksumReads(namespace, chunks, files, access(caller)).page(request);
+    return new ChecksumReads(namespace, files, access(caller)).page(request);
   }
 
   /** The number of chunks that the caller's copy would share. */
   public int chunksToCopy(PathChange.CopyVersion copy, Optional<Identity> caller) {
-    return new Recoveries(namespace, chunks, access(caller)).chunkCount(copy);
+    return new Recoveries(namespace, access(caller)).chunkCount(copy);
   }
 
   /** The chunks that must be sealed before a copy can share them. */
   public List<ChunkEntry> unsettledChunks(PathChange.CopyVersion copy) {
-    return new Recoveries(namespace, chunks, access(Optional.empty())).unsettledChunks(copy);
+    return new Recoveries(namespace, access(Optional.empty())).unsettledChunks(copy);
   }
 
   /** The earliest deletion time in the trash; empty if the trash is empty. */
   public OptionalLong oldestTrashMillis() {
-    return namespace.trash().oldestMillis();
+    return namespace.trash.oldestMillis();
   }
 
   /** Among the caller's oldest {@code limit} trash entries, those from before this wall time. */
   public List<Trash.Entry> oldestTrash(long beforeMillis, Optional<Identity> caller, int limit) {
-    return namespace.trash().oldest(beforeMillis, FileAccess.trashOwner(caller), limit);
+    return namespace.trash.oldest(beforeMillis, FileAccess.trashOwner(caller), limit);
   }
 
   public int trashCount() {
-    return namespace.trash().size();
+    return namespace.trash.size();
   }
 
   /** Permanently deleted files and directories that are ready to purge, children before parents. */
@@ -648,7 +644,7 @@ public abstract sealed class StateView permits MetadataState {
 
   /** Snapshots and copies. The result must not be kept beyond the read. */
   public SnapshotReads snapshots() {
-    return new SnapshotReads(namespace, chunks, mirrors);
+    return new SnapshotReads(namespace, mirrors);
   }
 
   /** The mirrored directories. The table itself must not be kept beyond the read. */
@@ -673,12 +669,12 @@ public abstract sealed class StateView permits MetadataState {
 
   /** The result must not be kept beyond the read. */
   public ErasurePolicies erasurePolicies() {
-    return namespace.erasurePolicies();
+    return namespace.erasurePolicies;
   }
 
   /** The files that contain each chunk. The result must not be kept beyond the read. */
   public ChunkReferences references() {
-    return namespace.references();
+    return namespace.references;
   }
 
   /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */

@@ -1,8 +1,8 @@
 package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
+import static io.leasefs.master.state.ChunkApplier.stale;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Configuration;
@@ -35,18 +35,16 @@ final class StripeApplier {
   private final SessionTable sessions;
   private final StripeReads stripes;
 
-  StripeApplier(
-      Namespace namespace, ChunkTable chunks, SessionTable sessions, StripeReads stripes) {
+  StripeApplier(Namespace namespace, SessionTable sessions, StripeReads stripes) {
     this.namespace = namespace;
-    this.chunks = chunks;
+    this.chunks = namespace.chunks;
     this.sessions = sessions;
     this.stripes = stripes;
   }
 
   Value apply(Operation.StripeOperation operation, long term) {
     switch (operation) {
-      case Operation.SetErasurePolicy o ->
-          namespace.erasurePolicies().set(o.directory(), o.policy());
+      case Operation.SetErasurePolicy o -> namespace.erasurePolicies.set(o.directory(), o.policy());
       case AddStripe o -> add(o, term);
       case Operation.DissolveStripe o -> chunks.put(require(o.stripe()).asDissolving());
       case Operation.RemoveStripe o -> remove(require(o.stripe()));
@@ -92,7 +90,7 @@ final class StripeApplier {
         || !chunk.learners().isEmpty()
         || !chunk.active().members().contains(kept.member())
         || stripes.of(kept.chunk()).isPresent()
-        || !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
+        || !namespace.writers.openings(chunk.spec().file()).isEmpty()) {
       throw stale(kept.chunk(), "has changed since it was encoded");
     }
     Configuration old = chunk.active();
@@ -130,9 +128,5 @@ final class StripeApplier {
 
   private Stripe require(ChunkHandle id) {
     return stripes.of(id).orElseThrow(() -> stale(id, "is in no stripe"));
-  }
-
-  private static LeaseFsException stale(ChunkHandle chunk, String why) {
-    return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk + ": " + why);
   }
 }

@@ -77,17 +77,17 @@ public final class Truncation {
     }
     // Retained chunks record their offsets, so they leave before an earlier chunk is shortened.
     if (removed > 0) {
-      namespace.references().truncate(file, file.chunks.size() - removed, ordinal);
-      namespace.writers().markTruncated(operation.file());
+      namespace.references.truncate(file, file.chunks.size() - removed, ordinal);
+      namespace.writers.markTruncated(operation.file());
     }
     if (keptZeros > 0) {
-      namespace.references().addHoles(file, keptZeros);
+      namespace.references.addHoles(file, keptZeros);
     }
     if (shortened != null) {
       chunks.put(shortened);
     }
     if (length < end) {
-      new ModificationTimes(namespace, chunks).contentChanged(file, operation.wallMillis());
+      new ModificationTimes(namespace).contentChanged(file, operation.wallMillis());
     }
   }
 }

@@ -1370,7 +1370,7 @@ class MetadataStateTest {
   private List<ChunkHandle> chunksToClose() {
     return state.chunks.unsealed().stream()
         .filter(chunk ->
-            state.namespace.writers().openings(state.chunks.get(chunk).spec().file()).isEmpty())
+            state.namespace.writers.openings(state.chunks.get(chunk).spec().file()).isEmpty())
         .toList();
   }
 }

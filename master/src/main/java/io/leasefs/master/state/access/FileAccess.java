@@ -13,18 +13,12 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.security.Identity;
-import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeAttributes;
-import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
-import io.leasefs.master.state.level.LoggedLevel;
-import io.leasefs.master.state.lookup.InodeLookup;
-import io.leasefs.master.state.open.WriterTable;
-import io.leasefs.master.state.snapshot.history.SharedSnapshots;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.snapshot.table.SnapshotLocks;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
-import io.leasefs.master.state.trash.DeletedInodes;
 import io.leasefs.master.state.trash.FormerAncestors;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.upgrade.RuleChange;
@@ -51,40 +45,22 @@ public final class FileAccess {
   private final boolean unrestricted;
   private final String user;
   private final List<String> groups;
-  final InodeLookup lookup;
-  final InodeTree tree;
-  private final SharedSnapshots shared;
-  final Trash trash;
-  final DeletedInodes deleted;
-  private final WriterTable writers;
   private final SnapshotTable snapshots;
   private final SnapshotLocks snapshotLocks;
   private final PrivilegedXattrs privileged;
-  final LoggedLevel level;
+  final CoreTables core;
 
   public FileAccess(
-      InodeLookup lookup,
-      InodeTree tree,
-      SharedSnapshots shared,
-      Trash trash,
-      DeletedInodes deleted,
-      WriterTable writers,
+      CoreTables core,
       SnapshotTable snapshots,
       SnapshotLocks snapshotLocks,
       PrivilegedXattrs privileged,
-      LoggedLevel level,
       Optional<Identity> caller,
       Function<SessionId, Optional<String>> sessionOwners) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.shared = shared;
-    this.trash = trash;
-    this.deleted = deleted;
-    this.writers = writers;
     this.snapshots = snapshots;
     this.snapshotLocks = snapshotLocks;
     this.privileged = privileged;
-    this.level = level;
+    this.core = core;
     this.sessionOwners = sessionOwners;
     this.unrestricted = caller.map(Identity::isSuperuser).orElse(true);
     this.user = caller.map(Identity::name).orElse("");
@@ -113,7 +89,7 @@ public final class FileAccess {
   /** Like {@link #checkList}, for a reply in which the directory has its full path. */
   public void checkListByName(FilePath path) {
     checkList(path);
-    FilePath canonical = lookup.canonical(path);
+    FilePath canonical = core.lookup.canonical(path);
     if (!unrestricted
         && !knownNames(List.of(path), /* opened= */ false).shown(canonical).equals(canonical)) {
       throw denied(path, "must name this directory by its path");
@@ -160,28 +136,28 @@ public final class FileAccess {
     if (!unrestricted) {
       new OperationPermissions(this).checkDelete(path, /* recursive= */ true);
     }
-    snapshotLocks.checkNoneWithin(lookup.require(path));
-    snapshots.checkNoneWithin(lookup.require(path), path, lookup::pathOf);
+    snapshotLocks.checkNoneWithin(core.lookup.require(path));
+    snapshots.checkNoneWithin(core.lookup.require(path), path, core.lookup::pathOf);
   }
 
   /** Whether the caller may read the file where it is now. */
   public boolean mayRead(FileId file) {
-    return unrestricted || mayAccess(lookup.find(file), FileMode.READ);
+    return unrestricted || mayAccess(core.lookup.find(file), FileMode.READ);
   }
 
   /** Checksums tell much about the content. An owner could change the mode and read it. */
   public boolean maySeeChecksums(FileId file) {
-    if (unrestricted || !level.has(Feature.WITHHELD_CHECKSUMS)) {
+    if (unrestricted || !core.level.has(Feature.WITHHELD_CHECKSUMS)) {
       return true;
     }
-    Inode inode = lookup.find(file);
+    Inode inode = core.lookup.find(file);
     return inode != null && (owns(inode) || mayRead(file));
   }
 
   /** Whether the caller has the file open for writing. Its mode was checked when it was opened. */
   public boolean mayWrite(FileId file) {
     return unrestricted
-        || writers.openings(file).stream().anyMatch(opening -> isCallers(opening.session()));
+        || core.writers.openings(file).stream().anyMatch(opening -> isCallers(opening.session()));
   }
 
   public boolean maySetTimes(FilePath path) {
@@ -204,7 +180,7 @@ public final class FileAccess {
    * The type of a special file needs no such permission.
    */
   public FileStatus withXattrs(FileStatus status) {
-    Inode inode = lookup.find(status.id());
+    Inode inode = core.lookup.find(status.id());
     if (inode == null || inode.xattrs().isEmpty()) {
       return status;
     }
@@ -227,13 +203,13 @@ public final class FileAccess {
 
   /** Whether the caller has the file open or could open it, as the owner can after a chmod. */
   public boolean mayOpenForWrite(FileId file) {
-    Inode inode = lookup.find(file);
+    Inode inode = core.lookup.find(file);
     return mayWrite(file) || (inode != null && mayAccess(inode, owns(inode) ? 0 : FileMode.WRITE));
   }
 
   /** Like {@link #mayOpenForWrite}, but false for a file in a snapshot. */
   public boolean mayRewrite(FileId file) {
-    Inode inode = lookup.find(file);
+    Inode inode = core.lookup.find(file);
     return inode != null && !snapshots.isReadOnly(inode) && mayOpenForWrite(file);
   }
 
@@ -255,8 +231,8 @@ public final class FileAccess {
    * them in, but the id leads to the newest.
    */
   private boolean isInternal(FileId id) {
-    Inode inode = unrestricted ? null : tree.inodes.get(id.value());
-    return inode != null && shared.isStoredCopy(inode);
+    Inode inode = unrestricted ? null : core.inodes.get(id.value());
+    return inode != null && core.shared.isStoredCopy(inode);
   }
 
   /**
@@ -267,18 +243,18 @@ public final class FileAccess {
 
   /** Follows a path as far as it exists, requiring search permission on the way. */
   Resolved resolve(FilePath path) {
-    Inode anchor = path.anchor().map(lookup::find).orElse(null);
+    Inode anchor = path.anchor().map(core.lookup::find).orElse(null);
     if (anchor != null && (isInternal(new FileId(anchor.id)) || !mayAccess(anchor, 0))) {
       throw denied(new FileId(anchor.id));
     }
-    if (anchor != null && tree.links.hasSeveralNames(anchor)) {
+    if (anchor != null && core.tree.links.hasSeveralNames(anchor)) {
       // Any of its names will do, and no change of an entry accepts such a path.
-      return new Resolved(path.parent().isRoot() ? anchor : null, lookup.root());
+      return new Resolved(path.parent().isRoot() ? anchor : null, core.lookup.root());
     }
-    FilePath canonical = lookup.canonical(path);
-    Inode.Directory directory = lookup.root();
+    FilePath canonical = core.lookup.canonical(path);
+    Inode.Directory directory = core.lookup.root();
     if (canonical.anchor().isPresent()) {
-      return new Resolved(lookup.findOrNull(canonical), directory);
+      return new Resolved(core.lookup.findOrNull(canonical), directory);
     }
     Inode inode = directory;
     for (String name : canonical.names()) {
@@ -300,7 +276,7 @@ public final class FileAccess {
     if (inode == null || !permits(inode, bits)) {
       return false;
     }
-    for (Inode entry : tree.links.entries(inode)) {
+    for (Inode entry : core.tree.links.entries(inode)) {
       if (mayReach(entry, inode)) {
         return true;
       }
@@ -311,22 +287,22 @@ public final class FileAccess {
   /** Whether the caller reaches one entry. If that is deleted, owning {@code inode} counts. */
   boolean mayReach(Inode entry, Inode inode) {
     Inode top = topIfSearchable(entry);
-    if (top == null || top == lookup.root()) {
+    if (top == null || top == core.lookup.root()) {
       return top != null;
     }
-    Trash.Entry deletion = trash.ofInode(top.id);
+    Trash.Entry deletion = core.trash.ofInode(top.id);
     if (deletion != null && deletion.isKept() && maySee(deletion)) {
       return true;
     }
-    boolean held = deleted.holders(inode).stream().anyMatch(this::isCallers);
+    boolean held = core.deleted.holders(inode).stream().anyMatch(this::isCallers);
     if (deletion != null && deletion.isKept() && !held) {
       return false;
     }
     boolean deletedOrHeld = held || (deletion != null && deletion.user().equals(user));
-    if (!level.has(RuleChange.REVISED_RULES)) {
+    if (!core.level.has(RuleChange.REVISED_RULES)) {
       return deletedOrHeld || owns(inode);
     }
-    FormerAncestors.Entry former = deleted.formerAncestors.of(top);
+    FormerAncestors.Entry former = core.deleted.formerAncestors.of(top);
     return former == null ? deletedOrHeld : (deletedOrHeld || owns(inode)) && maySearch(former);
   }
 
@@ -338,8 +314,8 @@ public final class FileAccess {
     if (unrestricted) {
       return true;
     }
-    FormerAncestors.Entry former = deleted.formerAncestors.of(lookup.known(old.inode()));
-    Inode directory = former == null ? null : lookup.find(new FileId(former.parent()));
+    FormerAncestors.Entry former = core.deleted.formerAncestors.of(core.lookup.known(old.inode()));
+    Inode directory = former == null ? null : core.lookup.find(new FileId(former.parent()));
     int depth = old.path().names().size() - 1;
     return former != null
         && permits(old.requireKept().directory(), LIST)
@@ -356,7 +332,8 @@ public final class FileAccess {
     if (unrestricted) {
       return true;
     }
-    FormerAncestors.Entry former = deleted.formerAncestors.of(lookup.known(removed.inode()));
+    FormerAncestors.Entry former =
+        core.deleted.formerAncestors.of(core.lookup.known(removed.inode()));
     return mayListAlong(removed.path(), fromDepth, toDepth)
         && (former == null
             || former.between(fromDepth, toDepth).stream().allMatch(then -> permits(then, LIST)));
@@ -368,7 +345,7 @@ public final class FileAccess {
    */
   private boolean mayListAlong(FilePath path, int fromDepth, int toDepth) {
     List<String> names = unrestricted ? List.of() : path.names();
-    Inode at = lookup.root();
+    Inode at = core.lookup.root();
     for (int depth = 0; depth < names.size() && at instanceof Inode.Directory; depth++) {
       if (!permits(at, depth >= fromDepth && depth <= toDepth ? LIST : FileMode.EXECUTE)) {
         return false;
@@ -399,7 +376,7 @@ public final class FileAccess {
       if (!former.restricted().stream().allMatch(then -> permits(then, FileMode.EXECUTE))) {
         return false;
       }
-      Inode parent = lookup.find(new FileId(former.parent()));
+      Inode parent = core.lookup.find(new FileId(former.parent()));
       if (parent == null) {
         return true;
       }
@@ -407,7 +384,7 @@ public final class FileAccess {
       if (top == null) {
         return false;
       }
-      former = deleted.formerAncestors.of(top);
+      former = core.deleted.formerAncestors.of(top);
     }
     return true;
   }
@@ -466,7 +443,7 @@ public final class FileAccess {
 
   public void require(FilePath requested, Inode inode, int bits) {
     if (!permits(inode, bits)) {
-      boolean atRoot = inode == lookup.root() && bits == FileMode.WRITE;
+      boolean atRoot = inode == core.lookup.root() && bits == FileMode.WRITE;
       throw denied(
           requested,
           atRoot ? ErrorReason.ROOT_NOT_WRITABLE : ErrorReason.UNSPECIFIED,
@@ -477,7 +454,7 @@ public final class FileAccess {
   public String describe(Inode inode) {
     return "%s (%s %s:%s)"
         .formatted(
-            lookup.pathOf(inode),
+            core.lookup.pathOf(inode),
             FileMode.format(inode.modeBits())
                 + (inode.attributes.acl().access().isEmpty() ? "" : "+"),
             FileStatus.displayName(inode.attributes.owner()),
@@ -495,8 +472,8 @@ public final class FileAccess {
 
   /** Ids can be guessed, so this error does not reveal the path. */
   LeaseFsException denied(FileId file) {
-    Inode inode = lookup.find(file);
-    return inode == null || lookup.placeOf(inode) != Place.VISIBLE
+    Inode inode = core.lookup.find(file);
+    return inode == null || !core.lookup.isVisible(inode)
         ? new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no such file")
         : new LeaseFsException(
             ErrorCode.PERMISSION, "file " + file + ": permission denied for " + user);

@@ -6,7 +6,6 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.lookup.InodeLookup;
@@ -44,7 +43,7 @@ public final class KnownNames {
    */
   KnownNames(FileAccess access, List<FilePath> requested, boolean opened) {
     this.access = access;
-    this.lookup = access.lookup;
+    this.lookup = access.core.lookup;
     this.requested = requested;
     this.opened = opened && requested.stream().noneMatch(path -> linkedFile(path).isPresent());
   }
@@ -142,12 +141,12 @@ public final class KnownNames {
             ? path.anchor().map(lookup::find)
             : Tolerated.get(
                 () -> lookup.require(path), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
-    return found.filter(access.tree.links::hasSeveralNames);
+    return found.filter(access.core.tree.links::hasSeveralNames);
   }
 
   private boolean isVisible(FileId id) {
     Inode inode = lookup.find(id);
-    return inode != null && lookup.placeOf(inode) == FileEntry.Place.VISIBLE;
+    return inode != null && lookup.isVisible(inode);
   }
 
   private static String replace(String message, String path, String shown) {

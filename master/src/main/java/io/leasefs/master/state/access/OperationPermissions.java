@@ -9,7 +9,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.Names;
@@ -32,7 +31,7 @@ public final class OperationPermissions {
 
   public OperationPermissions(FileAccess access) {
     this.access = access;
-    this.lookup = access.lookup;
+    this.lookup = access.core.lookup;
   }
 
   /** Requires search permission on the ancestors, and these {@link FileMode} bits on the path. */
@@ -68,7 +67,7 @@ public final class OperationPermissions {
   }
 
   public void checkXattrNames(FilePath path, Set<String> names) {
-    if (access.level.has(RuleChange.PRIVILEGED_XATTRS)
+    if (access.core.level.has(RuleChange.PRIVILEGED_XATTRS)
         && names.stream().anyMatch(Xattrs::isPrivileged)) {
       throw access.denied(
           path, "must be an administrator to change security.* or trusted.* attributes");
@@ -167,7 +166,7 @@ public final class OperationPermissions {
     if (!access.mayOpenForWrite(id) && (addsContent || !access.mayAccess(file, 0))) {
       throw access.denied(id);
     }
-    if (publication.isPresent() && lookup.placeOf(file) == Place.VISIBLE) {
+    if (publication.isPresent() && lookup.isVisible(file)) {
       Publication to = publication.get();
       checkPublish(lookup.pathOf(file), to.target(), to.replace(), to.options());
     }
@@ -228,8 +227,8 @@ public final class OperationPermissions {
     if (isStickyForCaller(directory)) {
       checkStickyEntry(key, version);
     }
-    Trash.Entry old = access.trash.ofInode(version.id);
-    FormerAncestors.Entry former = access.deleted.formerAncestors.of(version);
+    Trash.Entry old = access.core.trash.ofInode(version.id);
+    FormerAncestors.Entry former = access.core.deleted.formerAncestors.of(version);
     if (old != null && former != null && former.parent() != directory.id) {
       InodeAttributes then = old.requireKept().directory();
       boolean sticky = (then.mode() & FileMode.STICKY) != 0;
@@ -262,14 +261,11 @@ public final class OperationPermissions {
   }
 
   public void checkSetAttributes(FilePath path, PathChange.SetAttributes change) {
-    Inode inode = access.resolve(path).inode();
-    if (inode == null || access.owns(inode)) {
-      return;
-    }
     if (change.mode().isPresent()) {
-      throw access.denied(path, "does not own " + access.describe(inode));
+      checkOwns(path);
+    } else {
+      checkSetTimes(path);
     }
-    access.require(path, inode, FileMode.WRITE);
   }
 
   /** Checks the owner and group that a delegation's holder gives to an inode that it creates. */

@@ -8,9 +8,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.state.inode.Inode;
-import io.leasefs.master.state.inode.InodeTree;
-import io.leasefs.master.state.level.LoggedLevel;
-import io.leasefs.master.state.open.WriterTable;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 import java.util.function.Function;
@@ -21,24 +19,20 @@ import java.util.function.Predicate;
  * attributes. {@link OperationPermissions} keeps them from changing these.
  */
 public final class PrivilegedXattrs {
-  private final InodeTree tree;
-  private final WriterTable writers;
-  private final LoggedLevel level;
+  private final CoreTables core;
 
-  public PrivilegedXattrs(InodeTree tree, WriterTable writers, LoggedLevel level) {
-    this.tree = tree;
-    this.writers = writers;
-    this.level = level;
+  public PrivilegedXattrs(CoreTables core) {
+    this.core = core;
   }
 
   /** What is stored of the attributes in a change. At a lower level, anyone could approve them. */
   public Xattrs admitted(Xattrs added) {
-    return level.has(RuleChange.PRIVILEGED_XATTRS) ? added : added.withoutApprovals();
+    return core.level.has(RuleChange.PRIVILEGED_XATTRS) ? added : added.withoutApprovals();
   }
 
   /** The attributes that a caller with read permission sees. */
   public Xattrs visible(Inode inode, boolean superuser) {
-    return superuser || !level.has(RuleChange.PRIVILEGED_XATTRS)
+    return superuser || !core.level.has(RuleChange.PRIVILEGED_XATTRS)
         ? inode.xattrs()
         : inode.xattrs().filter(name -> !Xattrs.isSecret(name));
   }
@@ -51,7 +45,7 @@ public final class PrivilegedXattrs {
       String user,
       Function<SessionId, Optional<String>> sessionOwners) {
     if (admitted(added).isApproved(Xattrs.CAPABILITY)
-        && writers.openings(new FileId(inode.id)).stream()
+        && core.writers.openings(new FileId(inode.id)).stream()
             .anyMatch(one -> !sessionOwners.apply(one.session()).orElse(user).equals(user))) {
       throw LeaseFsException.at(
           path.text(),
@@ -73,9 +67,9 @@ public final class PrivilegedXattrs {
   private void remove(Inode inode, Optional<Identity> caller, Predicate<String> names) {
     if (!inode.xattrs().isEmpty()
         && !caller.map(Identity::isSuperuser).orElse(true)
-        && level.has(RuleChange.PRIVILEGED_XATTRS)
+        && core.level.has(RuleChange.PRIVILEGED_XATTRS)
         && inode.xattrs().names().stream().anyMatch(names)) {
-      tree.inodes.setXattrs(inode, inode.xattrs().filter(names.negate()));
+      core.inodes.setXattrs(inode, inode.xattrs().filter(names.negate()));
     }
   }
 }

@@ -19,7 +19,7 @@ public final class TrashAccess {
 
   public TrashAccess(FileAccess access) {
     this.access = access;
-    this.lookup = access.lookup;
+    this.lookup = access.core.lookup;
   }
 
   /** Whether the caller made the removal or is an administrator. */
@@ -47,7 +47,7 @@ public final class TrashAccess {
   }
 
   public Inode require(long ordinal, FilePath path) {
-    Trash.Entry entry = access.trash.withOrdinal(ordinal);
+    Trash.Entry entry = access.core.trash.withOrdinal(ordinal);
     Inode inode = entry == null ? null : find(entry, path);
     if (inode == null) {
       throw notInTrash(path);
@@ -57,7 +57,7 @@ public final class TrashAccess {
 
   /** The trash entry with this ordinal, which must be that of this path. */
   public Trash.Entry requireEntry(long ordinal, FilePath path) {
-    Trash.Entry entry = access.trash.withOrdinal(ordinal);
+    Trash.Entry entry = access.core.trash.withOrdinal(ordinal);
     if (entry == null || !entry.path().equals(path) || find(entry, path) == null) {
       throw notInTrash(path);
     }

@@ -13,11 +13,8 @@ import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.format.VersioningCodec;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeCodec;
-import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
-import io.leasefs.master.state.level.LoggedLevel;
-import io.leasefs.master.state.lookup.InodeLookup;
-import io.leasefs.master.state.snapshot.history.SharedSnapshots;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
@@ -37,19 +34,10 @@ public final class BucketTable {
       List.of(FilePath.HIDDEN_PREFIX, FilePath.S3_STAGING_PREFIX);
 
   private final NavigableMap<Long, Versioning> rows = new TreeMap<>();
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final SharedSnapshots shared;
-  private final Trash trash;
-  private final LoggedLevel level;
+  private final CoreTables core;
 
-  public BucketTable(
-      InodeLookup lookup, InodeTree tree, SharedSnapshots shared, Trash trash, LoggedLevel level) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.shared = shared;
-    this.trash = trash;
-    this.level = level;
+  public BucketTable(CoreTables core) {
+    this.core = core;
   }
 
   public boolean isEmpty() {
@@ -65,15 +53,15 @@ public final class BucketTable {
     if (isEmpty()) {
       return null;
     }
-    if (tree.links.isLinked(entry) && !shared.contains(entry)) {
-      return tree.links.entries(entry).stream()
+    if (core.tree.links.isLinked(entry) && !core.shared.contains(entry)) {
+      return core.tree.links.entries(entry).stream()
           .map(this::bucketOf)
           .filter(Objects::nonNull)
           .findFirst()
           .orElse(null);
     }
     if (entry.parent == null) {
-      Trash.Entry old = trash.ofInode(entry.id);
+      Trash.Entry old = core.trash.ofInode(entry.id);
       return old != null && old.isKept() ? bucketOf(old.path()) : null;
     }
     for (Inode at = entry; at.parent != null; at = at.parent) {
@@ -92,7 +80,7 @@ public final class BucketTable {
     if (isEmpty()) {
       return null;
     }
-    FilePath path = lookup.canonical(requested);
+    FilePath path = core.lookup.canonical(requested);
     List<String> names = path.names();
     return names.size() < 2 || names.stream().skip(1).anyMatch(BucketTable::isStaging)
         ? null
@@ -101,7 +89,7 @@ public final class BucketTable {
 
   /** Whether the path is a versioned bucket, or is above or below one. */
   public boolean overlaps(FilePath requested) {
-    FilePath path = lookup.canonical(requested);
+    FilePath path = core.lookup.canonical(requested);
     return !isEmpty() && (path.isRoot() || top(path) != null);
   }
 
@@ -119,7 +107,7 @@ public final class BucketTable {
 
   private Inode.@Nullable Directory top(FilePath path) {
     return path.anchor().isEmpty()
-            && lookup.root().children.get(Names.bytes(path.names().getFirst()))
+            && core.lookup.root().children.get(Names.bytes(path.names().getFirst()))
                 instanceof Inode.Directory top
             && isBucket(top)
         ? top
@@ -143,9 +131,9 @@ public final class BucketTable {
 
   /** Returns the bucket. A rejection has changed nothing. */
   public Inode set(FilePath path, PathChange.SetVersioning change, long wallMillis) {
-    level.require(RuleChange.OBJECT_VERSIONS);
-    Inode.Directory bucket = lookup.requireDirectory(path);
-    if (bucket.parent != lookup.root() || isOutside(bucket)) {
+    core.level.require(RuleChange.OBJECT_VERSIONS);
+    Inode.Directory bucket = core.lookup.requireDirectory(path);
+    if (bucket.parent != core.lookup.root() || isOutside(bucket)) {
       throw notABucket(path);
     }
     Versioning old = of(bucket);
@@ -165,7 +153,7 @@ public final class BucketTable {
     }
     if (!next.isOff()) {
       rows.put(bucket.id, next);
-      tree.inodes.edit(bucket).changedMillis = wallMillis;
+      core.inodes.edit(bucket).changedMillis = wallMillis;
     }
     return bucket;
   }
@@ -196,10 +184,10 @@ public final class BucketTable {
   public void invariant() {
     int kept = 0;
     for (long id : rows.keySet()) {
-      Inode.Directory bucket = InodeCodec.directory(tree.inodes, id);
-      checkState(bucket.parent == lookup.root(), "bucket %s is not a top-level directory", id);
-      kept += trash.kept.countIn(bucket);
+      Inode.Directory bucket = InodeCodec.directory(core.inodes, id);
+      checkState(bucket.parent == core.lookup.root(), "bucket %s is not a top-level directory", id);
+      kept += core.trash.kept.countIn(bucket);
     }
-    checkState(kept == trash.kept.size(), "an old version is not in a versioned bucket");
+    checkState(kept == core.trash.kept.size(), "an old version is not in a versioned bucket");
   }
 }

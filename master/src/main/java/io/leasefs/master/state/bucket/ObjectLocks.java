@@ -9,8 +9,6 @@ import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.RetentionMode;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.clock.LockClock;
 import io.leasefs.master.state.clock.LockDeadlines;
 import io.leasefs.master.state.format.StateSink;
@@ -18,10 +16,7 @@ import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
-import io.leasefs.master.state.inode.InodeTree;
-import io.leasefs.master.state.level.LoggedLevel;
-import io.leasefs.master.state.lookup.InodeLookup;
-import io.leasefs.master.state.open.WriterTable;
+import io.leasefs.master.state.lookup.CoreTables;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,35 +54,16 @@ public final class ObjectLocks {
 
   private final LockDeadlines governance;
   private final LockDeadlines compliance;
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final ChunkTable chunks;
-  private final WriterTable writers;
-  private final RestoreTable restores;
   private final BucketTable buckets;
-  private final LoggedLevel level;
+  private final CoreTables core;
   private final LongSupplier ordinals;
 
-  public ObjectLocks(
-      InodeLookup lookup,
-      InodeTree tree,
-      ChunkTable chunks,
-      WriterTable writers,
-      RestoreTable restores,
-      BucketTable buckets,
-      LoggedLevel level,
-      LongSupplier ordinals,
-      LockClock clock) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.chunks = chunks;
-    this.writers = writers;
-    this.restores = restores;
+  public ObjectLocks(CoreTables core, BucketTable buckets, LongSupplier ordinals) {
     this.buckets = buckets;
-    this.level = level;
+    this.core = core;
     this.ordinals = ordinals;
-    governance = clock.newDeadlines(ENDS_PER_READING);
-    compliance = clock.newDeadlines(ENDS_PER_READING);
+    governance = core.lockClock.newDeadlines(ENDS_PER_READING);
+    compliance = core.lockClock.newDeadlines(ENDS_PER_READING);
   }
 
   /** The lock in a file's status. */
@@ -113,7 +89,7 @@ public final class ObjectLocks {
 
   /** The bucket whose hold covers this file since a restore. */
   Optional<Inode.Directory> heldBucketOf(Inode.File file) {
-    return heldBuckets.isEmpty() || !restores.isOld(file.id)
+    return heldBuckets.isEmpty() || !core.restores.isOld(file.id)
         ? Optional.empty()
         : bucketsOf(file).stream().filter(bucket -> heldBuckets.contains(bucket.id)).findFirst();
   }
@@ -132,15 +108,15 @@ public final class ObjectLocks {
 
   /** The chunks of a file that can accept writes, or will again while they are trimmed. */
   public List<ChunkEntry> unsettledChunks(Inode.File file) {
-    return chunks.inUse(new FileId(file.id)).stream()
-        .map(chunks::get)
+    return core.chunks.inUse(new FileId(file.id)).stream()
+        .map(core.chunks::get)
         .filter(chunk -> !chunk.isShareable())
         .toList();
   }
 
   /** The buckets with object lock in which a file has a live name or an old version. */
   List<Inode.Directory> bucketsOf(Inode.File file) {
-    return tree.links.entries(file).stream()
+    return core.tree.links.entries(file).stream()
         .map(buckets::bucketOf)
         .filter(Objects::nonNull)
         .filter(bucket -> buckets.of(bucket).objectLock())
@@ -183,7 +159,7 @@ public final class ObjectLocks {
 
   /** Called when the cluster resumes without some of its log entries. */
   public void holdAllBuckets() {
-    if (level.has(Feature.HOLDS_AFTER_RESTORE)) {
+    if (core.level.has(Feature.HOLDS_AFTER_RESTORE)) {
       heldBuckets.clear();
       heldBuckets.addAll(buckets.withObjectLock());
     }
@@ -209,9 +185,9 @@ public final class ObjectLocks {
    */
   public void closed(FileId id, long wallMillis) {
     if (!buckets.isEmpty()
-        && lookup.find(id) instanceof Inode.File file
+        && core.lookup.find(id) instanceof Inode.File file
         && file.attributes.named()
-        && (tree.usage(file).lengthBytes() > 0 || !unsettledChunks(file).isEmpty())) {
+        && (core.tree.usage(file).lengthBytes() > 0 || !unsettledChunks(file).isEmpty())) {
       bucketsOf(file).forEach(bucket -> applyDefault(file, bucket, wallMillis));
     }
   }
@@ -221,7 +197,7 @@ public final class ObjectLocks {
     if (wanted != null
         && file.linkTarget().isEmpty()
         && leftMillis(file) == 0
-        && writers.openings(new FileId(file.id)).isEmpty()) {
+        && core.writers.openings(new FileId(file.id)).isEmpty()) {
       long millis = wanted.duration().toMillis();
       Instant until =
           Instant.ofEpochMilli(
@@ -257,7 +233,7 @@ public final class ObjectLocks {
     snapshot.addList(new ArrayList<>(legalHolds), StateSink::number);
     governance.capture(snapshot);
     compliance.capture(snapshot);
-    if (level.has(Feature.HOLDS_AFTER_RESTORE)) {
+    if (core.level.has(Feature.HOLDS_AFTER_RESTORE)) {
       snapshot.addList(new ArrayList<>(heldBuckets), StateSink::number);
     }
   }
@@ -271,13 +247,11 @@ public final class ObjectLocks {
     source.repeat(() -> legalHolds.add(file(source.number()).id));
     governance.read(source, id -> file(id).id);
     compliance.read(source, id -> file(id).id);
-    for (long left = source.format() >= 14 ? source.number() : 0; left > 0; left--) {
-      heldBuckets.add(source.number());
-    }
+    source.repeatSince(14, () -> heldBuckets.add(source.number()));
   }
 
   private Inode.File file(long id) {
-    if (lookup.known(id) instanceof Inode.File file) {
+    if (core.lookup.known(id) instanceof Inode.File file) {
       return file;
     }
     throw new IllegalStateException("inode " + id + " has a lock, but is not a file");
@@ -294,9 +268,9 @@ public final class ObjectLocks {
         Inode.File file = file(id);
         checkState(
             !hasOwnLock(file)
-                || (lookup.placeOf(file) != FileEntry.Place.DELETING
+                || (core.lookup.placeOf(file) != FileEntry.Place.DELETING
                     && !bucketsOf(file).isEmpty()
-                    && writers.openings(new FileId(id)).isEmpty()),
+                    && core.writers.openings(new FileId(id)).isEmpty()),
             "the locked file %s is open, deleted or outside its bucket",
             id);
       }

@@ -20,12 +20,7 @@ import io.leasefs.master.state.chunk.ChunkEntry.Pending;
 import io.leasefs.master.state.chunk.ChunkEntry.Step;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
-import java.util.function.Function;
 
 /** A chunk's entry in a checkpoint. Enums are written by name. */
 public final class ChunkEntryCodec {
@@ -42,30 +37,27 @@ public final class ChunkEntryCodec {
     sink.number(entry.index());
     sink.number(entry.lastVersion());
     sink.number(entry.active().version());
-    writeOptional(sink, entry.active().primary(), primary -> sink.text(primary.name()));
-    writeList(sink, entry.active().members(), member -> write(sink, member));
+    sink.optional(entry.active().primary(), primary -> sink.text(primary.name()));
+    sink.list(entry.active().members(), member -> write(sink, member));
     sink.number(entry.active().firstSerial());
-    writeList(sink, entry.initialMembers(), participant -> write(sink, participant));
-    writeOptional(
-        sink,
+    sink.list(entry.initialMembers(), participant -> write(sink, participant));
+    sink.optional(
         entry.pending(),
         pending -> {
           sink.number(pending.version());
           sink.text(pending.step().name());
           sink.text(pending.reason().name());
           sink.flag(pending.seal());
-          writeOptional(
-              sink,
+          sink.optional(
               pending.seed(),
               seed -> {
                 sink.text(seed.server().name());
                 sink.number(seed.incarnation());
               });
-          writeList(sink, pending.targets(), target -> write(sink, target));
+          sink.list(pending.targets(), target -> write(sink, target));
           sink.number(pending.since());
         });
-    writeOptional(
-        sink,
+    sink.optional(
         entry.lease(),
         lease -> {
           sink.number(lease.session().value());
@@ -74,8 +66,7 @@ public final class ChunkEntryCodec {
           sink.number(lease.token());
           sink.flag(lease.revoked());
         });
-    writeOptional(
-        sink,
+    sink.optional(
         entry.seal(),
         seal -> {
           sink.number(seal.serial());
@@ -83,8 +74,7 @@ public final class ChunkEntryCodec {
           sink.number(seal.checksum());
         });
     sink.flag(entry.sealedForEver());
-    writeList(
-        sink,
+    sink.list(
         entry.learners(),
         learner -> {
           write(sink, learner.member());
@@ -108,35 +98,31 @@ public final class ChunkEntryCodec {
         source.number(),
         new Configuration(
             source.number(),
-            readOptional(source, from -> new ServerId(from.text())),
-            readList(source, ChunkEntryCodec::readMember),
+            source.optional(() -> new ServerId(source.text())),
+            source.list(() -> readMember(source)),
             source.number()),
-        readList(source, ChunkEntryCodec::readParticipant),
-        readOptional(
-            source,
-            from ->
-                new Pending(
-                    from.number(),
-                    Step.valueOf(from.text()),
-                    ReconfigurationReason.valueOf(from.text()),
-                    from.flag(),
-                    readOptional(from, seed -> new Seed(new ServerId(seed.text()), seed.number())),
-                    readList(from, ChunkEntryCodec::readParticipant),
-                    from.number())),
-        readOptional(
-            source,
-            from ->
-                new Lease(
-                    new SessionId(from.number()),
-                    new ServerId(from.text()),
-                    from.number(),
-                    from.number(),
-                    from.flag())),
+        source.list(() -> readParticipant(source)),
+        source.optional(() ->
+            new Pending(
+                source.number(),
+                Step.valueOf(source.text()),
+                ReconfigurationReason.valueOf(source.text()),
+                source.flag(),
+                source.optional(() -> new Seed(new ServerId(source.text()), source.number())),
+                source.list(() -> readParticipant(source)),
+                source.number())),
+        source.optional(() ->
+            new Lease(
+                new SessionId(source.number()),
+                new ServerId(source.text()),
+                source.number(),
+                source.number(),
+                source.flag())),
         ChunkContent.fromSeal(
-            readOptional(
-                source, from -> new ChunkSeal(from.number(), from.number(), (int) from.number()))),
+            source.optional(
+                () -> new ChunkSeal(source.number(), source.number(), (int) source.number()))),
         source.flag(),
-        readList(source, from -> new Learner(readMember(from), from.number(), from.number())),
+        source.list(() -> new Learner(readMember(source), source.number(), source.number())),
         readFixedLength(source));
   }
 
@@ -164,25 +150,5 @@ public final class ChunkEntryCodec {
 
   private static Participant readParticipant(StateSource source) {
     return new Participant(readMember(source), source.number());
-  }
-
-  public static <T> void writeOptional(StateSink sink, Optional<T> value, Consumer<T> writer) {
-    sink.flag(value.isPresent());
-    value.ifPresent(writer);
-  }
-
-  public static <T> Optional<T> readOptional(StateSource source, Function<StateSource, T> reader) {
-    return source.flag() ? Optional.of(reader.apply(source)) : Optional.empty();
-  }
-
-  public static <T> void writeList(StateSink sink, List<T> values, Consumer<T> writer) {
-    sink.number(values.size());
-    values.forEach(writer);
-  }
-
-  public static <T> List<T> readList(StateSource source, Function<StateSource, T> reader) {
-    List<T> values = new ArrayList<>();
-    source.repeat(() -> values.add(reader.apply(source)));
-    return values;
   }
 }

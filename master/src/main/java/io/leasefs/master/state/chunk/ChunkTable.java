@@ -3,6 +3,8 @@ package io.leasefs.master.state.chunk;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
@@ -96,6 +98,15 @@ public final class ChunkTable {
     }
     entry = packed.find(handle.value());
     return entry != null && isDetached(handle) ? entry.at(Stripe.NO_FILE).asSealedForEver() : entry;
+  }
+
+  /** Like {@link #find}, but rejects the operation if there is no such chunk. */
+  public ChunkEntry require(ChunkHandle handle) {
+    ChunkEntry chunk = find(handle);
+    if (chunk == null) {
+      throw new LeaseFsException(ErrorCode.NOT_FOUND, "chunk " + handle + ": no such chunk");
+    }
+    return chunk;
   }
 
   /** Unlike {@link #find}, also describes a hole, which no file owns. */
@@ -525,10 +536,9 @@ public final class ChunkTable {
       source.repeat(() -> put(ChunkEntryCodec.read(source)));
       return;
     }
-    for (long left = source.format() >= 6 ? source.number() : 0; left > 0; left--) {
-      reopenedLengths.put(new ChunkHandle(source.number()), source.number());
-    }
-    for (ChunkEntry entry : ChunkEntryCodec.readList(source, ChunkEntryCodec::read)) {
+    source.repeatSince(
+        6, () -> reopenedLengths.put(new ChunkHandle(source.number()), source.number()));
+    for (ChunkEntry entry : source.list(() -> ChunkEntryCodec.read(source))) {
       active.put(entry.handle(), entry);
       index(entry, /* add= */ true);
     }

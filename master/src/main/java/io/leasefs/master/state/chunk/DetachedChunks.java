@@ -77,9 +77,7 @@ final class DetachedChunks {
   void read(StateSource source) {
     for (long left = source.number(); left > 0; left--) {
       LongStream.Builder handles = LongStream.builder();
-      for (long more = source.number(); more > 0; more--) {
-        handles.add(source.number());
-      }
+      source.numbers(handles);
       add(handles.build().toArray());
     }
   }

@@ -100,14 +100,12 @@ final class PackedChunks {
     StateSink sink = new StateSink();
     ChunkSeal seal = entry.seal().orElseThrow();
     sink.number(seal.lengthBytes());
-    ChunkEntryCodec.writeList(
-        sink, entry.active().members(), member -> write(sink, handle, member));
+    sink.list(entry.active().members(), member -> write(sink, handle, member));
     sink.number(seal.serial());
     sink.number(seal.checksum());
     sink.number(entry.active().version());
     sink.number(entry.active().firstSerial());
-    ChunkEntryCodec.writeList(
-        sink,
+    sink.list(
         entry.initialMembers(),
         participant -> {
           write(sink, handle, participant.member());
@@ -200,9 +198,8 @@ final class PackedChunks {
   }
 
   void read(StateSource source) {
-    for (long left = source.number(); left > 0; left--) {
-      register(new Location(new ServerId(source.text()), new DiskId(source.text())));
-    }
+    source.repeat(
+        () -> register(new Location(new ServerId(source.text()), new DiskId(source.text()))));
     records.read(source);
   }
 }

@@ -116,10 +116,8 @@ public final class RestoreTable {
     if (source.format() >= 6) {
       awaitsGeneration = source.flag();
       resumedAt = source.number();
-      written.addAll(ChunkEntryCodec.readList(source, StateSource::number));
+      source.numbers(written::add);
     }
-    if (source.format() >= 7) {
-      mixed.addAll(ChunkEntryCodec.readList(source, StateSource::number));
-    }
+    source.repeatSince(7, () -> mixed.add(source.number()));
   }
 }

@@ -73,12 +73,7 @@ public final class LockClock {
   }
 
   public void captureMarks(StateSnapshot snapshot) {
-    snapshot.addList(
-        new ArrayList<>(new TreeMap<>(marks).entrySet()),
-        (sink, mark) -> {
-          sink.number(mark.getKey());
-          sink.number(mark.getValue());
-        });
+    snapshot.addPairs(marks);
   }
 
   public void readMarks(StateSource source) {

@@ -128,9 +128,8 @@ public final class LockDeadlines {
   /** {@code checked} returns an id, or throws if it names no suitable inode. */
   public void read(StateSource source, LongUnaryOperator checked) {
     source.repeat(() -> extend(checked.applyAsLong(source.number()), source.number()));
-    for (long left = source.number(); left > 0; left--) {
-      lock(checked.applyAsLong(source.number()), source.number(), source.number());
-    }
+    source.repeat(
+        () -> lock(checked.applyAsLong(source.number()), source.number(), source.number()));
   }
 
   public void invariant() {

@@ -11,13 +11,9 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeCodec;
-import io.leasefs.master.state.inode.InodeTree;
-import io.leasefs.master.state.lookup.InodeLookup;
-import io.leasefs.master.state.open.WriterTable;
-import io.leasefs.master.state.snapshot.history.SharedSnapshots;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,31 +28,19 @@ public final class ErasurePolicies {
   private static final int MAX_POLICIES = 1_024;
 
   private final SortedMap<Long, ErasurePolicy> byDirectory = new TreeMap<>();
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final SharedSnapshots shared;
-  private final WriterTable writers;
+  private final CoreTables core;
   private final SnapshotTable snapshots;
   private final ChunkReferences references;
 
-  public ErasurePolicies(
-      InodeLookup lookup,
-      InodeTree tree,
-      SharedSnapshots shared,
-      WriterTable writers,
-      SnapshotTable snapshots,
-      ChunkReferences references) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.shared = shared;
-    this.writers = writers;
+  public ErasurePolicies(CoreTables core, SnapshotTable snapshots, ChunkReferences references) {
+    this.core = core;
     this.snapshots = snapshots;
     this.references = references;
   }
 
   /** Sets or removes a policy. A rejection has changed nothing. */
   public void set(FilePath path, Optional<ErasurePolicy> policy) {
-    Inode.Directory directory = lookup.requireDirectory(path);
+    Inode.Directory directory = core.lookup.requireDirectory(path);
     if (snapshots.isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
@@ -95,9 +79,9 @@ public final class ErasurePolicies {
   public List<Erasure.DirectoryPolicy> list() {
     List<Erasure.DirectoryPolicy> all = new ArrayList<>();
     byDirectory.forEach((id, policy) -> {
-      Inode directory = lookup.known(id);
-      if (lookup.placeOf(directory) == Place.VISIBLE) {
-        all.add(new Erasure.DirectoryPolicy(lookup.pathOf(directory), policy));
+      Inode directory = core.lookup.known(id);
+      if (core.lookup.isVisible(directory)) {
+        all.add(new Erasure.DirectoryPolicy(core.lookup.pathOf(directory), policy));
       }
     });
     all.sort(Comparator.comparing(one -> one.directory().text()));
@@ -116,8 +100,8 @@ public final class ErasurePolicies {
   /** Whether the chunk's owner is closed, and has been unchanged for as long as the policy asks. */
   public boolean isCold(ChunkEntry chunk, ErasurePolicy policy, long wallMillis) {
     FileId owner = chunk.spec().file();
-    long age = Math.max(0, wallMillis - lookup.known(owner.value()).changedMillis);
-    return age >= policy.afterMillis() && writers.openings(owner).isEmpty();
+    long age = Math.max(0, wallMillis - core.lookup.known(owner.value()).changedMillis);
+    return age >= policy.afterMillis() && core.writers.openings(owner).isEmpty();
   }
 
   /**
@@ -134,15 +118,15 @@ public final class ErasurePolicies {
 
   private Stream<Inode> names(ChunkEntry chunk) {
     return references.of(chunk).stream()
-        .map(reference -> lookup.known(reference.file().value()))
+        .map(reference -> core.lookup.known(reference.file().value()))
         .flatMap(this::names);
   }
 
   /** The snapshots that share a copy are all below the same policies, so one name is enough. */
   private Stream<Inode> names(Inode file) {
-    return shared.isStoredCopy(file) && lookup.placeOf(file) == Place.VISIBLE
-        ? Stream.of(lookup.mainEntry(file))
-        : lookup.visibleEntries(file).stream();
+    return core.shared.isStoredCopy(file) && core.lookup.isVisible(file)
+        ? Stream.of(core.lookup.mainEntry(file))
+        : core.lookup.visibleEntries(file).stream();
   }
 
   private Optional<ErasurePolicy> above(Inode entry) {
@@ -169,7 +153,7 @@ public final class ErasurePolicies {
   public void read(StateSource source) {
     for (long left = source.format() >= 9 ? source.number() : 0; left > 0; left--) {
       byDirectory.put(
-          InodeCodec.directory(tree.inodes, source.number()).id,
+          InodeCodec.directory(core.inodes, source.number()).id,
           new ErasurePolicy(ErasureScheme.parse(source.text()), source.number(), source.number()));
     }
   }

@@ -3,6 +3,8 @@ package io.leasefs.master.state.format;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /** A growable buffer of checkpoint content: zigzag varints and length-prefixed strings. */
 public final class StateSink {
@@ -25,10 +27,21 @@ public final class StateSink {
     bytes(value.getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Writes a count and that many items. */
+  public <T> void list(Collection<T> values, Consumer<T> writer) {
+    number(values.size());
+    values.forEach(writer);
+  }
+
+  /** Writes a flag, and the value if there is one. */
+  public <T> void optional(Optional<T> value, Consumer<T> writer) {
+    flag(value.isPresent());
+    value.ifPresent(writer);
+  }
+
   /** Writes a count and that many numbers. */
   public void numbers(Collection<Long> values) {
-    number(values.size());
-    values.forEach(this::number);
+    list(values, this::number);
   }
 
   /** Writes a count and that many keys, each with its value. */

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -67,6 +68,18 @@ public final class StateSnapshot implements AutoCloseable {
   public <T> void addList(List<T> items, BiConsumer<StateSink, T> writer) {
     add(to -> to.number(items.size()));
     addEach(items, writer);
+  }
+
+  /** Adds a copy of the map, in the form of {@link StateSink#pairs}. */
+  public void addPairs(Map<Long, Long> values) {
+    List<Map.Entry<Long, Long>> pairs = new ArrayList<>(values.size());
+    values.forEach((key, value) -> pairs.add(Map.entry(key, value)));
+    addList(
+        pairs,
+        (to, pair) -> {
+          to.number(pair.getKey());
+          to.number(pair.getValue());
+        });
   }
 
   public void onClose(Runnable release) {

@@ -22,17 +22,15 @@ public final class TimesCodec {
   }
 
   private static void writeTime(StateSink sink, Optional<Instant> time) {
-    sink.flag(time.isPresent());
-    if (time.isPresent()) {
-      Instant present = time.get();
-      sink.number(present.getEpochSecond());
-      sink.number(present.getNano());
-    }
+    sink.optional(
+        time,
+        present -> {
+          sink.number(present.getEpochSecond());
+          sink.number(present.getNano());
+        });
   }
 
   private static Optional<Instant> readTime(StateSource source) {
-    return source.flag()
-        ? Optional.of(ExactTimes.instant(source.number(), source.number()))
-        : Optional.empty();
+    return source.optional(() -> ExactTimes.instant(source.number(), source.number()));
   }
 }

@@ -3,7 +3,6 @@ package io.leasefs.master.state.format;
 import io.leasefs.common.model.DefaultRetention;
 import io.leasefs.common.model.RetentionMode;
 import io.leasefs.common.model.Versioning;
-import java.util.Optional;
 
 /** Writes and reads the settings of a bucket in a checkpoint. */
 public final class VersioningCodec {
@@ -12,10 +11,9 @@ public final class VersioningCodec {
   public static void write(StateSink sink, Versioning versioning) {
     sink.text(versioning.state().name());
     sink.flag(versioning.objectLock());
-    sink.flag(versioning.defaultRetention().isPresent());
-    versioning
-        .defaultRetention()
-        .ifPresent(retention -> {
+    sink.optional(
+        versioning.defaultRetention(),
+        retention -> {
           sink.text(retention.mode().name());
           sink.number(retention.count());
           sink.text(retention.unit().name());
@@ -26,12 +24,10 @@ public final class VersioningCodec {
     return new Versioning(
         Versioning.State.valueOf(source.text()),
         source.flag(),
-        source.flag()
-            ? Optional.of(
-                new DefaultRetention(
-                    RetentionMode.valueOf(source.text()),
-                    (int) source.number(),
-                    DefaultRetention.Unit.valueOf(source.text())))
-            : Optional.empty());
+        source.optional(() ->
+            new DefaultRetention(
+                RetentionMode.valueOf(source.text()),
+                (int) source.number(),
+                DefaultRetention.Unit.valueOf(source.text()))));
   }
 }

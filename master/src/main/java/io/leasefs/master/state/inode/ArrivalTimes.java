@@ -2,8 +2,6 @@ package io.leasefs.master.state.inode;
 
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import java.util.ArrayList;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -60,14 +58,7 @@ public final class ArrivalTimes {
   }
 
   public void capture(StateSnapshot snapshot) {
-    ArrayList<Map.Entry<Long, Long>> all = new ArrayList<>(millis.size());
-    millis.forEach((inode, time) -> all.add(Map.entry(inode, time)));
-    snapshot.addList(
-        all,
-        (sink, entry) -> {
-          sink.number(entry.getKey());
-          sink.number(entry.getValue());
-        });
+    snapshot.addPairs(millis);
   }
 
   public void read(StateSource source) {

@@ -120,6 +120,15 @@ public abstract sealed class Inode {
     return copy;
   }
 
+  /** The root of the tree that this inode is in. */
+  public Inode top() {
+    Inode top = this;
+    while (top.parent != null) {
+      top = top.parent;
+    }
+    return top;
+  }
+
   /** Whether this is the other inode or a descendant of it. */
   public boolean isWithin(Inode top) {
     Inode at = this;

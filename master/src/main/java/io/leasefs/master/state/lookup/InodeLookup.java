@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Finds inodes by path or by id, and tells where an inode is. It changes nothing. */
@@ -86,6 +87,15 @@ public final class InodeLookup {
   public @Nullable Inode findOrNull(FilePath path) {
     Inode entry = entryOrNull(path);
     return entry == null ? null : entry.named();
+  }
+
+  /** Like {@link #findOrNull}, but never throws. */
+  public @Nullable Inode tryFind(FilePath path) {
+    try {
+      return findOrNull(path);
+    } catch (LeaseFsException notADirectory) {
+      return null;
+    }
   }
 
   public @Nullable Inode entryOrNull(FilePath requested) {
@@ -182,10 +192,7 @@ public final class InodeLookup {
       Place place = placeOf(mainEntry(inode));
       return place == Place.DELETING && !deleted.holders(inode).isEmpty() ? Place.TRASH : place;
     }
-    Inode top = inode;
-    for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
-      top = parent;
-    }
+    Inode top = inode.top();
     if (top == root) {
       return Place.VISIBLE;
     }
@@ -243,7 +250,7 @@ public final class InodeLookup {
     return entry instanceof Inode.Link link && linkCount(link.file) > 1;
   }
 
-  private boolean isVisible(Inode inode) {
+  public boolean isVisible(Inode inode) {
     return placeOf(inode) == Place.VISIBLE;
   }
 
@@ -324,6 +331,20 @@ public final class InodeLookup {
             && findOrNull(rename.target()) instanceof Inode.Directory
         ? rename.target().child(canonical(from).name())
         : rename.target();
+  }
+
+  /** Passes the source and the target of each entry that a rename or an exchange moves. */
+  public void forEachMove(FilePath path, PathChange change, BiConsumer<FilePath, FilePath> move) {
+    if (change instanceof PathChange.Exchange exchange) {
+      move.accept(path, exchange.other());
+      move.accept(exchange.other(), path);
+    } else if (change instanceof PathChange.Rename rename) {
+      FilePath target = rename.target();
+      boolean into =
+          rename.mode() == PathChange.Rename.Mode.INTO_DIRECTORY
+              && findOrNull(target) instanceof Inode.Directory;
+      move.accept(path, into ? target.child(canonical(path).name()) : target);
+    }
   }
 
   public static LeaseFsException notADirectory(FilePath path) {

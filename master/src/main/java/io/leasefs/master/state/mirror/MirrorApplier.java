@@ -14,7 +14,6 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
@@ -28,12 +27,10 @@ public final class MirrorApplier {
   private static final int DRAIN_FILES = 1_000;
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final MirrorTable mirrors;
 
-  public MirrorApplier(Namespace namespace, ChunkTable chunks, MirrorTable mirrors) {
+  public MirrorApplier(Namespace namespace, MirrorTable mirrors) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.mirrors = mirrors;
   }
 
@@ -87,10 +84,10 @@ public final class MirrorApplier {
     Inode.Directory directory =
         namespace.lookup.requireDirectory(operation.transition().directory());
     FilePath path = namespace.lookup.pathOf(directory);
-    if (namespace.snapshots().isReadOnly(directory)) {
+    if (namespace.snapshots.isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
-    if (namespace.buckets().overlaps(path)) {
+    if (namespace.buckets.overlaps(path)) {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.INVALID_ARGUMENT,
@@ -146,7 +143,7 @@ public final class MirrorApplier {
     }
     List<FileId> open =
         namespace
-            .writers()
+            .writers
             .allOpenFiles()
             .filter(file -> mirrors.contains(mirror, file))
             .limit(DRAIN_FILES)
@@ -157,16 +154,16 @@ public final class MirrorApplier {
 
   /** A former appender would follow its chunk into a new version, so that is never reopened. */
   private void endOpenings(FileId id) {
-    for (FileEntry.Opening opening : namespace.writers().openings(id)) {
-      namespace.writers().close(id, opening.session(), opening.openNumber());
+    for (FileEntry.Opening opening : namespace.writers.openings(id)) {
+      namespace.writers.close(id, opening.session(), opening.openNumber());
     }
     Inode.File file = namespace.lookup.requireFile(id);
     ChunkEntry last =
         file.chunks.isEmpty() || file.chunks.getLast().isHole()
             ? null
-            : chunks.get(file.chunks.getLast());
+            : namespace.chunks.get(file.chunks.getLast());
     if (last != null && last.isShareable()) {
-      chunks.put(last.asSealedForEver());
+      namespace.chunks.put(last.asSealedForEver());
     }
   }
 }

@@ -8,11 +8,9 @@ import io.leasefs.common.api.MirrorApi.Settings;
 import io.leasefs.common.api.MirrorApi.Ticket;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.List;
-import java.util.Optional;
 
 /** The form of a {@link MirrorEntry} in a checkpoint. */
 final class MirrorEntryCodec {
@@ -23,16 +21,13 @@ final class MirrorEntryCodec {
     sink.text(mirror.role().name());
     sink.number(mirror.epoch());
     writeAdmission(sink, mirror.admission());
-    sink.flag(mirror.lastRound().isPresent());
-    mirror.lastRound().ifPresent(round -> writeRound(sink, round));
+    sink.optional(mirror.lastRound(), round -> writeRound(sink, round));
     sink.text(mirror.progress().value());
-    sink.number(mirror.progress().pinned().size());
-    mirror.progress().pinned().forEach(sink::text);
+    sink.list(mirror.progress().pinned(), sink::text);
     writeLease(sink, mirror.lease());
     sink.number(mirror.stoppedAt());
     sink.flag(mirror.restored());
-    sink.number(mirror.gaps().size());
-    mirror.gaps().forEach(sink::text);
+    sink.list(mirror.gaps(), sink::text);
   }
 
   static MirrorEntry read(StateSource source) {
@@ -41,12 +36,12 @@ final class MirrorEntryCodec {
         Role.valueOf(source.text()),
         source.number(),
         readAdmission(source),
-        source.flag() ? Optional.of(readRound(source)) : Optional.empty(),
-        new Progress(source.text(), ChunkEntryCodec.readList(source, StateSource::text)),
+        source.optional(() -> readRound(source)),
+        new Progress(source.text(), source.list(source::text)),
         readLease(source),
         source.number(),
         source.flag(),
-        source.format() >= 13 ? ChunkEntryCodec.readList(source, StateSource::text) : List.of());
+        source.format() >= 13 ? source.list(source::text) : List.of());
   }
 
   private static void writePairing(StateSink sink, MirrorEntry.Pairing pairing) {
@@ -83,7 +78,7 @@ final class MirrorEntryCodec {
         source.number(),
         source.text(),
         new Settings(source.number(), source.number()),
-        ChunkEntryCodec.readList(source, StateSource::number),
+        source.list(source::number),
         source.format() >= 13 && source.flag());
   }
 
@@ -113,8 +108,8 @@ final class MirrorEntryCodec {
     return new SiteLease(
         source.number(),
         source.number(),
-        ChunkEntryCodec.readList(
-            source, in -> new SiteLease.Start(new Ticket(in.number(), in.number()), in.number())),
+        source.list(() ->
+            new SiteLease.Start(new Ticket(source.number(), source.number()), source.number())),
         source.flag());
   }
 }

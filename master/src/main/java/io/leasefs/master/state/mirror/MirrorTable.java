@@ -8,13 +8,10 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.reads.FileReads;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -24,17 +21,13 @@ import org.jspecify.annotations.Nullable;
 /** The mirrored directories, none of which contains another, and what lies within each. */
 public final class MirrorTable {
   private final Namespace namespace;
-  private final ChunkTable chunks;
-  private final FileReads files;
   private List<MirrorEntry> entries = List.of();
 
   /** The last records of the latest mirrors that were ended after they had fenced a process. */
   private List<MirrorEntry> ended = List.of();
 
-  public MirrorTable(Namespace namespace, ChunkTable chunks) {
+  public MirrorTable(Namespace namespace) {
     this.namespace = namespace;
-    this.chunks = chunks;
-    this.files = new FileReads(namespace, chunks);
   }
 
   /** An immutable list, by path. */
@@ -87,11 +80,12 @@ public final class MirrorTable {
     return switch (touch) {
       case Touch.Limits _ -> false;
       case Touch.OfFile it -> contains(mirror, it.file());
-      case Touch.Creates it -> isWithin(it.path(), mirror) && files.find(it.path()) == null;
+      case Touch.Creates it ->
+          isWithin(it.path(), mirror) && namespace.lookup.tryFind(it.path()) == null;
       case Touch.Removes it -> isWithin(it.path(), mirror);
       case Touch.Replaces it -> isWithin(it.path(), mirror);
-      case Touch.Modifies it -> contains(mirror, files.find(it.path()));
-      case Touch.ChangesAccess it -> contains(mirror, files.find(it.path()));
+      case Touch.Modifies it -> contains(mirror, namespace.lookup.tryFind(it.path()));
+      case Touch.ChangesAccess it -> contains(mirror, namespace.lookup.tryFind(it.path()));
     };
   }
 
@@ -109,9 +103,9 @@ public final class MirrorTable {
 
   /** The chunks in the directory that a writer can change, or may soon be able to. */
   public List<ChunkEntry> writableChunks(MirrorEntry mirror) {
-    return Stream.concat(chunks.unsealed().stream(), chunks.changing().stream())
+    return Stream.concat(namespace.chunks.unsealed().stream(), namespace.chunks.changing().stream())
         .distinct()
-        .map(chunks::get)
+        .map(namespace.chunks::get)
         .filter(chunk -> !onlyAwaitsSeal(chunk) && contains(mirror, chunk.spec().file()))
         .toList();
   }
@@ -153,14 +147,14 @@ public final class MirrorTable {
   }
 
   public void read(StateSource source) {
-    entries = List.copyOf(ChunkEntryCodec.readList(source, MirrorEntryCodec::read));
-    ended = List.copyOf(ChunkEntryCodec.readList(source, MirrorEntryCodec::read));
+    entries = List.copyOf(source.list(() -> MirrorEntryCodec.read(source)));
+    ended = List.copyOf(source.list(() -> MirrorEntryCodec.read(source)));
   }
 
   /** Throws if a mirrored directory has moved, or has lost the snapshot of its last round. */
   public void invariant() {
     for (MirrorEntry mirror : entries) {
-      Inode directory = files.find(mirror.directory());
+      Inode directory = namespace.lookup.tryFind(mirror.directory());
       if (directory == null
           || directory.id != mirror.pairing().inode().value()
           || lacksSnapshot(mirror)) {
@@ -174,8 +168,8 @@ public final class MirrorTable {
         .lastRound()
         .map(round -> SnapshotApi.path(mirror.directory(), round.snapshot()))
         .filter(path ->
-            !(files.find(path) instanceof Inode.Directory root
-                && namespace.snapshots().isReadOnly(root)))
+            !(namespace.lookup.tryFind(path) instanceof Inode.Directory root
+                && namespace.snapshots.isReadOnly(root)))
         .isPresent();
   }
 }

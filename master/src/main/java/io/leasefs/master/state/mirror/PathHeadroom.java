@@ -37,18 +37,8 @@ final class PathHeadroom {
   }
 
   void checkMove(FilePath path, PathChange change) {
-    if (mirrors.all().isEmpty() && !guardsSchedules()) {
-      return;
-    }
-    if (change instanceof PathChange.Exchange exchange) {
-      checkMove(path, exchange.other());
-      checkMove(exchange.other(), path);
-    } else if (change instanceof PathChange.Rename rename) {
-      FilePath target = rename.target();
-      boolean into =
-          rename.mode() == PathChange.Rename.Mode.INTO_DIRECTORY
-              && namespace.lookup.findOrNull(target) instanceof Inode.Directory;
-      checkMove(path, into ? target.child(namespace.lookup.canonical(path).name()) : target);
+    if (!mirrors.all().isEmpty() || guardsSchedules()) {
+      namespace.lookup.forEachMove(path, change, this::checkMove);
     }
   }
 
@@ -60,7 +50,7 @@ final class PathHeadroom {
       if (toBytes > bytes(namespace.lookup.canonical(from))
           && !fits(
               toBytes + SCHEDULE_BYTES, needed -> InodeTree.pathsFit(top, needed, Inode::isListed))
-          && namespace.schedules().isSetWithin(top)) {
+          && namespace.schedules.isSetWithin(top)) {
         throw tooLong(from, "is or contains a directory with a snapshot schedule", SCHEDULE_BYTES);
       }
     }
@@ -90,14 +80,14 @@ final class PathHeadroom {
     if (guardsSchedules()) {
       FilePath path = namespace.lookup.canonical(requested);
       if (!fits(bytes(path) + SCHEDULE_BYTES, entriesFit)
-          && !namespace.schedules().above(path).isEmpty()) {
+          && !namespace.schedules.above(path).isEmpty()) {
         throw tooLong(requested, "is below a snapshot schedule", SCHEDULE_BYTES);
       }
     }
   }
 
   private boolean guardsSchedules() {
-    return namespace.schedules().count() > 0 && namespace.has(RuleChange.SNAPSHOT_SHARES);
+    return namespace.schedules.count() > 0 && namespace.has(RuleChange.SNAPSHOT_SHARES);
   }
 
   private static boolean fits(int bytes, IntPredicate entriesFit) {

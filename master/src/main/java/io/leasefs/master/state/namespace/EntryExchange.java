@@ -28,15 +28,15 @@ public final class EntryExchange {
           ErrorCode.INVALID_ARGUMENT,
           "cannot be exchanged with " + there + ", because one contains the other");
     }
-    namespace.versions().checkMove(one, here, there);
-    namespace.versions().checkMove(other, there, here);
+    namespace.versions.checkMove(one, here, there);
+    namespace.versions.checkMove(other, there, here);
     checkMove(namespace, one, other, there);
     checkMove(namespace, other, one, here);
     Inode.Directory parent = namespace.tree.unlink(one);
     Inode.Directory otherParent = namespace.tree.unlink(other);
     place(namespace, one, otherParent, there, wallMillis);
     place(namespace, other, parent, here, wallMillis);
-    namespace.versions().exchanged(one, here, other, there, wallMillis);
+    namespace.versions.exchanged(one, here, other, there, wallMillis);
     return other;
   }
 
@@ -46,8 +46,8 @@ public final class EntryExchange {
         && !InodeTree.pathsFit(directory, Names.bytes(to.text()).length)) {
       throw InodeTree.tooLong(to);
     }
-    namespace.writers().checkReplace(to, replaced.named().id, moved.named().id);
-    namespace.quotas().checkMove(moved, 0, Objects.requireNonNull(replaced.parent), replaced);
+    namespace.writers.checkReplace(to, replaced.named().id, moved.named().id);
+    namespace.quotas.checkMove(moved, 0, Objects.requireNonNull(replaced.parent), replaced);
   }
 
   private static void place(

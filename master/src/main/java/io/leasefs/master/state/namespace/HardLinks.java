@@ -4,17 +4,13 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
-import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.lookup.InodeLookup;
-import io.leasefs.master.state.open.HoldTable;
-import io.leasefs.master.state.open.WriterTable;
 import io.leasefs.master.state.quota.Quotas;
 import io.leasefs.master.state.removal.BucketVersions;
 import io.leasefs.master.state.removal.Purges;
-import io.leasefs.master.state.trash.DeletedInodes;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -27,29 +23,13 @@ import java.util.stream.Stream;
  * again, and is deleted when its last link is purged.
  */
 public final class HardLinks {
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final DeletedInodes deleted;
-  private final HoldTable holdTable;
-  private final WriterTable writers;
+  private final CoreTables core;
   private final Quotas quotas;
   private final Purges purges;
   private final BucketVersions versions;
 
-  HardLinks(
-      InodeLookup lookup,
-      InodeTree tree,
-      DeletedInodes deleted,
-      HoldTable holdTable,
-      WriterTable writers,
-      Quotas quotas,
-      Purges purges,
-      BucketVersions versions) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.deleted = deleted;
-    this.holdTable = holdTable;
-    this.writers = writers;
+  HardLinks(CoreTables core, Quotas quotas, Purges purges, BucketVersions versions) {
+    this.core = core;
     this.quotas = quotas;
     this.purges = purges;
     this.versions = versions;
@@ -59,7 +39,7 @@ public final class HardLinks {
    * Like {@code LinkTable.hasSeveralNames}, without the names that {@link #evictNames} would take.
    */
   public boolean hasSeveralKeptNames(Inode.File file) {
-    return tree.links.entries(file).size() - expendableNames(file).count() > 1;
+    return core.tree.links.entries(file).size() - expendableNames(file).count() > 1;
   }
 
   /** Takes the expendable names of a visible file out of the trash. */
@@ -68,21 +48,21 @@ public final class HardLinks {
   }
 
   private Stream<Inode> expendableNames(Inode.File file) {
-    return tree.links.entries(file).stream().filter(deleted::isExpendableName);
+    return core.tree.links.entries(file).stream().filter(core.deleted::isExpendableName);
   }
 
   /** Returns the new entry. A rejection has changed nothing. */
   public Inode create(
       FilePath path, FilePath existing, SessionId session, long ordinal, long wallMillis) {
-    Inode.File file = lookup.requireFile(existing);
+    Inode.File file = core.lookup.requireFile(existing);
     boolean nameless =
-        holdTable.unlinked().contains(file.id) && deleted.holders(file).contains(session);
-    if (!nameless && (!isVisible(file) || !file.isListed())) {
+        core.holdTable.unlinked().contains(file.id) && core.deleted.holders(file).contains(session);
+    if (!nameless && (!core.lookup.isVisible(file) || !file.isListed())) {
       throw ErrorReason.NO_SUCH_PATH.at(existing.text());
     }
-    InodeLookup.Slot slot = lookup.slotFor(path);
+    InodeLookup.Slot slot = core.lookup.slotFor(path);
     Names.checkNotReserved(slot.name());
-    boolean full = tree.links.entries(file).size() >= PathChange.CreateLink.MAX_NAMES;
+    boolean full = core.tree.links.entries(file).size() >= PathChange.CreateLink.MAX_NAMES;
     Optional<Inode> displaced = full ? expendableNames(file).findFirst() : Optional.empty();
     if (full && displaced.isEmpty()) {
       throw ErrorReason.LINK_LIMIT.at(existing.text());
@@ -90,23 +70,19 @@ public final class HardLinks {
     quotas.checkLink(file, slot.existing());
     displaced.ifPresent(purges::purgeName);
     byte[] name = Names.bytes(slot.name());
-    Inode entry = nameless ? undelete(file, name) : tree.addName(file, name, ordinal);
-    tree.attach(slot.existing(), entry, wallMillis);
-    tree.inodes.edit(file).changedMillis = wallMillis;
+    Inode entry = nameless ? undelete(file, name) : core.tree.addName(file, name, ordinal);
+    core.tree.attach(slot.existing(), entry, wallMillis);
+    core.inodes.edit(file).changedMillis = wallMillis;
     versions.placed(entry, BucketVersions.Arrival.WHOLE, wallMillis);
     return entry;
   }
 
   private Inode undelete(Inode.File file, byte[] name) {
-    holdTable.relink(file.id);
-    deleted.formerAncestors.remove(file);
-    writers.finishPut(file.id);
-    tree.retained.remove(file);
-    tree.inodes.edit(file).name = name;
+    core.holdTable.relink(file.id);
+    core.deleted.formerAncestors.remove(file);
+    core.writers.finishPut(file.id);
+    core.tree.retained.remove(file);
+    core.inodes.edit(file).name = name;
     return file;
-  }
-
-  private boolean isVisible(Inode inode) {
-    return lookup.placeOf(inode) == Place.VISIBLE;
   }
 }

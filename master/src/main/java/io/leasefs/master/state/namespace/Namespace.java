@@ -22,28 +22,20 @@ import io.leasefs.master.state.access.PrivilegedXattrs;
 import io.leasefs.master.state.bucket.BucketTable;
 import io.leasefs.master.state.bucket.ObjectLockGuard;
 import io.leasefs.master.state.bucket.ObjectLocks;
-import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.chunk.EffectsRecorder;
-import io.leasefs.master.state.chunk.RestoreTable;
-import io.leasefs.master.state.clock.LockClock;
 import io.leasefs.master.state.content.ChunkReferences;
 import io.leasefs.master.state.content.ErasurePolicies;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.inode.ArrivalTimes;
 import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.InodeCodec;
 import io.leasefs.master.state.inode.InodeExtras;
-import io.leasefs.master.state.inode.InodeTable;
 import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
-import io.leasefs.master.state.level.LoggedLevel;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.lookup.InodeLookup;
 import io.leasefs.master.state.lookup.InodeLookup.Slot;
-import io.leasefs.master.state.open.HoldTable;
-import io.leasefs.master.state.open.WriterTable;
 import io.leasefs.master.state.quota.Quotas;
 import io.leasefs.master.state.removal.BucketVersions;
 import io.leasefs.master.state.removal.BucketVersions.Arrival;
@@ -58,14 +50,10 @@ import io.leasefs.master.state.removal.Successor;
 import io.leasefs.master.state.removal.TrashMoves;
 import io.leasefs.master.state.snapshot.history.HistoryCodec;
 import io.leasefs.master.state.snapshot.history.HistoryInvariants;
-import io.leasefs.master.state.snapshot.history.SharedSnapshots;
 import io.leasefs.master.state.snapshot.history.SnapshotHistories;
 import io.leasefs.master.state.snapshot.table.ScheduleTable;
 import io.leasefs.master.state.snapshot.table.SnapshotLocks;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
-import io.leasefs.master.state.trash.DeletedInodes;
-import io.leasefs.master.state.trash.FormerAncestors;
-import io.leasefs.master.state.trash.RetainedChunks;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
@@ -80,19 +68,12 @@ import java.util.function.LongSupplier;
  * and moves entries, which concerns most of them. A method that throws {@link LeaseFsException} has
  * changed nothing.
  */
-public final class Namespace {
-  static final FileId ROOT = new FileId(0);
+public final class Namespace extends CoreTables {
   private static final int DIRECTORY_MODE = 0755;
   private static final int PARENT_MODE = FileMode.withUmask(0777, FileMode.DEFAULT_UMASK);
   private static final InodeAttributes LINK_ATTRIBUTES =
       InodeAttributes.ofFile(0777, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
 
-  public final LoggedLevel level = new LoggedLevel();
-  public final SharedSnapshots shared = new SharedSnapshots();
-  public final InodeTable inodes = new InodeTable(shared::changed);
-  public final InodeTree tree;
-  public final InodeLookup lookup;
-  public final DeletedInodes deleted;
   public final Purges purges;
   public final TrashMoves moves;
   public final Holds holds;
@@ -100,115 +81,64 @@ public final class Namespace {
   public final DirectorySettings settings;
   public final PrivilegedXattrs privileged;
   public final ObjectLockGuard lockGuard;
-  public final ArrivalTimes arrivals = new ArrivalTimes(() -> has(Feature.ARRIVAL_TIMES));
   public final EvictionTable evicted;
-  private final EffectsRecorder effects;
-  private final Trash trash = new Trash();
-  private final WriterTable writers = new WriterTable();
-  private final HoldTable holdTable = new HoldTable();
-  private final RetainedChunks retainedChunks = new RetainedChunks();
-  private final RestoreTable restores = new RestoreTable();
-  private final LockClock lockClock = new LockClock();
-  private final SnapshotTable snapshots;
-  private final SnapshotLocks snapshotLocks;
-  private final ScheduleTable schedules;
-  private final ChunkReferences references;
-  private final ErasurePolicies erasurePolicies;
-  private final BucketTable buckets;
-  private final ObjectLocks objectLocks;
-  private final Quotas quotas;
-  private final BucketVersions versions;
-  private final Removals removals;
-  private final HardLinks links;
-  private final Inode.Directory root;
+  public final SnapshotTable snapshots;
+  public final SnapshotLocks snapshotLocks;
+  public final ScheduleTable schedules;
+  public final ChunkReferences references;
+  public final ErasurePolicies erasurePolicies;
+  public final BucketTable buckets;
+  public final ObjectLocks objectLocks;
+  public final Quotas quotas;
+  public final BucketVersions versions;
+  public final Removals removals;
+  public final HardLinks links;
   private LongSupplier ordinals =
       () -> {
         throw new IllegalStateException("no source of ordinals");
       };
 
   /** An empty namespace. */
-  public Namespace(ChunkTable chunks) {
-    this(chunks, Namespace::addRoot);
+  public Namespace() {
+    this(Namespace::addRoot);
   }
 
   private static void addRoot(InodeTree tree) {
     tree.inodes.add(
-        new Inode.Directory(
-            ROOT.value(), new byte[0], InodeAttributes.ofDirectory(DIRECTORY_MODE), 0));
+        new Inode.Directory(ROOT_ID, new byte[0], InodeAttributes.ofDirectory(DIRECTORY_MODE), 0));
   }
 
-  private Namespace(ChunkTable chunks, Consumer<InodeTree> addInodes) {
-    effects = chunks.effects();
-    tree = new InodeTree(inodes, chunks, shared);
-    addInodes.accept(tree);
-    root = InodeCodec.directory(inodes, ROOT.value());
-    deleted =
-        new DeletedInodes(
-            tree,
-            trash,
-            retainedChunks,
-            holdTable,
-            level,
-            new FormerAncestors(() -> has(Feature.HIDDEN_ANCESTORS)));
-    lookup = new InodeLookup(tree, shared, trash, deleted, root);
-    privileged = new PrivilegedXattrs(tree, writers, level);
+  private Namespace(Consumer<InodeTree> addInodes) {
+    super(addInodes);
+    privileged = new PrivilegedXattrs(this);
     snapshots = new SnapshotTable(tree.links, shared);
-    snapshotLocks = new SnapshotLocks(lookup, tree, snapshots, level, lockClock);
-    schedules = new ScheduleTable(lookup, tree, shared, snapshotLocks);
-    references =
-        new ChunkReferences(
-            lookup, tree, chunks, shared, deleted, retainedChunks, writers, restores);
-    erasurePolicies = new ErasurePolicies(lookup, tree, shared, writers, snapshots, references);
+    snapshotLocks = new SnapshotLocks(this, snapshots);
+    schedules = new ScheduleTable(this, snapshotLocks);
+    references = new ChunkReferences(this);
+    erasurePolicies = new ErasurePolicies(this, snapshots, references);
     settings = new DirectorySettings(tree, schedules, erasurePolicies);
-    buckets = new BucketTable(lookup, tree, shared, trash, level);
-    objectLocks =
-        new ObjectLocks(
-            lookup, tree, chunks, writers, restores, buckets, level, this::newOrdinal, lockClock);
+    buckets = new BucketTable(this);
+    objectLocks = new ObjectLocks(this, buckets, this::newOrdinal);
     lockGuard = new ObjectLockGuard(lookup, buckets, objectLocks);
-    quotas = new Quotas(lookup, tree, chunks, deleted, buckets, level);
-    evicted = new EvictionTable(lookup, tree, level);
-    purges = new Purges(lookup, tree, trash, deleted, snapshots, references, this::forget);
+    quotas = new Quotas(this, buckets);
+    evicted = new EvictionTable(this);
+    purges = new Purges(this, snapshots, references, this::forget);
     histories = new SnapshotHistories(tree, shared, deleted, holdTable, purges::purge);
-    moves = new TrashMoves(lookup, tree, trash, deleted, buckets, lockGuard, quotas, purges, level);
-    holds =
-        new Holds(lookup, tree, trash, deleted, holdTable, writers, buckets, quotas, purges, moves);
+    moves = new TrashMoves(this, buckets, lockGuard, quotas, purges);
+    holds = new Holds(this, buckets, quotas, purges, moves);
     versions =
         new BucketVersions(
-            lookup,
-            tree,
-            trash,
-            deleted,
-            arrivals,
-            settings,
-            buckets,
-            objectLocks,
-            lockGuard,
-            quotas,
-            moves,
-            this::newOrdinal);
-    removals =
-        new Removals(
-            lookup,
-            trash,
-            deleted,
-            writers,
-            evicted,
-            snapshots,
-            snapshotLocks,
-            moves,
-            versions,
-            level);
-    links = new HardLinks(lookup, tree, deleted, holdTable, writers, quotas, purges, versions);
+            this, settings, buckets, objectLocks, lockGuard, quotas, moves, this::newOrdinal);
+    removals = new Removals(this, evicted, snapshots, snapshotLocks, moves, versions);
+    links = new HardLinks(this, quotas, purges, versions);
   }
 
   /** Reads what {@link #capture} wrote. Call {@link #readOrigins} once the chunks are read. */
-  public Namespace(ChunkTable chunks, StateSource source) {
-    this(
-        chunks,
-        empty -> {
-          empty.inodes.lastIndex = source.number();
-          new InodeCodec().readAll(source, empty.inodes, empty);
-        });
+  public Namespace(StateSource source) {
+    this(empty -> {
+      empty.inodes.lastIndex = source.number();
+      new InodeCodec().readAll(source, empty.inodes, empty);
+    });
     trash.read(source);
     source.repeat(() -> deleted.pendingDeletion.add(lookup.known(source.number())));
     writers.read(source);
@@ -279,90 +209,23 @@ public final class Namespace {
     return tree.usage(inode);
   }
 
-  public WriterTable writers() {
-    return writers;
-  }
-
-  public RestoreTable restores() {
-    return restores;
-  }
-
-  public SnapshotTable snapshots() {
-    return snapshots;
-  }
-
-  public ChunkReferences references() {
-    return references;
-  }
-
-  public ErasurePolicies erasurePolicies() {
-    return erasurePolicies;
-  }
-
-  public ScheduleTable schedules() {
-    return schedules;
-  }
-
-  public SnapshotLocks snapshotLocks() {
-    return snapshotLocks;
-  }
-
-  public LockClock lockClock() {
-    return lockClock;
-  }
-
-  public ObjectLocks objectLocks() {
-    return objectLocks;
-  }
-
-  public BucketTable buckets() {
-    return buckets;
-  }
-
-  public BucketVersions versions() {
-    return versions;
-  }
-
-  public HardLinks links() {
-    return links;
-  }
-
-  public Quotas quotas() {
-    return quotas;
-  }
-
   public long inodeCount() {
     return inodes.size();
-  }
-
-  public Removals removals() {
-    return removals;
-  }
-
-  public Trash trash() {
-    return trash;
   }
 
   /** The permissions of one caller. They must not be kept beyond one read or change. */
   public FileAccess access(
       Optional<Identity> caller, Function<SessionId, Optional<String>> sessionOwners) {
-    return new FileAccess(
-        lookup,
-        tree,
-        shared,
-        trash,
-        deleted,
-        writers,
-        snapshots,
-        snapshotLocks,
-        privileged,
-        level,
-        caller,
-        sessionOwners);
+    return new FileAccess(this, snapshots, snapshotLocks, privileged, caller, sessionOwners);
+  }
+
+  /** Holding a deleted file gives no right to its names, so no session counts as the caller's. */
+  public FileAccess accessByName(Optional<Identity> caller) {
+    return access(caller, _ -> Optional.empty());
   }
 
   public Evictions evictions() {
-    return new Evictions(lookup, tree.retained, trash, evicted);
+    return new Evictions(this, evicted);
   }
 
   /** Whether removing an inode would take a file from a client, or a setting from a directory. */
@@ -379,7 +242,7 @@ public final class Namespace {
 
   public void setReplication(Inode.File file, int replication) {
     edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
-    file.chunks.forEach(effects::changed);
+    file.chunks.forEach(chunks.effects()::changed);
   }
 
   /**
@@ -417,7 +280,7 @@ public final class Namespace {
     if (!create.followsDirectory()) {
       return create;
     }
-    Inode.Directory nearest = root;
+    Inode.Directory nearest = lookup.root();
     for (String name : lookup.canonical(create.path()).parent().names()) {
       if (!(nearest.children.get(Names.bytes(name)) instanceof Inode.Directory next)) {
         break;
@@ -448,7 +311,7 @@ public final class Namespace {
   public Inode.Directory createPutAside(int mode, String user, LongSupplier ids, long wallMillis) {
     Slot slot = lookup.slotFor(FilePath.PUT_ASIDE);
     checkQuota(slot, 0);
-    return addDirectory(root, slot.name(), mode, user, ids, wallMillis);
+    return addDirectory(lookup.root(), slot.name(), mode, user, ids, wallMillis);
   }
 
   /** Checks adding an entry of this length. Callers of {@link #createFile} do this first. */
@@ -562,7 +425,7 @@ public final class Namespace {
     FilePath from = lookup.entryPath(source);
     FilePath to = lookup.entryPath(destination);
     Inode moved = lookup.requireEntry(from);
-    if (moved == root) {
+    if (moved == lookup.root()) {
       throw invalid("/: the root cannot be moved");
     }
     Names.checkNotReserved(to.name());
@@ -583,8 +446,7 @@ public final class Namespace {
         existing == null ? lookup.slotFor(to).existing() : Objects.requireNonNull(existing.parent);
     if (moved instanceof Inode.Directory directory
         && !InodeTree.pathsFit(directory, Names.bytes(to.text()).length)) {
-      throw LeaseFsException.at(
-          to.text(), ErrorCode.INVALID_PATH, "a path below it would exceed 4096 bytes");
+      throw InodeTree.tooLong(to);
     }
     versions.checkRename(moved, from, to, existing);
     quotas.checkMove(moved, 0, target, existing);
@@ -653,9 +515,8 @@ public final class Namespace {
     tree.indexes.build(inodes);
     if (source.format() >= 7) {
       level.set(new FeatureLevel((int) source.number()));
-      for (long left = source.number(); left > 0; left--) {
-        readOrigin(lookup.known(source.number()), InodeCodec.directory(inodes, source.number()));
-      }
+      source.repeat(() ->
+          readOrigin(lookup.known(source.number()), InodeCodec.directory(inodes, source.number())));
     }
     snapshots
         .holders()
@@ -663,7 +524,7 @@ public final class Namespace {
   }
 
   private void readOrigin(Inode top, Inode.Directory origin) {
-    if (top.parent != null || top == root || tree.retained.isWithin(origin, top)) {
+    if (top.parent != null || top == lookup.root() || tree.retained.isWithin(origin, top)) {
       throw new IllegalStateException("inode " + top.id + " cannot have origin " + origin.id);
     }
     deleted.charge(top, origin);
@@ -671,7 +532,7 @@ public final class Namespace {
 
   /** Walks everything and throws if a table disagrees with the tree. */
   public void invariant(Consumer<Inode.File> eachFile) {
-    long found = check(root, Place.VISIBLE, eachFile);
+    long found = check(lookup.root(), Place.VISIBLE, eachFile);
     for (Trash.Entry entry : trash.all()) {
       found += check(lookup.known(entry.inode()), Place.TRASH, eachFile);
     }

@@ -9,15 +9,12 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
 import io.leasefs.common.model.AclEntry.Kind;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.access.TrashAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.Names;
@@ -42,13 +39,11 @@ public final class Recoveries {
   private static final int SETGID = 02000;
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final FileAccess access;
   private final TrashAccess trash;
 
-  public Recoveries(Namespace namespace, ChunkTable chunks, FileAccess access) {
+  public Recoveries(Namespace namespace, FileAccess access) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.access = access;
     this.trash = new TrashAccess(access);
   }
@@ -57,7 +52,7 @@ public final class Recoveries {
     Trash.Entry entry = trash.requireEntry(restore.entry(), path);
     Inode.Directory parent = namespace.lookup.slotFor(path).existing();
     long modifiedMillis = restore.keepParentTime() ? parent.modifiedMillis : wallMillis;
-    Inode inode = namespace.removals().putBack(entry, parent, wallMillis);
+    Inode inode = namespace.removals.putBack(entry, parent, wallMillis);
     parent.modifiedMillis = modifiedMillis;
     return inode;
   }
@@ -74,7 +69,7 @@ public final class Recoveries {
       throw access.denied(path, "did not remove it, and so may not purge it");
     }
     Inode inode = namespace.lookup.known(entry.inode());
-    namespace.removals().evict(List.of(entry.ordinal()), /* anyKind= */ true);
+    namespace.removals.evict(List.of(entry.ordinal()), /* anyKind= */ true);
     return inode;
   }
 
@@ -90,7 +85,7 @@ public final class Recoveries {
     Names.checkNotReserved(TrashAccess.checkNamed(path).name());
     Inode existing = copy.replace() ? namespace.lookup.entryOrNull(path) : null;
     if (existing != null) {
-      namespace.writers().checkReplaceWithToken(path, namespace.lookup.requireFile(path).id, 0);
+      namespace.writers.checkReplaceWithToken(path, namespace.lookup.requireFile(path).id, 0);
     }
     Inode.Directory parent =
         existing == null
@@ -101,23 +96,21 @@ public final class Recoveries {
       checkShareable(copy.source(), file);
       bytes = namespace.usage(file).lengthBytes();
     }
-    namespace.quotas().checkAdd(parent, bytes, 1, existing);
+    namespace.quotas.checkAdd(parent, bytes, 1, existing);
     InodeAttributes attributes = attributesOfCopy(source, user, parent).withNamed(false);
     if (!FormerAncestors.keepsOut(parent, above(copy, entry), attributes.owner())) {
       attributes = attributes.withMode(attributes.mode() & ~GROUP_AND_OTHERS);
     }
     long modifiedMillis = copy.keepParentTime() ? parent.modifiedMillis : wallMillis;
     if (existing != null) {
-      namespace
-          .removals()
-          .remove(
-              existing,
-              path,
-              IfExists.TRASH,
-              Successor.of(source),
-              user,
-              trashOrdinals.getAsLong(),
-              wallMillis);
+      namespace.removals.remove(
+          existing,
+          path,
+          IfExists.TRASH,
+          Successor.of(source),
+          user,
+          trashOrdinals.getAsLong(),
+          wallMillis);
     }
 
     Inode made = source.duplicate(ids.getAsLong(), wallMillis);
@@ -132,7 +125,7 @@ public final class Recoveries {
       namespace.tree.shareChunks(file);
     }
     namespace.tree.attach(parent, made, wallMillis);
-    namespace.versions().placed(made, BucketVersions.Arrival.WHOLE, wallMillis);
+    namespace.versions.placed(made, BucketVersions.Arrival.WHOLE, wallMillis);
     parent.modifiedMillis = modifiedMillis;
     return made;
   }
@@ -144,13 +137,9 @@ public final class Recoveries {
 
   /** The chunks that must be sealed before a copy can share them. */
   public List<ChunkEntry> unsettledChunks(PathChange.CopyVersion copy) {
-    return sourceFile(copy).flatMap(this::unsettledChunks).toList();
-  }
-
-  private Stream<ChunkEntry> unsettledChunks(Inode.File file) {
-    return chunks.inUse(new FileId(file.id)).stream()
-        .map(chunks::get)
-        .filter(chunk -> !chunk.isShareable());
+    return sourceFile(copy)
+        .flatMap(file -> namespace.objectLocks.unsettledChunks(file).stream())
+        .toList();
   }
 
   private Stream<Inode.File> sourceFile(PathChange.CopyVersion copy) {
@@ -179,18 +168,10 @@ public final class Recoveries {
   }
 
   private void checkShareable(FilePath path, Inode.File file) {
-    if (unsettledChunks(file).findAny().isPresent()) {
+    if (!namespace.objectLocks.unsettledChunks(file).isEmpty()) {
       throw LeaseFsException.at(path.text(), ErrorCode.BUSY, "is still being written");
     }
-    for (ChunkHandle chunk : file.chunks) {
-      if (chunks.sharerCount(chunk) >= ChunkTable.MAX_SHARERS) {
-        throw LeaseFsException.at(
-            path.text(),
-            ErrorCode.QUOTA_EXCEEDED,
-            ErrorReason.CLONE_LIMIT,
-            "already has " + ChunkTable.MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
-      }
-    }
+    namespace.references.checkSharers(file, () -> path);
   }
 
   /** A user's copy belongs to that user, and gives no rights to a group that had none. */

@@ -302,22 +302,14 @@ public final class WriterTable {
     }
     source.pairs(fenceFloors::put);
     source.repeat(() -> beginPut(source.number(), new SessionId(source.number())));
-    for (long left = source.format() >= 4 ? source.number() : 0; left > 0; left--) {
-      truncated.add(source.number());
-    }
-    for (long left = source.format() >= 6 ? source.number() : 0; left > 0; left--) {
-      finalTimes.add(source.number());
-    }
-    for (long left = source.format() >= 7 ? source.number() : 0; left > 0; left--) {
-      expired.add(source.number());
-    }
+    source.repeatSince(4, () -> truncated.add(source.number()));
+    source.repeatSince(6, () -> finalTimes.add(source.number()));
+    source.repeatSince(7, () -> expired.add(source.number()));
     for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
       provisionalTimes.put(
           source.number(), new ProvisionalTime(source.number(), source.number(), source.number()));
     }
-    for (long left = source.format() >= 12 ? source.number() : 0; left > 0; left--) {
-      timesSetSinceWrite.add(source.number());
-    }
+    source.repeatSince(12, () -> timesSetSinceWrite.add(source.number()));
   }
 
   public void invariant(InodeTable inodes) {

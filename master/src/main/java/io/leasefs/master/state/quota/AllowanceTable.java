@@ -8,7 +8,6 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.Inode;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,10 +117,7 @@ public final class AllowanceTable {
       SessionId session = new SessionId(source.number());
       FilePath directory = new FilePath(source.text());
       Allowance amount = new Allowance(source.number(), source.number());
-      List<Long> quotas = new ArrayList<>();
-      for (long count = source.number(); count > 0; count--) {
-        quotas.add(source.number());
-      }
+      List<Long> quotas = source.list(source::number);
       add(session, directory, new Entry(amount, quotas));
     }
   }

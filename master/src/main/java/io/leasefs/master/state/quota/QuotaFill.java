@@ -2,7 +2,6 @@ package io.leasefs.master.state.quota;
 
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Quota;
-import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTable;
 import io.leasefs.master.state.inode.RetainedTable;
@@ -36,8 +35,7 @@ public record QuotaFill(FileId directory, String limit, double ratio) {
       }
       last = id;
       Inode.Directory directory = (Inode.Directory) lookup.known(id);
-      if (!snapshots.isReadOnly(directory)
-          && lookup.placeOf(directory) == FileEntry.Place.VISIBLE) {
+      if (!snapshots.isReadOnly(directory) && lookup.isVisible(directory)) {
         addLimits(fills, directory);
       }
     }

@@ -13,15 +13,12 @@ import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.bucket.BucketTable;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.RetainedTable;
 import io.leasefs.master.state.inode.RetainedTable.Kind;
-import io.leasefs.master.state.level.LoggedLevel;
-import io.leasefs.master.state.lookup.InodeLookup;
-import io.leasefs.master.state.trash.DeletedInodes;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,27 +57,13 @@ public final class Quotas {
   /** Null unless an entry is being applied, so that checks by readers change nothing. */
   private @Nullable List<ChunkHandle> toSeal;
 
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final ChunkTable chunks;
-  private final DeletedInodes deleted;
   private final BucketTable buckets;
-  private final LoggedLevel level;
+  private final CoreTables core;
 
-  public Quotas(
-      InodeLookup lookup,
-      InodeTree tree,
-      ChunkTable chunks,
-      DeletedInodes deleted,
-      BucketTable buckets,
-      LoggedLevel level) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.chunks = chunks;
-    this.deleted = deleted;
+  public Quotas(CoreTables core, BucketTable buckets) {
     this.buckets = buckets;
-    this.level = level;
-    this.retained = tree.retained;
+    this.core = core;
+    this.retained = core.tree.retained;
   }
 
   public void beginEntry() {
@@ -162,13 +145,13 @@ public final class Quotas {
    * A name that is expendable or only awaits its purge does not limit a file that has a better one.
    */
   private List<Inode> countedEntries(Inode inode) {
-    if (!tree.links.isLinked(inode)) {
+    if (!core.tree.links.isLinked(inode)) {
       return List.of(inode);
     }
-    Inode main = lookup.mainEntry(inode);
-    return tree.links.entries(inode).stream()
-        .filter(entry -> entry == main || lookup.placeOf(entry) != FileEntry.Place.DELETING)
-        .filter(entry -> entry == main || !deleted.isExpendableName(entry))
+    Inode main = core.lookup.mainEntry(inode);
+    return core.tree.links.entries(inode).stream()
+        .filter(entry -> entry == main || core.lookup.placeOf(entry) != FileEntry.Place.DELETING)
+        .filter(entry -> entry == main || !core.deleted.isExpendableName(entry))
         .toList();
   }
 
@@ -184,7 +167,7 @@ public final class Quotas {
 
   public void raiseAllowance(SessionId session, FilePath directory, Allowance atLeast) {
     List<Long> quotas =
-        limitsOf(lookup.requireDirectory(directory)).stream().map(at -> at.id).toList();
+        limitsOf(core.lookup.requireDirectory(directory)).stream().map(at -> at.id).toList();
     allowances.raise(session, directory, atLeast, quotas);
   }
 
@@ -193,7 +176,7 @@ public final class Quotas {
     Allowance own = allowances.find(session, directory).orElse(Allowance.NONE);
     long bytes = Long.MAX_VALUE;
     long files = Long.MAX_VALUE;
-    for (Inode.Directory at : limitsOf(lookup.requireDirectory(directory))) {
+    for (Inode.Directory at : limitsOf(core.lookup.requireDirectory(directory))) {
       Allowance all = allowed(at);
       bytes = Math.min(bytes, room(at.quota.maxBytes(), bytes(at) + all.bytes() - own.bytes(), 1));
       files =
@@ -242,7 +225,7 @@ public final class Quotas {
             || exceeds(
                 directory.quota.maxFiles(), inodes(directory) - 1 + reserved.files(), inodes))) {
       throw LeaseFsException.at(
-          lookup.pathOf(directory).text(),
+          core.lookup.pathOf(directory).text(),
           ErrorCode.BUSY,
           ErrorReason.WAITING_FOR_DELEGATION,
           "is close to its quota; waiting for mounts to report how much they have written");
@@ -265,8 +248,8 @@ public final class Quotas {
    */
   public void checkGrowth(Inode.File file, long bytes) {
     limitsOf(file)
-        .forEachEntry(
-            (at, names) -> check(at, names * bytes, 0, null, names * tree.reservedBytes(file)));
+        .forEachEntry((at, names) ->
+            check(at, names * bytes, 0, null, names * core.tree.reservedBytes(file)));
     originsOf(file).forEachEntry((at, names) -> checkRetained(at, names * bytes));
   }
 
@@ -313,7 +296,8 @@ public final class Quotas {
       Inode.Directory at = names.getElement();
       long added = 0;
       for (Inode.File source : sources) {
-        added += (names.getCount() - (tree.links.isWithin(source, at) ? 1L : 0L)) * bytes(source);
+        added +=
+            (names.getCount() - (core.tree.links.isWithin(source, at) ? 1L : 0L)) * bytes(source);
       }
       check(at, added, 0, null, 0);
     }
@@ -343,8 +327,8 @@ public final class Quotas {
     long reserved =
         directory.reservedBytes
             - settledBytes
-            + (incoming == null ? 0 : tree.reservedBytes(incoming));
-    if (level.has(RuleChange.REVISED_RULES)
+            + (incoming == null ? 0 : core.tree.reservedBytes(incoming));
+    if (core.level.has(RuleChange.REVISED_RULES)
         && exceeds(quota.maxBytes(), bytes(directory), bytes)
         && (bytes(directory) + bytes - reserved <= quota.maxBytes())) {
       throw awaitSeals(
@@ -385,7 +369,7 @@ public final class Quotas {
       }
       long kept = RetainedTable.keptBytes(at);
       if (exceeds(limit, kept, bytes(content))
-          && !exceeds(limit, kept, tree.usage(content).lengthBytes())) {
+          && !exceeds(limit, kept, core.tree.usage(content).lengthBytes())) {
         throw awaitSeals(at, List.of(content));
       }
       checkRetained(at, bytes(content));
@@ -403,7 +387,7 @@ public final class Quotas {
       long atMost = RetainedTable.keptBytes(at) + RetainedTable.bytes(at, Kind.PURGING);
       if (exceeds(at.quota.maxRetainedBytes(), atMost, length)) {
         throw LeaseFsException.at(
-            lookup.pathOf(at).text(),
+            core.lookup.pathOf(at).text(),
             ErrorCode.BUSY,
             "its retained bytes are known once deleted files are purged");
       }
@@ -422,11 +406,7 @@ public final class Quotas {
 
   /** The directory that is charged for the inode, if it has been deleted. */
   private Inode.@Nullable Directory originOf(Inode inode) {
-    Inode top = inode;
-    while (top.parent != null) {
-      top = top.parent;
-    }
-    return retained.above(top);
+    return retained.above(inode.top());
   }
 
   // ---------------------------------------------------------------- common
@@ -446,7 +426,7 @@ public final class Quotas {
               : TO_FREE_RETAINED;
       String note = unit.equals(RETAINED) ? toFree : reason.text();
       throw LeaseFsException.at(
-          lookup.pathOf(directory).text(),
+          core.lookup.pathOf(directory).text(),
           ErrorCode.QUOTA_EXCEEDED,
           reason,
           "quota exceeded: " + use + note);
@@ -461,10 +441,10 @@ public final class Quotas {
   private LeaseFsException awaitSeals(Inode.Directory directory, List<Inode> subtrees) {
     if (toSeal != null && toSeal.isEmpty()) {
       List<ChunkHandle> found = new ArrayList<>();
-      for (ChunkHandle chunk : Iterables.concat(chunks.unsealed(), chunks.changing())) {
-        Inode file = lookup.requireFile(chunks.get(chunk).spec().file());
-        if (chunks.reservedBytes(chunk) > 0
-            && subtrees.stream().anyMatch(top -> tree.links.isWithin(file, top))) {
+      for (ChunkHandle chunk : Iterables.concat(core.chunks.unsealed(), core.chunks.changing())) {
+        Inode file = core.lookup.requireFile(core.chunks.get(chunk).spec().file());
+        if (core.chunks.reservedBytes(chunk) > 0
+            && subtrees.stream().anyMatch(top -> core.tree.links.isWithin(file, top))) {
           found.add(chunk);
         }
         if (found.size() == MAX_SEALS) {
@@ -474,7 +454,7 @@ public final class Quotas {
       toSeal = found;
     }
     return LeaseFsException.at(
-        lookup.pathOf(directory).text(),
+        core.lookup.pathOf(directory).text(),
         ErrorCode.BUSY,
         "is close to its quota; waiting for the sizes of the files that are being written");
   }
@@ -493,7 +473,7 @@ public final class Quotas {
   }
 
   private long bytes(@Nullable Inode inode) {
-    return inode == null ? 0 : tree.quotaBytes(inode);
+    return inode == null ? 0 : core.tree.quotaBytes(inode);
   }
 
   private static long inodes(@Nullable Inode inode) {

@@ -7,7 +7,6 @@ import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayList;
@@ -17,13 +16,11 @@ import java.util.Optional;
 /** Combines the checksums in the seals of chunks into those of whole files, for one caller. */
 public final class ChecksumReads {
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final FileReads files;
   private final FileAccess access;
 
-  public ChecksumReads(Namespace namespace, ChunkTable chunks, FileReads files, FileAccess access) {
+  public ChecksumReads(Namespace namespace, FileReads files, FileAccess access) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.files = files;
     this.access = access;
   }
@@ -63,8 +60,8 @@ public final class ChecksumReads {
       // The chunks of a deleted file are freed in steps.
       ChunkEntry chunk =
           file.chunks.get(i).isHole()
-              ? chunks.get(file.chunks.get(i))
-              : chunks.find(file.chunks.get(i));
+              ? namespace.chunks.get(file.chunks.get(i))
+              : namespace.chunks.find(file.chunks.get(i));
       if (chunk == null || chunk.isLost() || !chunk.isReadBySeal()) {
         return Optional.empty();
       }

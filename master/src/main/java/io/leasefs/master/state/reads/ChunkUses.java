@@ -53,7 +53,7 @@ public final class ChunkUses {
   /** Those of the chunk's owner come first. Empty if the chunk only awaits its purge. */
   public List<Use> of(ChunkEntry chunk) {
     List<Use> uses = new ArrayList<>();
-    for (ChunkReference reference : namespace.references().of(chunk)) {
+    for (ChunkReference reference : namespace.references.of(chunk)) {
       uses.addAll(byFile.computeIfAbsent(reference.file(), this::ofFile));
     }
     return uses;
@@ -92,7 +92,7 @@ public final class ChunkUses {
     if (top == namespace.lookup.root()) {
       return Kind.FILE;
     }
-    return namespace.trash().ofInode(top.id) == null ? null : Kind.TRASH;
+    return namespace.trash.ofInode(top.id) == null ? null : Kind.TRASH;
   }
 
   private Use use(Kind kind, Inode name) {
@@ -110,7 +110,7 @@ public final class ChunkUses {
     // The caller may list this many of the names, counted from the file upwards.
     int listable = Integer.MAX_VALUE;
     for (Inode at = name; at != namespace.lookup.root(); ) {
-      Trash.Entry deletion = at.parent == null ? namespace.trash().ofInode(at.id) : null;
+      Trash.Entry deletion = at.parent == null ? namespace.trash.ofInode(at.id) : null;
       if (deletion != null) {
         if (!access.isUnrestricted() && !access.is(deletion.user())) {
           return null;

@@ -7,7 +7,6 @@ import io.leasefs.common.api.MasterApi.OpenChunk;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.FileDetails;
@@ -37,7 +36,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
 
 /** Builds the immutable descriptions of files, directories and the trash that readers receive. */
 public final class FileReads {
@@ -60,9 +58,9 @@ public final class FileReads {
   private final Namespace namespace;
   private final ChunkTable chunks;
 
-  public FileReads(Namespace namespace, ChunkTable chunks) {
+  public FileReads(Namespace namespace) {
     this.namespace = namespace;
-    this.chunks = chunks;
+    this.chunks = namespace.chunks;
   }
 
   public FileStatus status(FilePath path, Inode entry) {
@@ -120,7 +118,7 @@ public final class FileReads {
             inode.modifiedMillis,
             inode.createdMillis,
             (int)
-                namespace.writers().openings(id).stream()
+                namespace.writers.openings(id).stream()
                     .map(FileEntry.Opening::session)
                     .distinct()
                     .count(),
@@ -139,7 +137,7 @@ public final class FileReads {
                     ? OptionalLong.of(index.holeBytes())
                     : OptionalLong.empty(),
                 /* xattrsHidden= */ false,
-                namespace.writers().isTimeSetSinceWrite(id),
+                namespace.writers.isTimeSetSinceWrite(id),
                 inode.attributes.acl(),
                 versions(file),
                 0));
@@ -148,7 +146,7 @@ public final class FileReads {
   }
 
   private VersionDetails versions(Inode.Directory directory) {
-    Versioning versioning = namespace.buckets().of(directory);
+    Versioning versioning = namespace.buckets.of(directory);
     return versioning.isOff()
         ? VersionDetails.NONE
         : new VersionDetails(VersionId.NULL, ObjectLock.NONE, versioning);
@@ -156,8 +154,8 @@ public final class FileReads {
 
   /** A file in a snapshot has another file id, which names no version. */
   private VersionDetails versions(Inode.File file) {
-    boolean named = file.attributes.named() && !namespace.snapshots().isReadOnly(file);
-    ObjectLock lock = namespace.objectLocks().shown(file);
+    boolean named = file.attributes.named() && !namespace.snapshots.isReadOnly(file);
+    ObjectLock lock = namespace.objectLocks.shown(file);
     return named || !lock.isNone()
         ? new VersionDetails(named ? file.versionId() : VersionId.NULL, lock, Versioning.OFF)
         : VersionDetails.NONE;
@@ -165,7 +163,7 @@ public final class FileReads {
 
   /** See {@link FileDetails#contentVersion}. Conditions in the log depend on this formula. */
   private long contentVersion(Inode.File file, long length) {
-    if (!namespace.writers().openings(new FileId(file.id)).isEmpty()) {
+    if (!namespace.writers.openings(new FileId(file.id)).isEmpty()) {
       return FileDetails.UNSETTLED;
     }
     if (file.extras != null && file.extras.contentVersion() != InodeExtras.DERIVED) {
@@ -179,17 +177,9 @@ public final class FileReads {
     return ((file.modifiedMillis * VERSION_MULTIPLIER + length) & Long.MAX_VALUE) | DERIVED_VERSION;
   }
 
-  public @Nullable Inode find(FilePath path) {
-    try {
-      return namespace.lookup.findOrNull(path);
-    } catch (LeaseFsException notADirectory) {
-      return null;
-    }
-  }
-
   public boolean isCacheable(FilePath path) {
     return path.anchor().isEmpty()
-        && switch (find(path)) {
+        && switch (namespace.lookup.tryFind(path)) {
           case null -> true;
           case Inode.Directory _ -> true;
           case Inode.Link _ -> false;
@@ -197,7 +187,7 @@ public final class FileReads {
           case Inode.File file when namespace.tree.links.hasSeveralNames(file) -> false;
           case Inode.File file ->
               !Names.startsHidden(file.name)
-                  && namespace.writers().openings(new FileId(file.id)).isEmpty()
+                  && namespace.writers.openings(new FileId(file.id)).isEmpty()
                   && chunks.inUse(new FileId(file.id)).stream()
                       .noneMatch(chunk ->
                           chunks.unsealed().contains(chunk) || chunks.changing().contains(chunk));
@@ -209,11 +199,11 @@ public final class FileReads {
    * on the quotas of the delegated directory.
    */
   public boolean isPlain(FilePath path, FilePath delegation) {
-    Inode inode = find(path);
-    if (inode == null || !isCacheable(path) || namespace.buckets().overlaps(path)) {
+    Inode inode = namespace.lookup.tryFind(path);
+    if (inode == null || !isCacheable(path) || namespace.buckets.overlaps(path)) {
       return false;
     }
-    Inode root = find(delegation);
+    Inode root = namespace.lookup.tryFind(delegation);
     boolean belowRoot = true;
     for (Inode at = namespace.lookup.mainEntry(inode); at != null; at = at.parent) {
       belowRoot &= !at.equals(root);
@@ -225,14 +215,14 @@ public final class FileReads {
     return switch (inode) {
       case Inode.Directory directory ->
           namespace.lookup.unreservedChildren(directory) == visibleChildren(directory);
-      case Inode.File _, Inode.Link _ -> namespace.writers().fenceFloor(new FileId(inode.id)) == 0;
+      case Inode.File _, Inode.Link _ -> namespace.writers.fenceFloor(new FileId(inode.id)) == 0;
     };
   }
 
   public List<Delegating.Condition> conditions(FilePath path) {
     List<Delegating.Condition> conditions = new ArrayList<>();
-    if (find(path) instanceof Inode.Directory directory) {
-      if (namespace.quotas().isLimited(directory)) {
+    if (namespace.lookup.tryFind(path) instanceof Inode.Directory directory) {
+      if (namespace.quotas.isLimited(directory)) {
         conditions.add(Delegating.Condition.UNDER_QUOTA);
       }
       if (directory.snapshotHolder() != null) {
@@ -244,11 +234,11 @@ public final class FileReads {
 
   /** Whether this is a plain directory of the caller, and no large copy is being made. */
   public boolean mayDelegate(FilePath path, FileAccess access) {
-    return find(path) instanceof Inode.Directory directory
+    return namespace.lookup.tryFind(path) instanceof Inode.Directory directory
         && isPlain(path, path)
-        && namespace.quotas().mayDelegate(directory)
+        && namespace.quotas.mayDelegate(directory)
         && access.controls(directory)
-        && namespace.snapshots().staged == null;
+        && namespace.snapshots.staged == null;
   }
 
   public Optional<ChunkEntry> chunkAt(FileId id, long offset) {
@@ -280,8 +270,8 @@ public final class FileReads {
             file.chunkBytes(),
             file.durability(),
             file.chunks,
-            namespace.writers().openings(id),
-            namespace.writers().fenceFloor(id)));
+            namespace.writers.openings(id),
+            namespace.writers.fenceFloor(id)));
   }
 
   public List<FileStatus> list(FilePath requested, String after, int limit) {
@@ -335,7 +325,7 @@ public final class FileReads {
         totals.files(),
         totals.folders(),
         totals.lengthBytes(),
-        totals.storedBytes() + new TrashedOriginals(namespace, chunks).storedBytes(top),
+        totals.storedBytes() + new TrashedOriginals(namespace).storedBytes(top),
         totals.chunks(),
         open,
         bytes > OPEN_CHUNKS_BYTES);
@@ -355,7 +345,7 @@ public final class FileReads {
     TrashPage all = trashPage(0, user, MESSAGE_BYTES);
     if (all.nextCursor() != 0) {
       throw invalid(
-          "the trash has " + namespace.trash().size() + " entries, too many for one message",
+          "the trash has " + namespace.trash.size() + " entries, too many for one message",
           "use a newer client, which lists the trash in pages");
     }
     return all.entries();
@@ -368,8 +358,7 @@ public final class FileReads {
   private TrashPage trashPage(long cursor, Optional<String> user, int maxBytes) {
     List<Trashed> found = new ArrayList<>();
     long bytes = 0;
-    for (Trash.Entry entry :
-        namespace.trash().before(cursor == 0 ? Long.MAX_VALUE : cursor, user)) {
+    for (Trash.Entry entry : namespace.trash.before(cursor == 0 ? Long.MAX_VALUE : cursor, user)) {
       bytes += TRASH_ENTRY_BYTES + entry.path().text().length();
       if (bytes > maxBytes) {
         return new TrashPage(found, entry.ordinal() + 1);
@@ -392,14 +381,14 @@ public final class FileReads {
   /** Children that a listing shows. */
   private int visibleChildren(Inode.Directory directory) {
     int count = namespace.lookup.unreservedChildren(directory);
-    if (namespace.writers().hasUnfinishedPuts()) {
+    if (namespace.writers.hasUnfinishedPuts()) {
       // Their names have a common prefix, so they are adjacent.
       for (Iterator<Inode> rest = directory.children.from(Names.HIDDEN); rest.hasNext(); ) {
         Inode child = rest.next();
         if (!Names.startsHidden(child.name)) {
           break;
         }
-        count -= namespace.writers().isUnfinishedPut(child.id) ? 1 : 0;
+        count -= namespace.writers.isUnfinishedPut(child.id) ? 1 : 0;
       }
     }
     return count;

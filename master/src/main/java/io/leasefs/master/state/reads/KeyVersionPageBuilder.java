@@ -74,7 +74,7 @@ final class KeyVersionPageBuilder {
 
   private VersionedKey key(FilePath path) {
     if (lastKey == null || !lastKey.path.equals(path)) {
-      lastKey = namespace.versions().key(path);
+      lastKey = namespace.versions.key(path);
     }
     return lastKey;
   }
@@ -97,7 +97,7 @@ final class KeyVersionPageBuilder {
 
   /** A marker ceased to be the latest when its successor was created. */
   private long replacedMillis(VersionedKey key, Trash.Entry old) {
-    Trash.Entry newer = old.isMarker() ? namespace.trash().kept.newerThan(old) : null;
+    Trash.Entry newer = old.isMarker() ? namespace.trash.kept.newerThan(old) : null;
     Inode successor = newer != null ? namespace.lookup.known(newer.inode()) : key.live;
     return old.isMarker() && successor != null
         ? Math.max(old.deletedMillis(), successor.createdMillis)
@@ -122,18 +122,17 @@ final class KeyVersionPageBuilder {
         below.group(),
         /* lengthIncomplete= */ false,
         new FileDetails(
-                millis,
-                0,
-                Optional.empty(),
-                Xattrs.NONE,
-                1,
-                ExactTimes.NONE,
-                OptionalLong.empty(),
-                /* xattrsHidden= */ false,
-                /* timeSetSinceWrite= */ false,
-                Acl.NONE,
-                VersionDetails.NONE,
-                0)
-            .withVersions(new VersionDetails(marker.id(), ObjectLock.NONE, Versioning.OFF)));
+            millis,
+            0,
+            Optional.empty(),
+            Xattrs.NONE,
+            1,
+            ExactTimes.NONE,
+            OptionalLong.empty(),
+            /* xattrsHidden= */ false,
+            /* timeSetSinceWrite= */ false,
+            Acl.NONE,
+            new VersionDetails(marker.id(), ObjectLock.NONE, Versioning.OFF),
+            0));
   }
 }

@@ -31,7 +31,7 @@ public final class KeyVersionReads {
 
   public KeyVersionReads(Namespace namespace, FileReads files, FileAccess access) {
     this.namespace = namespace;
-    this.kept = namespace.trash().kept;
+    this.kept = namespace.trash.kept;
     this.access = access;
     this.page = new KeyVersionPageBuilder(namespace, files, access, work);
   }
@@ -40,7 +40,7 @@ public final class KeyVersionReads {
     FilePath path = TrashAccess.checkNamed(query.path());
     access.check(path, 0);
     if (query.find()) {
-      VersionedKey key = namespace.versions().key(path);
+      VersionedKey key = namespace.versions.key(path);
       return Page.of(
           Optional.ofNullable(key.find(query.version(), access))
               .map(one -> page.describe(key, one)));
@@ -96,7 +96,7 @@ public final class KeyVersionReads {
     if (query.version().isEmpty() || first == null || !first.path().text().equals(path)) {
       return KeyVersionCursor.after(path, 0);
     }
-    VersionedKey key = namespace.versions().key(first.path());
+    VersionedKey key = namespace.versions.key(first.path());
     Version last = key.find(query.version(), access);
     if (last == null) {
       return KeyVersionCursor.after(path, placeOfDeleted(key, query.version().get(), first));

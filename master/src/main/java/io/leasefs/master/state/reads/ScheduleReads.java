@@ -11,7 +11,6 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.access.FileAccess;
-import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.lookup.InodeLookup;
@@ -116,7 +115,7 @@ public final class ScheduleReads {
     Inode inode = lookup.known(directory.value());
     FilePath path = lookup.pathOf(inode);
     return path.isWithin(FilePath.PUT_ASIDE)
-        && lookup.placeOf(inode) == FileEntry.Place.VISIBLE
+        && lookup.isVisible(inode)
         && !row.lockedPath().equals(Optional.of(path));
   }
 

@@ -4,7 +4,6 @@ import io.leasefs.common.api.SpaceUsage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayDeque;
@@ -22,18 +21,16 @@ import java.util.Optional;
 final class TrashedOriginals {
   private final Map<Long, Optional<Inode>> firstNames = new HashMap<>();
   private final Namespace namespace;
-  private final ChunkTable chunks;
 
-  TrashedOriginals(Namespace namespace, ChunkTable chunks) {
+  TrashedOriginals(Namespace namespace) {
     this.namespace = namespace;
-    this.chunks = chunks;
   }
 
   /** Returns 0 for a tree that is too large to search in one request. */
   long storedBytes(Inode top) {
-    if (namespace.trash().size() + namespace.trash().keptCount() == 0
+    if (namespace.trash.size() + namespace.trash.keptCount() == 0
         || !SpaceUsage.isSearched(namespace.usage(top))
-        || namespace.snapshots().isReadOnly(top)) {
+        || namespace.snapshots.isReadOnly(top)) {
       return 0;
     }
     long total = 0;
@@ -57,9 +54,9 @@ final class TrashedOriginals {
     for (int i = 0; i < file.chunks.size(); i++) {
       ChunkHandle chunk = file.chunks.get(i);
       ChunkReference position = file.position(i);
-      boolean counted = chunks.isOwner(chunk, position) && name == file;
-      if (!chunk.isHole() && !counted && takesOver(name, position, chunks.get(chunk))) {
-        total += chunks.usage(chunk).storedBytes();
+      boolean counted = namespace.chunks.isOwner(chunk, position) && name == file;
+      if (!chunk.isHole() && !counted && takesOver(name, position, namespace.chunks.get(chunk))) {
+        total += namespace.chunks.usage(chunk).storedBytes();
       }
     }
     return total;
@@ -70,7 +67,7 @@ final class TrashedOriginals {
         || ChunkUses.kindOf(namespace, names(chunk.owner()).getFirst()) != ChunkUses.Kind.TRASH) {
       return false;
     }
-    for (ChunkReference reference : namespace.references().of(chunk)) {
+    for (ChunkReference reference : namespace.references.of(chunk)) {
       Optional<Inode> first =
           firstNames.computeIfAbsent(reference.file().value(), _ -> firstName(reference));
       if (first.isPresent()) {

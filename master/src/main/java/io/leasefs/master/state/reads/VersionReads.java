@@ -62,7 +62,10 @@ public final class VersionReads {
 
   private Optional<String> current(FilePath path) {
     access.check(path, 0);
-    add(Store.LIVE, path, files.find(path) == null ? null : namespace.lookup.entryOrNull(path));
+    add(
+        Store.LIVE,
+        path,
+        namespace.lookup.tryFind(path) == null ? null : namespace.lookup.entryOrNull(path));
     return Optional.empty();
   }
 
@@ -124,8 +127,8 @@ public final class VersionReads {
   private Optional<String> trashAt(FilePath path, long before) {
     List<Iterable<Trash.Entry>> byPath = new ArrayList<>();
     for (FilePath at = path; !at.isRoot(); at = at.parent()) {
-      byPath.add(namespace.trash().at(at, before));
-      byPath.add(namespace.trash().kept.at(at, before));
+      byPath.add(namespace.trash.at(at, before));
+      byPath.add(namespace.trash.kept.at(at, before));
     }
     for (Trash.Entry entry : Trash.newestFirst(byPath)) {
       work.add(VISIT_WORK + path.text().length() - entry.path().text().length());
@@ -147,9 +150,9 @@ public final class VersionReads {
   private Optional<String> trashBelow(FilePath path, long before) {
     String prefix = path.isRoot() ? "/" : path + "/";
     Iterable<Trash.Entry> kept =
-        namespace.buckets().overlaps(path) ? namespace.trash().kept.before(before) : List.of();
+        namespace.buckets.overlaps(path) ? namespace.trash.kept.before(before) : List.of();
     for (Trash.Entry entry :
-        Trash.newestFirst(List.of(namespace.trash().before(before, Optional.empty()), kept))) {
+        Trash.newestFirst(List.of(namespace.trash.before(before, Optional.empty()), kept))) {
       work.add(VISIT_WORK);
       Inode inode = entry.path().text().startsWith(prefix) ? trash.find(entry, entry.path()) : null;
       if (inode != null && mayLearnPath(entry, path)) {
@@ -233,7 +236,7 @@ public final class VersionReads {
     if (entry instanceof Inode.Link) {
       for (Inode name : namespace.tree.links.entries(file)) {
         work.add(VISIT_WORK);
-        Trash.Entry removal = namespace.trash().ofInode(name.id);
+        Trash.Entry removal = namespace.trash.ofInode(name.id);
         if (removal != null && removal.deletedMillis() == file.changedMillis) {
           since = Math.min(since, Math.max(file.createdMillis, file.modifiedMillis));
         }

@@ -17,15 +17,12 @@ import io.leasefs.master.state.access.OperationPermissions;
 import io.leasefs.master.state.bucket.BucketTable;
 import io.leasefs.master.state.bucket.ObjectLockGuard;
 import io.leasefs.master.state.bucket.ObjectLocks;
-import io.leasefs.master.state.inode.ArrivalTimes;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeAttributes;
-import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
-import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.quota.Quotas;
 import io.leasefs.master.state.removal.VersionedKey.Version;
-import io.leasefs.master.state.trash.DeletedInodes;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.trash.Trash.Kept;
 import java.util.List;
@@ -51,11 +48,7 @@ public final class BucketVersions {
 
   private static final InodeAttributes MARKER =
       InodeAttributes.ofFile(0444, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final Trash trash;
-  private final DeletedInodes deleted;
-  private final ArrivalTimes arrivals;
+  private final CoreTables core;
   private final DirectorySettings settings;
   private final BucketTable buckets;
   private final ObjectLocks objectLocks;
@@ -65,11 +58,7 @@ public final class BucketVersions {
   private final LongSupplier ordinals;
 
   public BucketVersions(
-      InodeLookup lookup,
-      InodeTree tree,
-      Trash trash,
-      DeletedInodes deleted,
-      ArrivalTimes arrivals,
+      CoreTables core,
       DirectorySettings settings,
       BucketTable buckets,
       ObjectLocks objectLocks,
@@ -77,11 +66,7 @@ public final class BucketVersions {
       Quotas quotas,
       TrashMoves moves,
       LongSupplier ordinals) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.trash = trash;
-    this.deleted = deleted;
-    this.arrivals = arrivals;
+    this.core = core;
     this.settings = settings;
     this.buckets = buckets;
     this.objectLocks = objectLocks;
@@ -97,12 +82,12 @@ public final class BucketVersions {
    * Must be called for each entry that has got a name, unless it is an old version that returns.
    */
   public void placed(Inode entry, Arrival arrival, long wallMillis) {
-    arrivals.record(entry, wallMillis);
+    core.arrivals.record(entry, wallMillis);
     Inode.Directory bucket = entry.isRegularFile() ? buckets.bucketOf(entry) : null;
     if (bucket == null) {
       return;
     }
-    VersionedKey key = key(lookup.pathOf(entry));
+    VersionedKey key = key(core.lookup.pathOf(entry));
     dropOldName(key, entry);
     if (isEnabled(bucket)) {
       name(entry.named());
@@ -122,7 +107,7 @@ public final class BucketVersions {
 
   private void name(Inode file) {
     if (!file.attributes.named()) {
-      tree.inodes.edit(file).attributes = tree.inodes.share(file.attributes.withNamed(true));
+      core.inodes.edit(file).attributes = core.inodes.share(file.attributes.withNamed(true));
     }
   }
 
@@ -130,14 +115,14 @@ public final class BucketVersions {
   private void dropOldName(VersionedKey key, Inode entry) {
     Trash.Entry old = key.entryOf(entry.named());
     if (old != null) {
-      deleted.discard(old);
+      core.deleted.discard(old);
     }
   }
 
   private void displaceNullVersion(FilePath key, long wallMillis) {
-    Trash.Entry old = trash.kept.nullVersion(key);
+    Trash.Entry old = core.trash.kept.nullVersion(key);
     if (old != null && old.isMarker()) {
-      deleted.discard(old);
+      core.deleted.discard(old);
     } else if (old != null) {
       replace(
           old,
@@ -147,19 +132,19 @@ public final class BucketVersions {
 
   private void replace(Trash.@Nullable Entry old, Trash.Entry entry) {
     if (old != null) {
-      trash.remove(old);
+      core.trash.remove(old);
     }
-    trash.add(entry);
-    deleted.recharge(lookup.known(entry.inode()));
+    core.trash.add(entry);
+    core.deleted.recharge(core.lookup.known(entry.inode()));
   }
 
   /** Returns an action that brings back the null version that a new file at this path displaces. */
   public Runnable undoAt(FilePath path) {
-    Trash.Entry old = trash.kept.nullVersion(lookup.canonical(path));
+    Trash.Entry old = core.trash.kept.nullVersion(core.lookup.canonical(path));
     return () -> {
       if (old != null) {
-        deleted.pendingDeletion.remove(lookup.known(old.inode()));
-        replace(trash.ofInode(old.inode()), old);
+        core.deleted.pendingDeletion.remove(core.lookup.known(old.inode()));
+        replace(core.trash.ofInode(old.inode()), old);
       }
     };
   }
@@ -228,7 +213,7 @@ public final class BucketVersions {
   }
 
   private boolean hasOldVersions(Inode moved, FilePath from) {
-    return moved.isRegularFile() && !trash.kept.at(from, Long.MAX_VALUE).isEmpty();
+    return moved.isRegularFile() && !core.trash.kept.at(from, Long.MAX_VALUE).isEmpty();
   }
 
   public void renamed(Inode entry, FilePath from, String user, long wallMillis) {
@@ -262,7 +247,7 @@ public final class BucketVersions {
       checkEmpty(entry, path);
     }
     Inode.Directory bucket = buckets.bucketOf(entry);
-    if (bucket == null || tree.usage(entry).files() == 0) {
+    if (bucket == null || core.tree.usage(entry).files() == 0) {
       return false;
     }
     if (entry instanceof Inode.Directory) {
@@ -280,7 +265,7 @@ public final class BucketVersions {
   public void checkReplace(Inode entry, Successor successor) {
     Inode.Directory bucket = entry.isRegularFile() ? buckets.bucketOf(entry) : null;
     if (bucket != null) {
-      checkRemove(bucket, entry, lookup.pathOf(entry), successor);
+      checkRemove(bucket, entry, core.lookup.pathOf(entry), successor);
     }
   }
 
@@ -291,7 +276,7 @@ public final class BucketVersions {
   }
 
   private void checkRoom(Inode.Directory bucket, long added) {
-    quotas.checkVersions(bucket, trash.kept.countIn(bucket), added);
+    quotas.checkVersions(bucket, core.trash.kept.countIn(bucket), added);
   }
 
   /** How many more old versions and markers the bucket has after a removal, at most. */
@@ -304,7 +289,7 @@ public final class BucketVersions {
   }
 
   private int growthByMarker(Inode.Directory bucket, FilePath key) {
-    return isEnabled(bucket) || trash.kept.nullVersion(key) == null ? 1 : 0;
+    return isEnabled(bucket) || core.trash.kept.nullVersion(key) == null ? 1 : 0;
   }
 
   private boolean isEnabled(Inode.Directory bucket) {
@@ -325,7 +310,7 @@ public final class BucketVersions {
       long wallMillis) {
     VersionedKey key = key(path);
     leaving(key, entry);
-    arrivals.keep(entry);
+    core.arrivals.keep(entry);
     Kept kept =
         keeps(bucket, entry)
             ? Kept.ofFile(entry.named().attributes.named(), key.directory.attributes)
@@ -335,7 +320,7 @@ public final class BucketVersions {
         new Trash.Entry(
             ordinals.getAsLong(), entry.id, path, wallMillis, user, kept == null, kept));
     if (kept == null) {
-      deleted.recent.add(entry);
+      core.deleted.recent.add(entry);
     }
     return successor == Successor.REGULAR_FILE ? entry : addMarker(bucket, key, user, wallMillis);
   }
@@ -343,9 +328,9 @@ public final class BucketVersions {
   /** An old null version that went by its file id because of the live file keeps that id. */
   private void leaving(VersionedKey key, Inode entry) {
     dropOldName(key, entry);
-    Trash.Entry old = trash.kept.nullVersion(key.path);
+    Trash.Entry old = core.trash.kept.nullVersion(key.path);
     if (old != null && !entry.named().attributes.named()) {
-      name(lookup.known(old.inode()).named());
+      name(core.lookup.known(old.inode()).named());
       replace(old, old.asNamed());
     }
   }
@@ -359,16 +344,16 @@ public final class BucketVersions {
     InodeAttributes directory = key.directory.attributes;
     Inode marker =
         new Inode.File(
-            tree.inodes.reserveIds(1, ordinal),
+            core.inodes.reserveIds(1, ordinal),
             Names.bytes(key.path.name()),
-            tree.inodes.share(MARKER.withOwner(user, directory.group()).withNamed(named)),
+            core.inodes.share(MARKER.withOwner(user, directory.group()).withNamed(named)),
             wallMillis);
-    tree.inodes.add(marker);
-    deleted.formerAncestors.add(marker, key.directory);
-    trash.add(
+    core.inodes.add(marker);
+    core.deleted.formerAncestors.add(marker, key.directory);
+    core.trash.add(
         Trash.Entry.ofKept(
             ordinal, marker.id, key.path, wallMillis, user, Kept.ofMarker(named, directory)));
-    deleted.charge(marker, key.directory);
+    core.deleted.charge(marker, key.directory);
     return marker;
   }
 
@@ -381,7 +366,7 @@ public final class BucketVersions {
     boolean keepsAny = false;
     for (Inode entry : entries) {
       if (hasVersions(entry)) {
-        added += growth(bucket, entry, lookup.pathOf(entry), Successor.NO_FILE);
+        added += growth(bucket, entry, core.lookup.pathOf(entry), Successor.NO_FILE);
         keepsAny |= keeps(bucket, entry);
       }
     }
@@ -390,7 +375,7 @@ public final class BucketVersions {
       quotas.checkRetain(top);
     }
     for (Inode entry : entries.reversed()) {
-      FilePath at = lookup.pathOf(entry);
+      FilePath at = core.lookup.pathOf(entry);
       if (hasVersions(entry)) {
         var _ = removeFile(bucket, entry, at, Successor.NO_FILE, user, wallMillis);
       } else if (entry.isListed()) {
@@ -429,8 +414,9 @@ public final class BucketVersions {
   }
 
   private void checkEmpty(Inode bucket, FilePath path) {
-    List<Inode> entries = tree.usage(bucket).files() == 0 ? List.of() : firstEntries(bucket);
-    if (trash.kept.countIn(bucket) > 0 || entries.stream().anyMatch(BucketVersions::hasVersions)) {
+    List<Inode> entries = core.tree.usage(bucket).files() == 0 ? List.of() : firstEntries(bucket);
+    if (core.trash.kept.countIn(bucket) > 0
+        || entries.stream().anyMatch(BucketVersions::hasVersions)) {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.NOT_EMPTY,
@@ -444,7 +430,7 @@ public final class BucketVersions {
   // ---------------------------------------------------------------- old versions
 
   public VersionedKey key(FilePath path) {
-    return new VersionedKey(lookup, tree, trash, path);
+    return new VersionedKey(core, path);
   }
 
   /**
@@ -452,7 +438,7 @@ public final class BucketVersions {
    */
   public Inode requireVersion(FilePath path, Optional<VersionId> id, FileAccess access) {
     access.check(path, 0);
-    Version version = key(lookup.entryPath(path)).find(id, access);
+    Version version = key(core.lookup.entryPath(path)).find(id, access);
     if (version == null || version.isMarker()) {
       throw id.isEmpty() ? ErrorReason.NO_SUCH_PATH.at(path.text()) : noSuchVersion(path, id.get());
     }
@@ -472,7 +458,7 @@ public final class BucketVersions {
       String user,
       long wallMillis) {
     access.check(requested, 0);
-    FilePath path = lookup.entryPath(requested);
+    FilePath path = core.lookup.entryPath(requested);
     Inode.Directory bucket = buckets.bucketOf(path);
     if (bucket == null) {
       throw LeaseFsException.at(
@@ -543,7 +529,7 @@ public final class BucketVersions {
       if (below != null && !below.isMarker() && lacksDirectory(key)) {
         throw ErrorReason.NO_PARENT.at(key.path.text());
       }
-      deleted.discard(old);
+      core.deleted.discard(old);
     }
     Trash.Entry next = version.latest() ? key.newestBelow(Long.MAX_VALUE) : null;
     if (next != null && !next.isMarker()) {
@@ -558,12 +544,12 @@ public final class BucketVersions {
   /** Whether the next directory on the way to the key could be created. */
   private boolean lacksDirectory(VersionedKey key) {
     List<String> names = key.path.names();
-    int depth = lookup.pathOf(key.directory).names().size();
+    int depth = core.lookup.pathOf(key.directory).names().size();
     return depth < names.size() - 1
         && key.directory.children.get(Names.bytes(names.get(depth))) == null;
   }
 
   private Inode promote(Trash.Entry old, long wallMillis) {
-    return moves.takeBack(old, lookup.slotFor(old.path()).existing(), wallMillis);
+    return moves.takeBack(old, core.lookup.slotFor(old.path()).existing(), wallMillis);
   }
 }

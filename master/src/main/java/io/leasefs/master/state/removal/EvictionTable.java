@@ -2,16 +2,12 @@ package io.leasefs.master.state.removal;
 
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
-import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.RetainedTable;
-import io.leasefs.master.state.level.LoggedLevel;
-import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -29,37 +25,29 @@ public final class EvictionTable {
   /** The last such removal at any depth below each directory, until the directory is purged. */
   private final NavigableMap<Long, Long> lastBelow = new TreeMap<>();
 
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final LoggedLevel level;
+  private final CoreTables core;
 
-  public EvictionTable(InodeLookup lookup, InodeTree tree, LoggedLevel level) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.level = level;
+  public EvictionTable(CoreTables core) {
+    this.core = core;
   }
 
   /** Call before the entry leaves the trash. */
   void add(Trash.Entry entry) {
-    if (!level.has(RuleChange.UNDOABLE_REMOVAL)) {
+    if (!core.level.has(RuleChange.UNDOABLE_REMOVAL)) {
       return;
     }
-    RetainedTable retained = tree.retained;
-    Inode inode = lookup.known(entry.inode());
+    RetainedTable retained = core.tree.retained;
+    Inode inode = core.lookup.known(entry.inode());
     Inode origin = retained.above(inode);
     // Programs such as git remove temporary names all the time. Only a removed tree misses one.
-    if (!(inode instanceof Inode.Link link && isVisible(link.file))) {
+    if (!(inode instanceof Inode.Link link && core.lookup.isVisible(link.file))) {
       count(new Evictions.Total(1, entry.deletedMillis()));
-    } else if (origin == null || isVisible(origin)) {
+    } else if (origin == null || core.lookup.isVisible(origin)) {
       return;
     }
     for (Inode at = origin; at != null; at = retained.above(at)) {
       lastBelow.merge(at.id, entry.deletedMillis(), Math::max);
     }
-  }
-
-  private boolean isVisible(Inode inode) {
-    return lookup.placeOf(inode) == Place.VISIBLE;
   }
 
   private void count(Evictions.Total more) {
@@ -92,12 +80,7 @@ public final class EvictionTable {
           sink.number(hour.count());
           sink.number(hour.lastRemovedMillis());
         });
-    snapshot.addList(
-        lastBelow.entrySet().stream().map(row -> Map.entry(row.getKey(), row.getValue())).toList(),
-        (sink, row) -> {
-          sink.number(row.getKey());
-          sink.number(row.getValue());
-        });
+    snapshot.addPairs(lastBelow);
   }
 
   public void read(StateSource source) {

@@ -1,12 +1,11 @@
 package io.leasefs.master.state.removal;
 
 import com.google.common.collect.Iterables;
-import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.RetainedTable;
 import io.leasefs.master.state.inode.RetainedTable.Charge;
 import io.leasefs.master.state.inode.RetainedTable.Kind;
-import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.trash.Trash;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,15 +36,13 @@ public final class Evictions {
   }
 
   private final RetainedTable retained;
-  private final InodeLookup lookup;
-  private final Trash trash;
+  private final CoreTables core;
   private final EvictionTable evicted;
 
-  public Evictions(InodeLookup lookup, RetainedTable retained, Trash trash, EvictionTable evicted) {
-    this.lookup = lookup;
-    this.trash = trash;
+  public Evictions(CoreTables core, EvictionTable evicted) {
+    this.core = core;
     this.evicted = evicted;
-    this.retained = retained;
+    this.retained = core.tree.retained;
   }
 
   /** The number of expendable versions. */
@@ -60,12 +57,12 @@ public final class Evictions {
 
   /** The total length of the expendable versions. */
   public long expendableBytes() {
-    return RetainedTable.bytes(lookup.root(), Kind.EXPENDABLE);
+    return RetainedTable.bytes(core.lookup.root(), Kind.EXPENDABLE);
   }
 
   /** Whether files that have been deleted permanently still take space. */
   public boolean isPurging() {
-    return RetainedTable.bytes(lookup.root(), Kind.PURGING) > 0;
+    return RetainedTable.bytes(core.lookup.root(), Kind.PURGING) > 0;
   }
 
   /** The versions by which the cluster has more than this many. */
@@ -82,16 +79,15 @@ public final class Evictions {
   public Page temporaryNames(long after, long wallMillis, int limit) {
     List<Long> chosen = new ArrayList<>();
     long last = after;
-    Inode.Directory root = lookup.root();
+    Inode.Directory root = core.lookup.root();
     Charge start = new Charge(root, root, Kind.EXPENDABLE, after + 1, /* shortLived= */ true, 0);
     for (Charge charge : Iterables.limit(retained.evictable().tailSet(start), limit)) {
-      Trash.Entry entry = Objects.requireNonNull(trash.withOrdinal(charge.ordinal()));
+      Trash.Entry entry = Objects.requireNonNull(core.trash.withOrdinal(charge.ordinal()));
       if (!charge.shortLived() || wallMillis - entry.deletedMillis() < Trash.SHORT_LIFE_MILLIS) {
         break;
       }
       last = charge.ordinal();
-      if (charge.root() instanceof Inode.Link link
-          && lookup.placeOf(link.file) == FileEntry.Place.VISIBLE) {
+      if (charge.root() instanceof Inode.Link link && core.lookup.isVisible(link.file)) {
         chosen.add(last);
       }
     }

@@ -10,8 +10,7 @@ import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.state.inode.Inode;
-import io.leasefs.master.state.inode.InodeTree;
-import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import io.leasefs.master.state.trash.DeletedInodes;
 import io.leasefs.master.state.trash.Trash;
@@ -29,10 +28,7 @@ public final class Purges {
   /** The files that have lost some of their chunks to a purge. */
   private final NavigableSet<Long> partlyPurged = new TreeSet<>();
 
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final Trash trash;
-  private final DeletedInodes deleted;
+  private final CoreTables core;
   private final SnapshotTable snapshots;
   private final ChunkReferences references;
 
@@ -40,17 +36,11 @@ public final class Purges {
   private final Consumer<Inode> forget;
 
   public Purges(
-      InodeLookup lookup,
-      InodeTree tree,
-      Trash trash,
-      DeletedInodes deleted,
+      CoreTables core,
       SnapshotTable snapshots,
       ChunkReferences references,
       Consumer<Inode> forget) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.trash = trash;
-    this.deleted = deleted;
+    this.core = core;
     this.snapshots = snapshots;
     this.references = references;
     this.forget = forget;
@@ -59,7 +49,9 @@ public final class Purges {
   /** The chunks that the next {@link #purgeStep} takes from a file. */
   public List<ChunkHandle> nextToPurge(Inode.File file) {
     int count = file.chunks.size();
-    return deleted.takesSteps(count) ? file.chunks.subList(count - Trash.STEP, count) : file.chunks;
+    return core.deleted.takesSteps(count)
+        ? file.chunks.subList(count - Trash.STEP, count)
+        : file.chunks;
   }
 
   public boolean isPartlyPurged(FileId file) {
@@ -71,7 +63,7 @@ public final class Purges {
    * chunks, and a directory only passes on some of the deleted entries that are charged to it.
    */
   public void purgeStep(Inode inode) {
-    boolean partly = deleted.takesSteps(purgeWork(inode));
+    boolean partly = core.deleted.takesSteps(purgeWork(inode));
     if (inode instanceof Inode.File file) {
       references.removeFrom(file, file.chunks.size() - nextToPurge(file).size());
     }
@@ -80,30 +72,30 @@ public final class Purges {
     } else if (inode instanceof Inode.File) {
       partlyPurged.add(inode.id);
     } else {
-      tree.retained.passOn(inode, Trash.STEP);
+      core.tree.retained.passOn(inode, Trash.STEP);
     }
   }
 
   private int purgeWork(Inode inode) {
     return inode instanceof Inode.File file
         ? file.chunks.size()
-        : tree.retained.withOrigin(inode).size();
+        : core.tree.retained.withOrigin(inode).size();
   }
 
   /** Removes a file or an empty directory that is pending deletion. */
   public void purge(Inode inode) {
-    Inode.Directory origin = tree.retained.above(inode);
-    if (inode instanceof Inode.Link last && !tree.links.hasSeveralNames(last.file)) {
-      deleted.formerAncestors.inherit(last.file, last);
+    Inode.Directory origin = core.tree.retained.above(inode);
+    if (inode instanceof Inode.Link last && !core.tree.links.hasSeveralNames(last.file)) {
+      core.deleted.formerAncestors.inherit(last.file, last);
     }
-    tree.retained.purge(inode);
+    core.tree.retained.purge(inode);
     if (inode.parent != null) {
-      tree.unlink(inode);
+      core.tree.unlink(inode);
     } else {
-      deleted.pendingDeletion.remove(inode);
+      core.deleted.pendingDeletion.remove(inode);
     }
     partlyPurged.remove(inode.id);
-    tree.inodes.remove(inode.id);
+    core.inodes.remove(inode.id);
     forget.accept(inode);
     if (inode instanceof Inode.Link link) {
       linkPurged(link, origin);
@@ -114,9 +106,9 @@ public final class Purges {
    * Evicts and purges an {@linkplain DeletedInodes#isExpendableName expendable name} in one step.
    */
   public void purgeName(Inode link) {
-    Trash.Entry entry = trash.ofInode(link.id);
+    Trash.Entry entry = core.trash.ofInode(link.id);
     if (entry != null) {
-      trash.remove(entry);
+      core.trash.remove(entry);
     }
     purge(link);
   }
@@ -127,26 +119,26 @@ public final class Purges {
    * @param origin the directory to which the link was charged
    */
   private void linkPurged(Inode.Link link, Inode.@Nullable Directory origin) {
-    tree.forget(link);
-    if (tree.links.isLinked(link.file)) {
+    core.tree.forget(link);
+    if (core.tree.links.isLinked(link.file)) {
       collapse(link.file);
     } else {
-      deleted.deleteDetached(link.file, origin);
+      core.deleted.deleteDetached(link.file, origin);
     }
   }
 
   /** Makes a file with only one link, which is visible, its own entry again. */
   public void collapse(Inode.File file) {
     // A staged copy remembers the entries of its source by id.
-    if (!tree.links.hasSeveralNames(file)
-        && lookup.mainEntry(file) instanceof Inode.Link last
-        && lookup.placeOf(last) == Place.VISIBLE
+    if (!core.tree.links.hasSeveralNames(file)
+        && core.lookup.mainEntry(file) instanceof Inode.Link last
+        && core.lookup.isVisible(last)
         && !snapshots.isFrozen(last)) {
-      Inode.Directory parent = tree.unlink(last);
-      tree.forget(last);
-      tree.inodes.remove(last.id);
-      tree.inodes.edit(file).name = last.name;
-      tree.link(parent, file);
+      Inode.Directory parent = core.tree.unlink(last);
+      core.tree.forget(last);
+      core.inodes.remove(last.id);
+      core.inodes.edit(file).name = last.name;
+      core.tree.link(parent, file);
     }
   }
 
@@ -193,7 +185,7 @@ public final class Purges {
       }
     }
     return candidates.stream()
-        .filter(file -> lookup.placeOf(lookup.known(file.value())) == Place.DELETING)
+        .filter(file -> core.lookup.placeOf(core.lookup.known(file.value())) == Place.DELETING)
         .toList();
   }
 
@@ -203,7 +195,7 @@ public final class Purges {
         Traverser.forTree(inode ->
             inode instanceof Inode.Directory directory ? directory.children : List.<Inode>of());
     return Iterables.concat(
-        Iterables.transform(deleted.pendingDeletion, top -> walk.depthFirstPreOrder(top)));
+        Iterables.transform(core.deleted.pendingDeletion, top -> walk.depthFirstPreOrder(top)));
   }
 
   public void capturePartlyPurged(StateSnapshot snapshot) {

@@ -7,8 +7,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.inode.Inode;
-import io.leasefs.master.state.inode.InodeTree;
-import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.trash.KeptEntries;
 import io.leasefs.master.state.trash.Trash;
 import java.util.Optional;
@@ -39,18 +38,14 @@ public final class VersionedKey {
   /** The occupant, if it is a regular file. */
   public final @Nullable Inode live;
 
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final Trash trash;
+  private final CoreTables core;
   private final KeptEntries kept;
 
-  VersionedKey(InodeLookup lookup, InodeTree tree, Trash trash, FilePath path) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.trash = trash;
-    this.kept = trash.kept;
+  VersionedKey(CoreTables core, FilePath path) {
+    this.core = core;
+    this.kept = core.trash.kept;
     this.path = path;
-    Inode.Directory last = lookup.root();
+    Inode.Directory last = core.lookup.root();
     Inode at = last;
     for (String name : path.names()) {
       if (!(at instanceof Inode.Directory next)) {
@@ -79,7 +74,7 @@ public final class VersionedKey {
     if (id.isImplied()) {
       return null;
     }
-    Inode file = id.file().map(one -> tree.inodes.get(one.value())).orElse(null);
+    Inode file = id.file().map(one -> core.inodes.get(one.value())).orElse(null);
     if (live != null && live.named() == file) {
       return latest;
     }
@@ -95,7 +90,7 @@ public final class VersionedKey {
     if (newest == null) {
       return null;
     }
-    Inode entry = lookup.known(newest.inode());
+    Inode entry = core.lookup.known(newest.inode());
     return newest.isMarker()
         ? of(newest)
         : new Version(
@@ -106,7 +101,7 @@ public final class VersionedKey {
   }
 
   public Version of(Trash.Entry old) {
-    Inode entry = lookup.known(old.inode());
+    Inode entry = core.lookup.known(old.inode());
     // The rename of a directory can put a second null version at a key.
     boolean isNull =
         !old.requireKept().named() && (live == null || live.named().attributes.named());
@@ -135,8 +130,8 @@ public final class VersionedKey {
 
   /** The old version that is this file, or one of its names. */
   Trash.@Nullable Entry entryOf(Inode file) {
-    for (Inode name : tree.links.entries(file)) {
-      Trash.Entry old = trash.ofInode(name.id);
+    for (Inode name : core.tree.links.entries(file)) {
+      Trash.Entry old = core.trash.ofInode(name.id);
       if (old != null && old.isKept() && old.path().equals(path) && name.named() == file) {
         return old;
       }

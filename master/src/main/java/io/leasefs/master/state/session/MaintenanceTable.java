@@ -41,8 +41,7 @@ public final class MaintenanceTable {
   }
 
   public void read(StateSource source) {
-    for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
-      set(new ServerId(source.text()), new Window(source.number(), source.number()));
-    }
+    source.repeatSince(
+        11, () -> set(new ServerId(source.text()), new Window(source.number(), source.number())));
   }
 }

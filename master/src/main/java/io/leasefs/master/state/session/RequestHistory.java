@@ -9,7 +9,6 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Rejected;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
@@ -143,7 +142,7 @@ public final class RequestHistory {
     for (Client client : clients.values()) {
       sink.number(client.id.high());
       sink.number(client.id.low());
-      ChunkEntryCodec.writeOptional(sink, client.session, session -> sink.number(session.value()));
+      sink.optional(client.session, session -> sink.number(session.value()));
       sink.number(client.endedAt);
       sink.number(client.endedMillis);
       sink.number(client.floor);
@@ -160,13 +159,11 @@ public final class RequestHistory {
     for (long left = source.number(); left > 0; left--) {
       ClientId id = new ClientId(source.number(), source.number());
       Client client = new Client(id, new SessionId(0));
-      client.session = ChunkEntryCodec.readOptional(source, from -> new SessionId(from.number()));
+      client.session = source.optional(() -> new SessionId(source.number()));
       client.endedAt = source.number();
       client.endedMillis = source.number();
       client.floor = source.number();
-      for (long results = source.number(); results > 0; results--) {
-        client.results.put(source.number(), ResultCodec.read(source));
-      }
+      source.repeat(() -> client.results.put(source.number(), ResultCodec.read(source)));
       history.clients.put(id, client);
     }
     return history;

@@ -8,7 +8,6 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult.Reserved;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.List;
@@ -151,8 +150,8 @@ public final class Reservations {
   }
 
   void write(StateSink sink) {
-    ChunkEntryCodec.writeList(sink, List.copyOf(active.values()), one -> write(sink, one));
-    ChunkEntryCodec.writeList(sink, List.copyOf(ended.values()), one -> write(sink, one));
+    sink.list(active.values(), one -> write(sink, one));
+    sink.list(ended.values(), one -> write(sink, one));
   }
 
   static void write(StateSink sink, Reserved reservation) {
@@ -164,8 +163,7 @@ public final class Reservations {
   }
 
   static void writePlacements(StateSink sink, List<Placement> placements) {
-    ChunkEntryCodec.writeList(
-        sink,
+    sink.list(
         placements,
         place -> {
           sink.text(place.server().name());
@@ -176,9 +174,8 @@ public final class Reservations {
   }
 
   void readFrom(StateSource source) {
-    ChunkEntryCodec.readList(source, Reservations::readOne).forEach(this::add);
-    ChunkEntryCodec.readList(source, Reservations::readOne)
-        .forEach(one -> ended.put(one.firstChunk(), one));
+    source.list(() -> readOne(source)).forEach(this::add);
+    source.list(() -> readOne(source)).forEach(one -> ended.put(one.firstChunk(), one));
   }
 
   static Reserved readOne(StateSource source) {
@@ -191,13 +188,11 @@ public final class Reservations {
   }
 
   static List<Placement> readPlacements(StateSource source) {
-    return ChunkEntryCodec.readList(
-        source,
-        from ->
-            new Placement(
-                new ServerId(from.text()),
-                new DiskId(from.text()),
-                from.number(),
-                new SessionId(from.number())));
+    return source.list(() ->
+        new Placement(
+            new ServerId(source.text()),
+            new DiskId(source.text()),
+            source.number(),
+            new SessionId(source.number())));
   }
 }

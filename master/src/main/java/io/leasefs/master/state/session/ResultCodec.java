@@ -30,7 +30,6 @@ import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.log.OperationResult.Value;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.DurabilityCodec;
 import io.leasefs.master.state.format.ModeCodec;
 import io.leasefs.master.state.format.StateSink;
@@ -76,7 +75,7 @@ final class ResultCodec {
         sink.number(opened.file().value());
         sink.number(opened.session().value());
         sink.number(opened.openNumber());
-        ChunkEntryCodec.writeOptional(sink, opened.chunk(), chunk -> sink.number(chunk.value()));
+        sink.optional(opened.chunk(), chunk -> sink.number(chunk.value()));
         sink.flag(opened.born());
         writeStatus(sink, opened.created());
       }
@@ -107,7 +106,7 @@ final class ResultCodec {
         sink.number(9);
         sink.number(written.session().value());
         sink.number(written.openNumber());
-        ChunkEntryCodec.writeList(sink, written.results(), result -> write(sink, result));
+        sink.list(written.results(), result -> write(sink, result));
       }
     }
   }
@@ -131,7 +130,7 @@ final class ResultCodec {
                   new FileId(source.number()),
                   new SessionId(source.number()),
                   source.number(),
-                  ChunkEntryCodec.readOptional(source, from -> new ChunkHandle(from.number())),
+                  source.optional(() -> new ChunkHandle(source.number())),
                   source.flag(),
                   readStatus(source)));
       case 4 ->
@@ -146,7 +145,7 @@ final class ResultCodec {
               new FilesWritten(
                   new SessionId(source.number()),
                   source.number(),
-                  ChunkEntryCodec.readList(source, from -> read(from, /* inBatch= */ true))));
+                  source.list(() -> read(source, /* inBatch= */ true))));
       default -> throw new IllegalStateException("unknown kind of result " + kind);
     };
   }
@@ -164,8 +163,7 @@ final class ResultCodec {
   }
 
   private static void writeStatus(StateSink sink, Optional<FileStatus> stored) {
-    ChunkEntryCodec.writeOptional(
-        sink,
+    sink.optional(
         stored,
         status -> {
           sink.text(status.path().text());
@@ -244,25 +242,23 @@ final class ResultCodec {
       links = (int) source.number();
     }
     return new FileDetails(
-            changedMillis,
-            contentVersion,
-            linkTarget,
-            Xattrs.NONE,
-            links,
-            TimesCodec.read(source),
-            readHoleBytes(source),
-            /* xattrsHidden= */ false,
-            /* timeSetSinceWrite= */ false,
-            Acl.NONE,
-            VersionDetails.NONE,
-            0)
-        .withVersions(versions);
+        changedMillis,
+        contentVersion,
+        linkTarget,
+        Xattrs.NONE,
+        links,
+        TimesCodec.read(source),
+        readHoleBytes(source),
+        /* xattrsHidden= */ false,
+        /* timeSetSinceWrite= */ false,
+        Acl.NONE,
+        versions,
+        0);
   }
 
   private static void writeVersions(StateSink sink, VersionDetails versions) {
     sink.text(versions.id().text());
-    ChunkEntryCodec.writeOptional(
-        sink,
+    sink.optional(
         versions.lock().retention(),
         retention -> {
           sink.text(retention.mode().name());
@@ -276,11 +272,9 @@ final class ResultCodec {
     return new VersionDetails(
         new VersionId(source.text()),
         new ObjectLock(
-            ChunkEntryCodec.readOptional(
-                source,
-                from ->
-                    new Retention(
-                        RetentionMode.valueOf(from.text()), Instant.ofEpochMilli(from.number()))),
+            source.optional(() ->
+                new Retention(
+                    RetentionMode.valueOf(source.text()), Instant.ofEpochMilli(source.number()))),
             source.flag()),
         VersioningCodec.read(source));
   }

@@ -8,7 +8,6 @@ import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.NavigableMap;
@@ -154,9 +153,8 @@ public final class SessionTable {
       sink.number(server.incarnation());
       sink.number(server.nonce());
       sink.text(server.bootId());
-      ChunkEntryCodec.writeList(sink, server.disks(), disk -> sink.text(disk.text()));
-      ChunkEntryCodec.writeOptional(
-          sink, server.session(), session -> sink.number(session.value()));
+      sink.list(server.disks(), disk -> sink.text(disk.text()));
+      sink.optional(server.session(), session -> sink.number(session.value()));
       sink.flag(server.draining());
       sink.number(server.registeredMillis());
     }
@@ -164,10 +162,9 @@ public final class SessionTable {
     for (SessionEntry session : sessions.values()) {
       sink.number(session.session().value());
       sink.number(session.ttlNanos());
-      ChunkEntryCodec.writeOptional(sink, session.server(), server -> sink.text(server.name()));
+      sink.optional(session.server(), server -> sink.text(server.name()));
       sink.number(session.incarnation());
-      ChunkEntryCodec.writeOptional(
-          sink,
+      sink.optional(
           session.client(),
           client -> {
             sink.number(client.high());
@@ -182,20 +179,16 @@ public final class SessionTable {
     });
     reservations.write(sink);
     spares.write(sink);
-  }
-
-  private static void write(StateSink sink, ServerAddress address) {
-    sink.text(address.host());
-    sink.number(address.port());
-  }
-
-  /** Follows {@link #write} from format 11 on. */
-  public void writeStops(StateSink sink) {
     sink.number(stops.size());
     stops.forEach((server, millis) -> {
       sink.text(server.name());
       sink.number(millis);
     });
+  }
+
+  private static void write(StateSink sink, ServerAddress address) {
+    sink.text(address.host());
+    sink.number(address.port());
   }
 
   private static ServerAddress readAddress(StateSource source) {
@@ -213,8 +206,8 @@ public final class SessionTable {
               source.number(),
               source.number(),
               source.text(),
-              ChunkEntryCodec.readList(source, from -> new DiskId(from.text())),
-              ChunkEntryCodec.readOptional(source, from -> new SessionId(from.number())),
+              source.list(() -> new DiskId(source.text())),
+              source.optional(() -> new SessionId(source.number())),
               source.flag(),
               source.number()));
     }
@@ -223,10 +216,9 @@ public final class SessionTable {
           new SessionEntry(
               new SessionId(source.number()),
               source.number(),
-              ChunkEntryCodec.readOptional(source, from -> new ServerId(from.text())),
+              source.optional(() -> new ServerId(source.text())),
               source.number(),
-              ChunkEntryCodec.readOptional(
-                  source, from -> new ClientId(from.number(), from.number()))));
+              source.optional(() -> new ClientId(source.number(), source.number()))));
     }
     for (long left = source.format() >= 2 ? source.number() : 0; left > 0; left--) {
       table.disks.put(
@@ -236,9 +228,7 @@ public final class SessionTable {
       table.reservations.readFrom(source);
     }
     table.spares.readFrom(source);
-    for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
-      table.stopped(new ServerId(source.text()), source.number());
-    }
+    source.repeatSince(11, () -> table.stopped(new ServerId(source.text()), source.number()));
     return table;
   }
 

@@ -7,14 +7,12 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.access.OperationPermissions;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTree;
@@ -34,7 +32,6 @@ final class CopyRules {
   static final String FORMER_ENTRIES = ".before-restore";
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final FileAccess access;
   private final CopyTree copy;
   private final FilePath target;
@@ -43,14 +40,8 @@ final class CopyRules {
   /** False for a promotion, which no quota or limit may prevent. */
   private final boolean limited;
 
-  CopyRules(
-      Namespace namespace,
-      ChunkTable chunks,
-      MirrorTable mirrors,
-      FileAccess access,
-      CopyTree copy) {
+  CopyRules(Namespace namespace, MirrorTable mirrors, FileAccess access, CopyTree copy) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.access = access;
     this.copy = copy;
     this.limited = !mirrors.isPromoting(copy.call());
@@ -80,7 +71,7 @@ final class CopyRules {
           inode.named(),
           inode instanceof Inode.Directory ? FileAccess.LIST : FileMode.READ);
       if (limited && inode.named() instanceof Inode.File file) {
-        checkSharers(file);
+        namespace.references.checkSharers(file, () -> namespace.lookup.pathOf(file));
       }
     }
     int length = targetBytes;
@@ -175,15 +166,15 @@ final class CopyRules {
     }
     // With shares, the limit follows the leader's heap, so the leader checks it before it logs.
     if (!namespace.has(RuleChange.SNAPSHOT_SHARES)
-        && namespace.snapshots().count() >= SnapshotApi.MAX_SNAPSHOTS) {
+        && namespace.snapshots.count() >= SnapshotApi.MAX_SNAPSHOTS) {
       throw limit("a cluster has at most " + SnapshotApi.MAX_SNAPSHOTS + " snapshots");
     }
-    namespace.quotas().checkSnapshot(directory);
+    namespace.quotas.checkSnapshot(directory);
   }
 
   private Inode checkDue(Inode directory) {
     if (namespace
-        .schedules()
+        .schedules
         .due(new FileId(directory.id), copy.wallMillis())
         .filter(ScheduleTable.Due::snapshot)
         .isEmpty()) {
@@ -198,7 +189,7 @@ final class CopyRules {
     }
     Inode.Directory snapshot = requireSnapshot(namespace, access, copy.source());
     Inode.Directory directory = namespace.lookup.requireDirectory(target);
-    if (namespace.buckets().overlaps(target)) {
+    if (namespace.buckets.overlaps(target)) {
       throw LeaseFsException.at(
           target.text(),
           ErrorCode.INVALID_ARGUMENT,
@@ -222,15 +213,15 @@ final class CopyRules {
       }
     }
     checkQuota(directory, snapshot, directory);
-    namespace.quotas().checkRetainEntries(directory);
+    namespace.quotas.checkRetainEntries(directory);
     return snapshot;
   }
 
   /** Its refusals name subdirectories, so it must follow the check of the permissions. */
   private void checkNoSnapshotsBelow(Inode.Directory directory) {
-    namespace.snapshotLocks().checkNoScheduleBelow(directory);
+    namespace.snapshotLocks.checkNoScheduleBelow(directory);
     namespace
-        .snapshots()
+        .snapshots
         .within(directory)
         .filter(holder -> holder.parent != directory)
         .findFirst()
@@ -261,11 +252,9 @@ final class CopyRules {
     }
     namespace.lockGuard.checkArrival(source, target);
     if (existing != null) {
-      namespace.writers().checkReplaceWithToken(target, existing.id, 0);
-      namespace
-          .versions()
-          .checkReplace(namespace.lookup.requireEntry(target), Successor.of(source));
-      namespace.quotas().checkRetain(namespace.lookup.requireEntry(target));
+      namespace.writers.checkReplaceWithToken(target, existing.id, 0);
+      namespace.versions.checkReplace(namespace.lookup.requireEntry(target), Successor.of(source));
+      namespace.quotas.checkRetain(namespace.lookup.requireEntry(target));
     }
     if (limited) {
       checkQuota(parent, source, existing);
@@ -294,10 +283,10 @@ final class CopyRules {
     if (!file.chunks.isEmpty()) {
       throw LeaseFsException.at(target.text(), ErrorCode.NOT_EMPTY, "is not empty");
     }
-    if (namespace.writers().exclusiveOpening(id).isPresent()) {
-      namespace.writers().checkNoWriter(target, id);
+    if (namespace.writers.exclusiveOpening(id).isPresent()) {
+      namespace.writers.checkNoWriter(target, id);
     }
-    if (namespace.writers().fenceFloor(id) > 0) {
+    if (namespace.writers.fenceFloor(id) > 0) {
       throw LeaseFsException.at(
           target.text(), ErrorCode.FENCED, "has a fencing token and cannot receive a clone");
     }
@@ -306,7 +295,7 @@ final class CopyRules {
       throw invalid(
           target + ": needs the durability and at least the chunk size of " + copy.source());
     }
-    namespace.quotas().checkGrowth(file, namespace.usage(source).lengthBytes());
+    namespace.quotas.checkGrowth(file, namespace.usage(source).lengthBytes());
     return source;
   }
 
@@ -322,23 +311,11 @@ final class CopyRules {
     return source;
   }
 
-  private void checkSharers(Inode.File file) {
-    for (ChunkHandle chunk : file.chunks) {
-      if (chunks.sharerCount(chunk) >= ChunkTable.MAX_SHARERS) {
-        throw LeaseFsException.at(
-            namespace.lookup.pathOf(file).text(),
-            ErrorCode.QUOTA_EXCEEDED,
-            ErrorReason.CLONE_LIMIT,
-            "already has " + ChunkTable.MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
-      }
-    }
-  }
-
   private void checkWritable(Inode inode, FilePath path) {
-    if (namespace.snapshots().isReadOnly(inode)) {
+    if (namespace.snapshots.isReadOnly(inode)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
-    if (namespace.lookup.placeOf(inode) != FileEntry.Place.VISIBLE) {
+    if (!namespace.lookup.isVisible(inode)) {
       throw deleted(path);
     }
   }
@@ -346,9 +323,8 @@ final class CopyRules {
   private void checkQuota(
       Inode.@Nullable Directory directory, Inode source, @Nullable Inode replaced) {
     Usage usage = namespace.usage(source);
-    namespace
-        .quotas()
-        .checkAdd(directory, usage.lengthBytes(), usage.files() + usage.folders(), replaced);
+    namespace.quotas.checkAdd(
+        directory, usage.lengthBytes(), usage.files() + usage.folders(), replaced);
   }
 
   private LeaseFsException limit(String rule) {

@@ -42,14 +42,10 @@ sealed class DirectoryDiff permits PathDiff {
   private long bytes;
 
   DirectoryDiff(
-      Namespace namespace,
-      FileReads files,
-      FileAccess access,
-      Inode.Directory fromRoot,
-      Inode.Directory toRoot) {
+      Namespace namespace, FileAccess access, Inode.Directory fromRoot, Inode.Directory toRoot) {
     this.namespace = namespace;
     this.shared = namespace.shared;
-    this.files = files;
+    this.files = new FileReads(namespace);
     this.access = access;
     this.fromRoot = fromRoot;
     this.toRoot = toRoot;

@@ -4,7 +4,6 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.reads.FileReads;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -19,12 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PathDiff extends DirectoryDiff {
   PathDiff(
-      Namespace namespace,
-      FileReads files,
-      FileAccess access,
-      Inode.Directory fromRoot,
-      Inode.Directory toRoot) {
-    super(namespace, files, access, fromRoot, toRoot);
+      Namespace namespace, FileAccess access, Inode.Directory fromRoot, Inode.Directory toRoot) {
+    super(namespace, access, fromRoot, toRoot);
   }
 
   @Override

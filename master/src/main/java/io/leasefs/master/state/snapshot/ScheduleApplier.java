@@ -28,8 +28,8 @@ public final class ScheduleApplier {
 
   public ScheduleApplier(Namespace namespace) {
     this.namespace = namespace;
-    this.schedules = namespace.schedules();
-    this.locks = namespace.snapshotLocks();
+    this.schedules = namespace.schedules;
+    this.locks = namespace.snapshotLocks;
   }
 
   public Inode set(Operation.SetSnapshotSchedule operation, FileAccess access) {
@@ -89,7 +89,7 @@ public final class ScheduleApplier {
     access.check(path, 0);
     Inode.Directory directory = namespace.lookup.requireDirectory(path);
     CopyRules.requireOwner(access, path, directory);
-    if (namespace.snapshots().isReadOnly(directory)) {
+    if (namespace.snapshots.isReadOnly(directory)) {
       throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
     return directory;

@@ -7,7 +7,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.chunk.ChunkReference;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.ChunkList;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
@@ -32,19 +31,13 @@ final class SharerSearch {
 
   private final Set<Version> excluded = new HashSet<>();
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final Optional<Inode.Directory> fromRoot;
   private final Inode.Directory toRoot;
   private boolean namedByOthers;
   private long visits;
 
-  SharerSearch(
-      Namespace namespace,
-      ChunkTable chunks,
-      Optional<Inode.Directory> fromRoot,
-      Inode.Directory toRoot) {
+  SharerSearch(Namespace namespace, Optional<Inode.Directory> fromRoot, Inode.Directory toRoot) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.fromRoot = fromRoot;
     this.toRoot = toRoot;
   }
@@ -96,7 +89,7 @@ final class SharerSearch {
 
   /** A clone can lose its end but not its beginning, so an early place is the most useful. */
   private Optional<Holder> choose(ChunkHandle chunk, long origin) {
-    List<ChunkReference> references = namespace.references().of(chunks.get(chunk));
+    List<ChunkReference> references = namespace.references.of(namespace.chunks.get(chunk));
     visits += references.size();
     Comparator<Holder> oldest = Comparator.comparingLong(Holder::origin);
     List<Holder> before = fromRoot.map(root -> holders(references, root)).orElse(List.of());

@@ -18,7 +18,6 @@ import io.leasefs.master.log.Operation.RenameSnapshot;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.access.FileAccess;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.InodeTree;
@@ -46,17 +45,15 @@ public final class SnapshotApplier {
   private static final int HOLDER_MODE = 0555;
 
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final MirrorTable mirrors;
   private final SnapshotTable snapshots;
   private final SnapshotReads reads;
 
-  public SnapshotApplier(Namespace namespace, ChunkTable chunks, MirrorTable mirrors) {
+  public SnapshotApplier(Namespace namespace, MirrorTable mirrors) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.mirrors = mirrors;
-    this.snapshots = namespace.snapshots();
-    this.reads = new SnapshotReads(namespace, chunks, mirrors);
+    this.snapshots = namespace.snapshots;
+    this.reads = new SnapshotReads(namespace, mirrors);
   }
 
   /** The inodes that one operation copies. */
@@ -115,7 +112,7 @@ public final class SnapshotApplier {
 
   public Value expire(Operation.ExpireSnapshot operation, FileAccess access) {
     Inode.Directory snapshot = CopyRules.requireSnapshot(namespace, access, operation.snapshot());
-    if (!namespace.schedules().hasExpired(snapshot, operation.wallMillis())) {
+    if (!namespace.schedules.hasExpired(snapshot, operation.wallMillis())) {
       throw LeaseFsException.invalid(operation.snapshot() + ": has not expired");
     }
     return delete(snapshot, operation.wallMillis());
@@ -127,9 +124,9 @@ public final class SnapshotApplier {
   }
 
   private Value delete(Inode.Directory snapshot, long wallMillis) {
-    namespace.snapshotLocks().checkDeletable(snapshot);
+    namespace.snapshotLocks.checkDeletable(snapshot);
     Inode.Directory holder = Objects.requireNonNull(snapshot.parent);
-    namespace.schedules().release(snapshot);
+    namespace.schedules.release(snapshot);
     snapshots.count(snapshot, -1);
     namespace.histories.release(snapshot);
     namespace.moves.deletePermanently(snapshot, wallMillis);
@@ -148,7 +145,7 @@ public final class SnapshotApplier {
     if (!InodeTree.pathsFit(snapshot, Names.bytes(target.text()).length)) {
       throw InodeTree.tooLong(target);
     }
-    namespace.schedules().release(snapshot);
+    namespace.schedules.release(snapshot);
     namespace.tree.unlink(snapshot);
     return attach(holder, snapshot, target, operation.wallMillis());
   }
@@ -182,7 +179,7 @@ public final class SnapshotApplier {
 
   /** Validates a snapshot that shares its entries. Only its root is an ordinary copy. */
   private Slice sharedRoot(CopyTree operation, FileAccess access, @Nullable TreeCopy begun) {
-    CopyRules rules = new CopyRules(namespace, chunks, mirrors, access, operation);
+    CopyRules rules = new CopyRules(namespace, mirrors, access, operation);
     Inode source = settledSource(operation, rules, begun);
     rules.checkSharedEntries((Inode.Directory) source);
     return new Slice(source, begun == null ? List.of(source) : List.of(), /* last= */ true);
@@ -201,7 +198,7 @@ public final class SnapshotApplier {
 
   /** Selects and validates what the operation copies. */
   private Slice nextSlice(CopyTree operation, FileAccess access, @Nullable TreeCopy begun) {
-    CopyRules rules = new CopyRules(namespace, chunks, mirrors, access, operation);
+    CopyRules rules = new CopyRules(namespace, mirrors, access, operation);
     Inode source = settledSource(operation, rules, begun);
     List<Inode> inodes = new ArrayList<>();
     Inode next =
@@ -259,7 +256,7 @@ public final class SnapshotApplier {
           namespace.inodes.share(
               asNew(inode, operation.call().user(), Objects.requireNonNull(parent)));
     }
-    boolean named = copy.isRegularFile() && namespace.versions().namesFilesAt(operation.target());
+    boolean named = copy.isRegularFile() && namespace.versions.namesFilesAt(operation.target());
     if (!operation.kind().isSnapshot() && named != copy.attributes.named()) {
       copy.attributes = namespace.inodes.share(copy.attributes.withNamed(named));
     }
@@ -316,8 +313,8 @@ public final class SnapshotApplier {
     namespace.deleted.charge(
         attach(holder, root, operation.target(), operation.wallMillis()), holder);
     if (operation.kind() == CopyTree.Kind.SCHEDULED_SNAPSHOT) {
-      long expiryMillis = namespace.schedules().add(directory, root, operation.wallMillis());
-      namespace.snapshotLocks().lockScheduled(directory, root, expiryMillis, ordinal);
+      long expiryMillis = namespace.schedules.add(directory, root, operation.wallMillis());
+      namespace.snapshotLocks.lockScheduled(directory, root, expiryMillis, ordinal);
     }
     snapshots.count(root, 1);
     return root;
@@ -343,16 +340,14 @@ public final class SnapshotApplier {
     } else {
       FilePath path = namespace.lookup.pathOf(directory).child(CopyRules.FORMER_ENTRIES);
       namespace.deleted.formerAncestors.add(former, directory);
-      namespace
-          .trash()
-          .add(
-              new Trash.Entry(
-                  ordinal,
-                  former.id,
-                  path,
-                  operation.wallMillis(),
-                  operation.call().user(),
-                  /* expendable= */ false));
+      namespace.trash.add(
+          new Trash.Entry(
+              ordinal,
+              former.id,
+              path,
+              operation.wallMillis(),
+              operation.call().user(),
+              /* expendable= */ false));
     }
     namespace.deleted.charge(former, directory);
     return directory;
@@ -363,19 +358,17 @@ public final class SnapshotApplier {
     Inode existing = namespace.lookup.entryOrNull(operation.target());
     FilePath path = existing == null ? operation.target() : namespace.lookup.pathOf(existing);
     if (existing != null) {
-      namespace
-          .removals()
-          .remove(
-              existing,
-              path,
-              IfExists.TRASH,
-              Successor.of(root),
-              operation.call().user(),
-              ordinal,
-              operation.wallMillis());
+      namespace.removals.remove(
+          existing,
+          path,
+          IfExists.TRASH,
+          Successor.of(root),
+          operation.call().user(),
+          ordinal,
+          operation.wallMillis());
     }
     Inode clone = attach(parent, root, path, operation.wallMillis());
-    namespace.versions().placed(clone, BucketVersions.Arrival.WHOLE, operation.wallMillis());
+    namespace.versions.placed(clone, BucketVersions.Arrival.WHOLE, operation.wallMillis());
     return clone;
   }
 
@@ -396,8 +389,8 @@ public final class SnapshotApplier {
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     namespace.tree.shareChunks(file);
-    namespace.restores().markWritten(file.id);
-    namespace.objectLocks().closed(new FileId(file.id), operation.wallMillis());
+    namespace.restores.markWritten(file.id);
+    namespace.objectLocks.closed(new FileId(file.id), operation.wallMillis());
     return file;
   }
 

@@ -7,10 +7,8 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation.CopyTree;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
 import io.leasefs.master.state.snapshot.table.TreeCopy;
 import java.util.List;
@@ -20,12 +18,10 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotGuard {
   private final Namespace namespace;
   private final SnapshotTable snapshots;
-  private final FileReads reads;
 
-  public SnapshotGuard(Namespace namespace, ChunkTable chunks) {
-    this.reads = new FileReads(namespace, chunks);
+  public SnapshotGuard(Namespace namespace) {
     this.namespace = namespace;
-    this.snapshots = namespace.snapshots();
+    this.snapshots = namespace.snapshots;
   }
 
   /** Throws PERMISSION if a snapshot would change. */
@@ -86,10 +82,10 @@ public final class SnapshotGuard {
 
   private Inode nearest(FilePath path) {
     FilePath existing = path;
-    Inode inode = reads.find(existing);
+    Inode inode = namespace.lookup.tryFind(existing);
     while (inode == null) {
       existing = existing.parent();
-      inode = reads.find(existing);
+      inode = namespace.lookup.tryFind(existing);
     }
     return inode;
   }

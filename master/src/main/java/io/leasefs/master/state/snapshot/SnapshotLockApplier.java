@@ -16,7 +16,7 @@ public final class SnapshotLockApplier {
 
   public SnapshotLockApplier(Namespace namespace) {
     this.namespace = namespace;
-    this.locks = namespace.snapshotLocks();
+    this.locks = namespace.snapshotLocks;
   }
 
   public Inode lock(Operation.LockSnapshot operation, FileAccess access, long ordinal) {
@@ -28,9 +28,9 @@ public final class SnapshotLockApplier {
 
   public OperationResult.Value advance(Operation.AdvanceLockClock operation) {
     namespace.level.require(RuleChange.LOCKED_SNAPSHOTS);
-    namespace.lockClock().advance(operation.readingMillis(), operation.readAfter());
+    namespace.lockClock.advance(operation.readingMillis(), operation.readAfter());
     if (namespace.has(Feature.ELAPSED_EXPIRY)) {
-      namespace.lockClock().mark(operation.readAfter());
+      namespace.lockClock.mark(operation.readAfter());
     }
     return OperationResult.Done.DONE;
   }

@@ -15,7 +15,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.mirror.MirrorTable;
@@ -36,12 +35,10 @@ import java.util.stream.Stream;
 /** Answers questions about snapshots and copies. It must not be kept beyond a read of the state. */
 public final class SnapshotReads {
   private final Namespace namespace;
-  private final ChunkTable chunks;
   private final MirrorTable mirrors;
 
-  public SnapshotReads(Namespace namespace, ChunkTable chunks, MirrorTable mirrors) {
+  public SnapshotReads(Namespace namespace, MirrorTable mirrors) {
     this.namespace = namespace;
-    this.chunks = chunks;
     this.mirrors = mirrors;
   }
 
@@ -51,7 +48,7 @@ public final class SnapshotReads {
     access.checkListByName(path);
     Inode.Directory top = namespace.lookup.requireDirectory(path);
     Stream<Inode.Directory> holders =
-        recursive ? namespace.snapshots().within(top) : Stream.ofNullable(top.snapshotHolder());
+        recursive ? namespace.snapshots.within(top) : Stream.ofNullable(top.snapshotHolder());
     NavigableMap<String, SnapshotStatus> page = new TreeMap<>();
     holders
         .filter(holder -> access.mayFind(top, Objects.requireNonNull(holder.parent)))
@@ -85,7 +82,7 @@ public final class SnapshotReads {
         usage.folders(),
         usage.lengthBytes(),
         usage.storedBytes(),
-        namespace.snapshotLocks().leftMillis(snapshot));
+        namespace.snapshotLocks.leftMillis(snapshot));
   }
 
   /** See {@link SnapshotApi#diffSnapshots}. */
@@ -111,7 +108,6 @@ public final class SnapshotReads {
     Inode.Directory directory = namespace.lookup.requireDirectory(path);
     return new DirectoryDiff(
             namespace,
-            new FileReads(namespace, chunks),
             access,
             requireShared(directory, SnapshotApi.path(path, from)),
             to.map(name -> requireShared(directory, SnapshotApi.path(path, name)))
@@ -123,7 +119,6 @@ public final class SnapshotReads {
   public DirectoryComparison match(FileAccess access, SnapshotApi.MatchQuery query) {
     return new PathDiff(
             namespace,
-            new FileReads(namespace, chunks),
             access,
             requireShared(query.directory(), query.from()),
             requireShared(query.directory(), query.to()))
@@ -134,7 +129,6 @@ public final class SnapshotReads {
   public SnapshotApi.SharerPage sharers(SnapshotApi.SharerQuery query) {
     return new SharerSearch(
             namespace,
-            chunks,
             query.from().map(name -> requireShared(query.directory(), name)),
             requireShared(query.directory(), query.to()))
         .page(query);
@@ -167,8 +161,8 @@ public final class SnapshotReads {
 
   /** The status of the directory that holds the snapshots of this one, which listings omit. */
   public Optional<FileStatus> holder(FilePath path) {
-    FileReads files = new FileReads(namespace, chunks);
-    return files.find(path) instanceof Inode.Directory directory
+    FileReads files = new FileReads(namespace);
+    return namespace.lookup.tryFind(path) instanceof Inode.Directory directory
         ? Optional.ofNullable(directory.snapshotHolder())
             .map(holder -> files.status(path.child(SnapshotApi.DIRECTORY_NAME), holder))
         : Optional.empty();
@@ -177,7 +171,7 @@ public final class SnapshotReads {
   /** The number of files and directories in the snapshots of a directory and of those below it. */
   public long entriesWithin(FilePath directory) {
     return namespace
-        .snapshots()
+        .snapshots
         .within(namespace.lookup.requireDirectory(directory))
         .map(namespace::usage)
         .mapToLong(usage -> usage.files() + usage.folders())
@@ -186,7 +180,7 @@ public final class SnapshotReads {
 
   /** Throws if the log would reject the request for good; otherwise returns its source. */
   public FileId checkCopy(CopyTree copy, FileAccess access) {
-    return new FileId(new CopyRules(namespace, chunks, mirrors, access, copy).checkRequest().id);
+    return new FileId(new CopyRules(namespace, mirrors, access, copy).checkRequest().id);
   }
 
   /** Whether a copy that has passed {@link #checkCopy} needs more than one log entry. */
@@ -211,14 +205,18 @@ public final class SnapshotReads {
   List<ChunkEntry> unsettledChunks(Inode top) {
     Stream<ChunkHandle> candidates =
         switch (top) {
-          case Inode.File _, Inode.Link _ -> chunks.inUse(new FileId(top.named().id)).stream();
+          case Inode.File _, Inode.Link _ ->
+              namespace.chunks.inUse(new FileId(top.named().id)).stream();
           case Inode.Directory _ ->
-              Stream.of(chunks.unsealed(), chunks.changing(), chunks.fixed())
+              Stream.of(
+                      namespace.chunks.unsealed(),
+                      namespace.chunks.changing(),
+                      namespace.chunks.fixed())
                   .flatMap(Set::stream)
                   .distinct();
         };
     return candidates
-        .map(chunks::get)
+        .map(namespace.chunks::get)
         .filter(chunk -> !chunk.isShareable())
         .filter(chunk -> {
           Inode file = namespace.lookup.requireFile(chunk.spec().file());
@@ -229,7 +227,7 @@ public final class SnapshotReads {
 
   /** Whether a client's operation changes this file, or anything in this directory. */
   public boolean changes(List<Touch> touches, FileId tree) {
-    return new SnapshotGuard(namespace, chunks).changes(touches, tree);
+    return new SnapshotGuard(namespace).changes(touches, tree);
   }
 
   public boolean isWithin(FileId file, FileId tree) {
@@ -239,35 +237,35 @@ public final class SnapshotReads {
   }
 
   public boolean hasStagedCopy() {
-    return namespace.snapshots().staged != null;
+    return namespace.snapshots.staged != null;
   }
 
   public SnapshotLocks locks() {
-    return namespace.snapshotLocks();
+    return namespace.snapshotLocks;
   }
 
   /** The number of snapshots in the cluster. */
   public long count() {
-    return namespace.snapshots().count();
+    return namespace.snapshots.count();
   }
 
   public long countOf(String owner) {
-    return namespace.snapshots().countOf(owner);
+    return namespace.snapshots.countOf(owner);
   }
 
   /** The owner whose share limits a directory's scheduled snapshots, if a user has set them up. */
   public Optional<String> scheduleOwner(FilePath path) {
     Inode.Directory directory = namespace.lookup.requireDirectory(path);
-    return namespace.schedules().isSetByAdministrator(directory)
+    return namespace.schedules.isSetByAdministrator(directory)
         ? Optional.empty()
         : Optional.of(directory.attributes.owner());
   }
 
   public ScheduleReads scheduleReads() {
-    return new ScheduleReads(namespace.lookup, namespace.snapshotLocks(), namespace.schedules());
+    return new ScheduleReads(namespace.lookup, namespace.snapshotLocks, namespace.schedules);
   }
 
   public ScheduleTable schedules() {
-    return namespace.schedules();
+    return namespace.schedules;
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.trash;
 
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.inode.Inode;
@@ -38,14 +39,13 @@ public final class DeletedInodes {
       Trash trash,
       RetainedChunks retainedChunks,
       HoldTable holdTable,
-      LoggedLevel level,
-      FormerAncestors formerAncestors) {
+      LoggedLevel level) {
     this.tree = tree;
     this.trash = trash;
     this.retainedChunks = retainedChunks;
     this.holdTable = holdTable;
     this.level = level;
-    this.formerAncestors = formerAncestors;
+    this.formerAncestors = new FormerAncestors(() -> level.has(Feature.HIDDEN_ANCESTORS));
   }
 
   /** Permanently deletes an inode that has no parent and no links. */

@@ -89,11 +89,7 @@ public final class FormerAncestors {
     if (link.parent != null) {
       add(file, link.parent);
     }
-    Inode top = link;
-    while (top.parent != null) {
-      top = top.parent;
-    }
-    Entry outer = of(top);
+    Entry outer = of(link.top());
     Entry inner = of(file);
     if (outer != null) {
       Set<InodeAttributes> restricted = new LinkedHashSet<>(outer.restricted);
@@ -141,8 +137,7 @@ public final class FormerAncestors {
         (sink, entry) -> {
           sink.number(entry.inode);
           sink.number(entry.parent);
-          sink.number(entry.restricted.size());
-          entry.restricted.forEach(directory -> writeDirectory(sink, directory));
+          sink.list(entry.restricted, directory -> writeDirectory(sink, directory));
         });
   }
 
@@ -165,10 +160,7 @@ public final class FormerAncestors {
     for (long left = source.format() >= 7 ? source.number() : 0; left > 0; left--) {
       long inode = source.number();
       long parent = source.number();
-      List<InodeAttributes> restricted = new ArrayList<>();
-      for (long more = source.number(); more > 0; more--) {
-        restricted.add(readDirectory(source, inodes));
-      }
+      List<InodeAttributes> restricted = source.list(() -> readDirectory(source, inodes));
       put(inode, parent, List.copyOf(restricted));
     }
   }

@@ -2,6 +2,7 @@ package io.leasefs.master.state.trash;
 
 import com.google.common.collect.Iterables;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.InodeAttributes;
@@ -238,11 +239,7 @@ public final class Trash {
     snapshot.addList(
         new ArrayList<>(byOrdinal),
         (sink, entry) -> {
-          sink.number(entry.ordinal);
-          sink.number(entry.inode);
-          sink.text(entry.path.text());
-          sink.number(entry.deletedMillis);
-          sink.text(entry.user);
+          writeRemoval(sink, entry);
           sink.flag(entry.expendable);
         });
   }
@@ -251,15 +248,19 @@ public final class Trash {
     snapshot.addList(
         new ArrayList<>(kept.before(Long.MAX_VALUE)),
         (sink, entry) -> {
-          sink.number(entry.ordinal);
-          sink.number(entry.inode);
-          sink.text(entry.path.text());
-          sink.number(entry.deletedMillis);
-          sink.text(entry.user);
+          writeRemoval(sink, entry);
           sink.flag(entry.isMarker());
           sink.flag(entry.requireKept().named);
           FormerAncestors.writeDirectory(sink, entry.requireKept().directory);
         });
+  }
+
+  private static void writeRemoval(StateSink sink, Entry entry) {
+    sink.number(entry.ordinal);
+    sink.number(entry.inode);
+    sink.text(entry.path.text());
+    sink.number(entry.deletedMillis);
+    sink.text(entry.user);
   }
 
   public void readKept(StateSource source, InodeTable inodes) {

@@ -6,17 +6,13 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.common.model.SnapshotTiers;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeCodec;
-import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.inode.Names;
-import io.leasefs.master.state.lookup.InodeLookup;
-import io.leasefs.master.state.snapshot.history.SharedSnapshots;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.snapshot.table.ScheduleRow.Taken;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -58,16 +54,11 @@ public final class ScheduleTable {
   private final DueIndex byDatedAhead = new DueIndex();
 
   private final Multiset<String> users = HashMultiset.create();
-  private final InodeLookup lookup;
-  private final InodeTree tree;
-  private final SharedSnapshots shared;
+  private final CoreTables core;
   private final SnapshotLocks snapshotLocks;
 
-  public ScheduleTable(
-      InodeLookup lookup, InodeTree tree, SharedSnapshots shared, SnapshotLocks snapshotLocks) {
-    this.lookup = lookup;
-    this.tree = tree;
-    this.shared = shared;
+  public ScheduleTable(CoreTables core, SnapshotLocks snapshotLocks) {
+    this.core = core;
     this.snapshotLocks = snapshotLocks;
   }
 
@@ -91,15 +82,14 @@ public final class ScheduleTable {
     if (row == null) {
       return Optional.empty();
     }
-    Inode directory = lookup.known(id.value());
+    Inode directory = core.lookup.known(id.value());
     Optional<FilePath> expired =
         expired(id, _ -> wallMillis, _ -> Long.MAX_VALUE).map(Expired::snapshot);
-    return (row.isDue(wallMillis) || expired.isPresent())
-            && lookup.placeOf(directory) == FileEntry.Place.VISIBLE
+    return (row.isDue(wallMillis) || expired.isPresent()) && core.lookup.isVisible(directory)
         ? Optional.of(
             new Due(
                 id,
-                lookup.pathOf(directory),
+                core.lookup.pathOf(directory),
                 row.tiers(),
                 row.lastMillis(),
                 row.isDue(wallMillis),
@@ -119,10 +109,10 @@ public final class ScheduleTable {
     for (Taken taken : row == null ? List.<Taken>of() : row.expirable()) {
       long wallMillis = clock.applyAsLong(taken.expiryMillis());
       long last = lastOrdinal.applyAsLong(taken.expiryMillis());
-      if (taken.isTooOld(wallMillis) && shared.ordinalOf(taken.id()) <= last) {
-        Inode snapshot = lookup.known(taken.id());
+      if (taken.isTooOld(wallMillis) && core.shared.ordinalOf(taken.id()) <= last) {
+        Inode snapshot = core.lookup.known(taken.id());
         if (snapshotLocks.leftMillis(snapshot) == 0) {
-          return Optional.of(new Expired(lookup.pathOf(snapshot), wallMillis));
+          return Optional.of(new Expired(core.lookup.pathOf(snapshot), wallMillis));
         }
       }
     }
@@ -159,7 +149,7 @@ public final class ScheduleTable {
 
   /** Whether the directory or one below it has a schedule. This visits all schedules. */
   public boolean isSetWithin(Inode.Directory top) {
-    return rows.keySet().stream().anyMatch(id -> lookup.known(id).isWithin(top));
+    return rows.keySet().stream().anyMatch(id -> core.lookup.known(id).isWithin(top));
   }
 
   public boolean isSetByAdministrator(Inode.Directory directory) {
@@ -171,7 +161,7 @@ public final class ScheduleTable {
   public List<Inode.Directory> above(FilePath path) {
     List<Inode.Directory> found = new ArrayList<>();
     var names = path.names().iterator();
-    Inode at = lookup.root();
+    Inode at = core.lookup.root();
     while (at instanceof Inode.Directory directory) {
       if (isSetOn(directory)) {
         found.add(directory);
@@ -212,7 +202,7 @@ public final class ScheduleTable {
 
   /** Records the path that the directory's schedule is to protect while it is locked. */
   public void recordPath(Inode directory) {
-    put(directory.id, row(directory).lockedAt(lookup.pathOf(directory)));
+    put(directory.id, row(directory).lockedAt(core.lookup.pathOf(directory)));
   }
 
   /** Records a scheduled snapshot, and returns the age at which it expires. */
@@ -284,21 +274,18 @@ public final class ScheduleTable {
       sink.number(tier.expiryMillis());
     }
     sink.number(row.lastMillis());
-    ChunkEntryCodec.writeList(
-        sink,
+    sink.list(
         row.snapshots(),
         taken -> {
           sink.number(taken.id());
           sink.number(taken.expiryMillis());
         });
-    ChunkEntryCodec.writeOptional(sink, row.user(), sink::text);
-    ChunkEntryCodec.writeOptional(sink, row.lockedPath(), path -> sink.text(path.text()));
+    sink.optional(row.user(), sink::text);
+    sink.optional(row.lockedPath(), path -> sink.text(path.text()));
   }
 
   public void read(StateSource source) {
-    for (long left = source.format() >= 11 ? source.number() : 0; left > 0; left--) {
-      put(readDirectory(source).id, readRow(source));
-    }
+    source.repeatSince(11, () -> put(readDirectory(source).id, readRow(source)));
   }
 
   private ScheduleRow readRow(StateSource source) {
@@ -310,20 +297,18 @@ public final class ScheduleTable {
     SnapshotTiers tiers = new SnapshotTiers(list);
     long lastMillis = source.number();
     List<Taken> snapshots =
-        ChunkEntryCodec.readList(
-            source,
-            _ -> {
-              Inode root = readDirectory(source);
-              long expiryMillis = tiered ? source.number() : tiers.longestExpiryMillis();
-              return new Taken(root.id, root.createdMillis, expiryMillis);
-            });
-    Optional<String> user = tiered && source.flag() ? Optional.of(source.text()) : Optional.empty();
+        source.list(() -> {
+          Inode root = readDirectory(source);
+          long expiryMillis = tiered ? source.number() : tiers.longestExpiryMillis();
+          return new Taken(root.id, root.createdMillis, expiryMillis);
+        });
+    Optional<String> user = tiered ? source.optional(source::text) : Optional.empty();
     Optional<FilePath> lockedPath =
-        tiered && source.flag() ? Optional.of(new FilePath(source.text())) : Optional.empty();
+        tiered ? source.optional(source::text).map(FilePath::new) : Optional.empty();
     return new ScheduleRow(tiers, user, lockedPath, lastMillis, snapshots);
   }
 
   private Inode readDirectory(StateSource source) {
-    return InodeCodec.directory(tree.inodes, source.number());
+    return InodeCodec.directory(core.inodes, source.number());
   }
 }

@@ -9,17 +9,12 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.state.clock.LockClock;
 import io.leasefs.master.state.clock.LockDeadlines;
-import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeCodec;
-import io.leasefs.master.state.inode.InodeTree;
-import io.leasefs.master.state.level.LoggedLevel;
-import io.leasefs.master.state.lookup.InodeLookup;
+import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.time.Duration;
 import java.util.Comparator;
@@ -38,24 +33,13 @@ public final class SnapshotLocks {
   /** For each directory whose schedule locks its snapshots, the duration that was asked for. */
   private final NavigableMap<Long, Long> lockingSchedules = new TreeMap<>();
 
-  private final LockClock clock;
-  private final InodeLookup lookup;
-  private final InodeTree tree;
   private final SnapshotTable snapshots;
-  private final LoggedLevel level;
+  private final CoreTables core;
 
-  public SnapshotLocks(
-      InodeLookup lookup,
-      InodeTree tree,
-      SnapshotTable snapshots,
-      LoggedLevel level,
-      LockClock clock) {
-    this.lookup = lookup;
-    this.tree = tree;
+  public SnapshotLocks(CoreTables core, SnapshotTable snapshots) {
     this.snapshots = snapshots;
-    this.level = level;
-    this.clock = clock;
-    this.deadlines = clock.newDeadlines(Integer.MAX_VALUE);
+    this.core = core;
+    this.deadlines = core.lockClock.newDeadlines(Integer.MAX_VALUE);
   }
 
   public boolean isEmpty() {
@@ -76,7 +60,7 @@ public final class SnapshotLocks {
 
   /** Throws unless a lock can last this long. */
   public void checkDuration(long millis) {
-    level.require(RuleChange.LOCKED_SNAPSHOTS);
+    core.level.require(RuleChange.LOCKED_SNAPSHOTS);
     if (millis < 1_000 || millis > MAX.toMillis()) {
       throw LeaseFsException.invalid("a lock must last 1s to " + DurationText.print(MAX));
     }
@@ -110,7 +94,7 @@ public final class SnapshotLocks {
   public void checkNoScheduleBelow(Inode.Directory top) {
     if (top.usage.folders() > 1) {
       lockingSchedules.keySet().stream()
-          .map(lookup::known)
+          .map(core.lookup::known)
           .filter(directory -> directory != top && directory.isWithin(top))
           .forEach(directory -> refuseIfScheduleIsLocked(top, directory));
     }
@@ -125,10 +109,10 @@ public final class SnapshotLocks {
     long left = leftMillis(locked);
     if (left > 0) {
       throw LeaseFsException.at(
-          lookup.pathOf(changed).text(),
+          core.lookup.pathOf(changed).text(),
           code,
           ErrorReason.SNAPSHOT_LOCKED,
-          description.apply(lookup.pathOf(locked))
+          description.apply(core.lookup.pathOf(locked))
               + " is locked for another "
               + DurationText.printRoundedUp(Duration.ofMillis(left)));
     }
@@ -173,31 +157,27 @@ public final class SnapshotLocks {
   // ---------------------------------------------------------------- checkpoint
 
   public void capture(StateSnapshot snapshot) {
-    snapshot.add(sink -> sink.number(clock.millis()));
+    snapshot.add(sink -> sink.number(core.lockClock.millis()));
     deadlines.capture(snapshot);
-    snapshot.add(this::writeSchedules);
-    if (level.has(Feature.ELAPSED_EXPIRY)) {
-      clock.captureMarks(snapshot);
+    snapshot.add(sink -> sink.pairs(lockingSchedules));
+    if (core.level.has(Feature.ELAPSED_EXPIRY)) {
+      core.lockClock.captureMarks(snapshot);
     }
-  }
-
-  private void writeSchedules(StateSink sink) {
-    sink.pairs(lockingSchedules);
   }
 
   public void read(StateSource source) {
     if (source.format() >= 12) {
-      clock.advance(source.number(), 0);
+      core.lockClock.advance(source.number(), 0);
       deadlines.read(source, this::checkedDirectory);
       source.repeat(() -> lockingSchedules.put(checkedDirectory(source.number()), source.number()));
     }
     if (source.format() >= 14) {
-      clock.readMarks(source);
+      core.lockClock.readMarks(source);
     }
   }
 
   private long checkedDirectory(long id) {
-    return InodeCodec.directory(tree.inodes, id).id;
+    return InodeCodec.directory(core.inodes, id).id;
   }
 
   /** Throws if anything that is locked has been deleted, or if an index is wrong. */
@@ -205,11 +185,10 @@ public final class SnapshotLocks {
     snapshots.invariant();
     deadlines.invariant();
     for (long id : deadlines.inodes()) {
-      Inode inode = lookup.known(id);
+      Inode inode = core.lookup.known(id);
       boolean snapshot = inode.parent != null && inode.parent.holdsSnapshots();
       checkState(
-          (snapshot || lockingSchedules.containsKey(id))
-              && lookup.placeOf(inode) == FileEntry.Place.VISIBLE,
+          (snapshot || lockingSchedules.containsKey(id)) && core.lookup.isVisible(inode),
           "inode %s has lost its locked snapshot or schedule",
           id);
     }

@@ -5,7 +5,6 @@ import com.google.common.collect.Multiset;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.master.state.chunk.ChunkEntryCodec;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
@@ -147,8 +146,7 @@ public final class SnapshotTable {
 
   public void capture(StateSnapshot snapshot) {
     snapshot.addList(new ArrayList<>(holders.keySet()), StateSink::number);
-    snapshot.add(sink ->
-        ChunkEntryCodec.writeOptional(sink, Optional.ofNullable(staged), copy -> copy.write(sink)));
+    snapshot.add(sink -> sink.optional(Optional.ofNullable(staged), copy -> copy.write(sink)));
   }
 
   public void read(StateSource source, InodeTable inodes) {

@@ -130,9 +130,7 @@ public final class TreeCopy {
             InodeCodec.directory(inodes, source.number()));
     copy.lastSource = source.number();
     copy.lastCopy = source.number();
-    for (long left = source.format() >= 8 ? source.number() : 0; left > 0; left--) {
-      copy.linkedCopies.put(source.number(), source.number());
-    }
+    source.repeatSince(8, () -> copy.linkedCopies.put(source.number(), source.number()));
     return copy;
   }
 }

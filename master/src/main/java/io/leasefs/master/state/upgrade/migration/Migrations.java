@@ -52,7 +52,7 @@ public final class Migrations {
 
   /** Level 0 records no origins, so the trash is charged to what is left of its paths. */
   private void chargeTrash() {
-    for (Trash.Entry entry : namespace.trash().before(Long.MAX_VALUE, Optional.empty())) {
+    for (Trash.Entry entry : namespace.trash.before(Long.MAX_VALUE, Optional.empty())) {
       Inode.Directory origin = namespace.lookup.root();
       for (String name : entry.path().parent().names()) {
         if (!(origin.children.get(Names.bytes(name)) instanceof Inode.Directory next)
@@ -67,10 +67,10 @@ public final class Migrations {
 
   /** Below level 4, a locked schedule does not record the path that it protects. */
   private void recordLockedPaths() {
-    for (FileId id : namespace.schedules().directories()) {
+    for (FileId id : namespace.schedules.directories()) {
       Inode directory = namespace.lookup.known(id.value());
-      if (namespace.snapshotLocks().leftMillis(directory) > 0) {
-        namespace.schedules().recordPath(directory);
+      if (namespace.snapshotLocks.leftMillis(directory) > 0) {
+        namespace.schedules.recordPath(directory);
       }
     }
   }
