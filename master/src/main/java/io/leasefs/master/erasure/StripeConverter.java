@@ -21,7 +21,6 @@ import io.leasefs.master.state.content.ErasurePolicies;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Outbox;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.StateReads;
@@ -107,8 +106,6 @@ public final class StripeConverter {
       TermContext context,
       Proposer log,
       RemovalGate gate,
-      ServerView servers,
-      ReplicaMap replicas,
       Outbox outbox,
       CopyPolicy copyPolicy,
       Origins origins,
@@ -121,23 +118,13 @@ public final class StripeConverter {
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.steps = new SlicedJob(context.tasks(), this::step);
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.placer = placer;
     this.health = health;
     this.mustWait = mustWait;
     encoder =
-        new StripeEncoder(
-            context,
-            log,
-            gate,
-            servers,
-            replicas,
-            outbox,
-            copyPolicy,
-            origins,
-            placer,
-            this::encoded);
-    dissolver = new StripeDissolver(clock, metadata, log, gate, servers, placer, health);
+        new StripeEncoder(context, log, gate, outbox, copyPolicy, origins, placer, this::encoded);
+    dissolver = new StripeDissolver(context, log, gate, placer, health);
   }
 
   public Erasure.Totals totals(long degradedStripes) {

@@ -22,6 +22,7 @@ import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -85,18 +86,16 @@ final class StripeDissolver {
   private long withoutRoom;
 
   StripeDissolver(
-      Clock clock,
-      StateReads metadata,
+      TermContext context,
       Proposer log,
       RemovalGate gate,
-      ServerView servers,
       ReplicaPlacer placer,
       ReplicaHealth health) {
-    this.clock = clock;
-    this.metadata = metadata;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
     this.log = log;
     this.gate = gate;
-    this.servers = servers;
+    this.servers = context.servers();
     this.placer = placer;
     this.health = health;
   }

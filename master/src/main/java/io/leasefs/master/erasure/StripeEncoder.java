@@ -106,8 +106,6 @@ final class StripeEncoder {
       TermContext context,
       Proposer log,
       RemovalGate gate,
-      ServerView servers,
-      ReplicaMap replicas,
       Outbox outbox,
       CopyPolicy copyPolicy,
       Origins origins,
@@ -118,8 +116,8 @@ final class StripeEncoder {
     this.metadata = context.metadata();
     this.log = log;
     this.gate = gate;
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.outbox = outbox;
     this.copyPolicy = copyPolicy;
     this.origins = origins;

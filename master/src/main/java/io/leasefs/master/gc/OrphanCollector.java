@@ -60,17 +60,12 @@ public final class OrphanCollector {
   private final ReplicaFacts facts;
   private final RemovalGate gate;
 
-  public OrphanCollector(
-      TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
-      ReplicaFacts facts,
-      RemovalGate gate) {
+  public OrphanCollector(TermContext context, ReplicaFacts facts, RemovalGate gate) {
     this.settings = context.settings();
     this.clock = context.clock();
     this.metadata = context.metadata();
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
 
     this.facts = facts;
     this.gate = gate;

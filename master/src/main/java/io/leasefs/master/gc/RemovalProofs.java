@@ -22,6 +22,7 @@ import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -72,16 +73,14 @@ public final class RemovalProofs {
   private final RecoverySources sources;
 
   public RemovalProofs(
-      StateReads metadata,
-      ServerView servers,
-      ReplicaMap replicas,
+      TermContext context,
       ReplicaFacts facts,
       ReplicaVerifier verifier,
       ReplicaDeleter deleter,
       RecoverySources sources) {
-    this.metadata = metadata;
-    this.servers = servers;
-    this.replicas = replicas;
+    this.metadata = context.metadata();
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.facts = facts;
     this.verifier = verifier;
     this.deleter = deleter;

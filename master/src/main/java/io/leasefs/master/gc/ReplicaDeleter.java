@@ -9,6 +9,7 @@ import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.Outbox;
+import io.leasefs.master.term.TermContext;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -61,13 +62,9 @@ public final class ReplicaDeleter {
   private final ReplicaFacts facts;
 
   public ReplicaDeleter(
-      Clock clock,
-      ReplicaMap replicas,
-      Outbox outbox,
-      ChunkUpdates chunkUpdates,
-      ReplicaFacts facts) {
-    this.clock = clock;
-    this.replicas = replicas;
+      TermContext context, Outbox outbox, ChunkUpdates chunkUpdates, ReplicaFacts facts) {
+    this.clock = context.clock();
+    this.replicas = context.replicas();
     this.outbox = outbox;
     this.chunkUpdates = chunkUpdates;
     this.facts = facts;

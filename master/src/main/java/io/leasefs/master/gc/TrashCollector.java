@@ -25,7 +25,6 @@ import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
@@ -66,7 +65,6 @@ public final class TrashCollector {
       ExpiryClock expiry,
       ElapsedTimer elapsed,
       Proposer log,
-      ServerView servers,
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       OrphanCollector orphans,
@@ -86,7 +84,7 @@ public final class TrashCollector {
     this.orphans = orphans;
     this.deleter = deleter;
     this.retention = new RetentionPolicy(context);
-    this.evictor = new VersionEvictor(context, log, servers, heap, demand, this::purgeBatch);
+    this.evictor = new VersionEvictor(context, log, heap, demand, this::purgeBatch);
   }
 
   public RetentionPolicy retention() {

@@ -91,19 +91,13 @@ final class VersionEvictor {
   private String lastReason = "for lack of quota, disk space or master heap; add some to keep more";
 
   /** Runs {@code purge} after each eviction. */
-  VersionEvictor(
-      TermContext context,
-      Proposer log,
-      ServerView servers,
-      Heap heap,
-      SpaceDemand demand,
-      Runnable purge) {
+  VersionEvictor(TermContext context, Proposer log, Heap heap, SpaceDemand demand, Runnable purge) {
     this.settings = context.settings();
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.log = log;
     this.tasks = context.tasks();
-    this.servers = servers;
+    this.servers = context.servers();
     this.purge = purge;
     this.heap = heap;
     this.demand = demand;

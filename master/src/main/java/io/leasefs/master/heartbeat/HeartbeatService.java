@@ -94,7 +94,6 @@ public final class HeartbeatService {
   public HeartbeatService(
       TermContext context,
       Proposer log,
-      ServerView servers,
       ServerRegistry registry,
       LeaseTable leaseTable,
       Outbox outbox,
@@ -110,7 +109,7 @@ public final class HeartbeatService {
     this.term = context.term();
     this.metadata = context.metadata();
     this.log = log;
-    this.servers = servers;
+    this.servers = context.servers();
     this.registry = registry;
     this.leaseTable = leaseTable;
     this.endedSessions = new EndedSessions(metadata);

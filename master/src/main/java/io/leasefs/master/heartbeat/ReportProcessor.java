@@ -53,7 +53,6 @@ public final class ReportProcessor {
   public ReportProcessor(
       TermContext context,
       ServerRegistry registry,
-      ReplicaMap replicas,
       SlowServers slowServers,
       LeaseTable leaseTable,
       ReplicaVerifier verifier,
@@ -72,7 +71,7 @@ public final class ReportProcessor {
     this.term = context.term();
     this.events = context.events();
     this.registry = registry;
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.fullReports =
         new FullReports(
             replicas,

@@ -35,13 +35,12 @@ final class EffectsDispatcher {
 
   EffectsDispatcher(
       TermContext context,
-      ServerView servers,
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       FileEdits edits,
       OrphanCollector orphans) {
     this.tasks = context.tasks();
-    this.servers = servers;
+    this.servers = context.servers();
     this.orphans = orphans;
     this.changedChunks = bounded(context, reconfigurator::sync);
     this.routineChunks = bounded(context, reconfigurator::syncRoutine);

@@ -73,7 +73,6 @@ public final class FileEdits {
 
   public FileEdits(
       TermContext context,
-      ServerView servers,
       ChunkUpdates chunkUpdates,
       WritePauses writePauses,
       ChunkCloser closer,
@@ -94,7 +93,7 @@ public final class FileEdits {
     this.metadata = context.metadata();
     this.writePauses = writePauses;
     this.closer = closer;
-    this.servers = servers;
+    this.servers = context.servers();
     this.toSettle = new Backlog<>(clock, context.tasks()::background, this::settle);
     chunkUpdates.listen((chunk, _) -> chunkChanged(chunk));
   }

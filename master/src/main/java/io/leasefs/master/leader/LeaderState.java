@@ -186,7 +186,6 @@ public final class LeaderState {
     log = new Proposer(term, leadership, environment.log(), queue, onLateCommit);
     leaderCheck = new LeaderCheck(term, log);
     tasks = new TermTasks(term, queue, environment.scheduler());
-    TermContext context = new TermContext(settings, clock, term, metadata, tasks, events);
     longRequests = new LongRequests(clock, tasks);
     features = new FeatureGate(metadata, environment.log());
     heap = new HeapGuard(environment.heap());
@@ -198,6 +197,8 @@ public final class LeaderState {
     servers =
         new ServerView(
             registry, replicas, leaseTable, slowServers, pauses, metadata, clock, settings.terms());
+    TermContext context =
+        new TermContext(settings, clock, term, metadata, tasks, events, servers, replicas);
     expiry = new ExpiryClock(settings.self(), environment.clock(), servers, environment.log());
     Outbox outbox = new Outbox(settings.terms().heartbeatNanos() / 2);
     ChunkUpdates chunkUpdates = new ChunkUpdates();
@@ -214,16 +215,7 @@ public final class LeaderState {
     activity = new ActivityTable(context.clock());
     caches = new CacheLeases(context, log, leaderCheck, heap, pauses, sites, activity);
     reconfigurator =
-        new Reconfigurator(
-            context,
-            log,
-            servers,
-            pauses,
-            leaseTable,
-            replicas,
-            outbox,
-            chunkUpdates,
-            writeStreams);
+        new Reconfigurator(context, log, pauses, leaseTable, outbox, chunkUpdates, writeStreams);
     parts = reconfigurator.parts();
     locks = new LockManager(context, log, leaderCheck, heap, pauses);
     placer =
@@ -237,9 +229,8 @@ public final class LeaderState {
             writeStreams,
             environment.placement(),
             environment.random());
-    closer = new ChunkCloser(context, servers, outbox, parts.requests());
-    slowServerMonitor =
-        new SlowServerMonitor(clock, metadata, servers, slowServers, writeStreams, placer, closer);
+    closer = new ChunkCloser(context, outbox, parts.requests());
+    slowServerMonitor = new SlowServerMonitor(context, slowServers, writeStreams, placer, closer);
     opener =
         new ChunkOpener(
             context,
@@ -252,7 +243,6 @@ public final class LeaderState {
     edits =
         new FileEdits(
             context,
-            servers,
             chunkUpdates,
             writePauses,
             closer,
@@ -267,11 +257,9 @@ public final class LeaderState {
         new SessionMonitor(
             context,
             log,
-            servers,
             registry,
             pauses,
             leaseTable,
-            replicas,
             reconfigurator,
             closer,
             parts.driver(),
@@ -282,10 +270,8 @@ public final class LeaderState {
             context,
             log,
             features,
-            servers,
             registry,
             leaseTable,
-            replicas,
             reconfigurator,
             sessions,
             sites,
@@ -294,7 +280,6 @@ public final class LeaderState {
         new HeartbeatService(
             context,
             log,
-            servers,
             registry,
             leaseTable,
             outbox,
@@ -306,7 +291,6 @@ public final class LeaderState {
             new ReportProcessor(
                 context,
                 registry,
-                replicas,
                 slowServers,
                 leaseTable,
                 verifier,
@@ -316,22 +300,19 @@ public final class LeaderState {
                 parts.leases()));
 
     // Removal of replicas, and changes by clients.
-    ReplicaDeleter deleter =
-        new ReplicaDeleter(clock, replicas, outbox, chunkUpdates, replicaFacts);
+    ReplicaDeleter deleter = new ReplicaDeleter(context, outbox, chunkUpdates, replicaFacts);
     removals =
         new RemovalGate(
             events,
             new RemovalProofs(
-                metadata,
-                servers,
-                replicas,
+                context,
                 replicaFacts,
                 verifier,
                 deleter,
                 new RecoverySources(servers, replicaFacts, parts.restored(), parts.driver())),
             deleter);
-    orphans = new OrphanCollector(context, servers, replicas, replicaFacts, removals);
-    dispatcher = new EffectsDispatcher(context, servers, reconfigurator, closer, edits, orphans);
+    orphans = new OrphanCollector(context, replicaFacts, removals);
+    dispatcher = new EffectsDispatcher(context, reconfigurator, closer, edits, orphans);
     log.setDispatcher(dispatcher::dispatch);
     mutations =
         new ClientMutations(
@@ -353,7 +334,6 @@ public final class LeaderState {
             expiry,
             elapsed,
             log,
-            servers,
             reconfigurator,
             closer,
             orphans,
@@ -372,13 +352,11 @@ public final class LeaderState {
 
     // Repair.
     CheckQueue checks = new CheckQueue(term, metadata, replicas);
-    ServerWatcher watcher = new ServerWatcher(context, servers, registry, checks);
+    ServerWatcher watcher = new ServerWatcher(context, registry, checks);
     BlockRepair blockRepair = new BlockRepair(settings, servers, replicas, outbox);
     ReplicaHealth health =
         new ReplicaHealth(
             context,
-            servers,
-            replicas,
             replicaFacts,
             watcher,
             blockRepair,
@@ -386,23 +364,13 @@ public final class LeaderState {
             parts.seals(),
             parts.driver());
     MembershipLog membership = new MembershipLog(context, log, chunkUpdates, removals);
-    Misplacement misplacement =
-        new Misplacement(settings, metadata, servers, registry, replicas, placer, health, watcher);
+    Misplacement misplacement = new Misplacement(context, registry, placer, health, watcher);
     Readmission readmission =
         new Readmission(
-            term,
-            metadata,
-            servers,
-            verifier,
-            replicaFacts,
-            health,
-            membership,
-            deleter,
-            parts.restored());
+            context, verifier, replicaFacts, health, membership, deleter, parts.restored());
     BlockedWrites blockedWrites =
         new BlockedWrites(
-            servers,
-            replicas,
+            context,
             health,
             replicaFacts,
             removals,
@@ -412,8 +380,6 @@ public final class LeaderState {
     LearnerTracker learners =
         new LearnerTracker(
             context,
-            servers,
-            replicas,
             outbox,
             copyPolicy,
             replicaFacts,
@@ -425,23 +391,13 @@ public final class LeaderState {
             parts.requests());
     registry.onRestarted(learners::serverRestarted);
     RepairFacts repairFacts =
-        new RepairFacts(
-            context,
-            servers,
-            replicas,
-            replicaFacts,
-            placer,
-            health,
-            learners,
-            membership,
-            misplacement);
+        new RepairFacts(context, replicaFacts, placer, health, learners, membership, misplacement);
     OccupiedTargets occupiedTargets =
         new OccupiedTargets(
-            metadata, replicas, replicaFacts, health, readmission, membership, removals, deleter);
+            context, replicaFacts, health, readmission, membership, removals, deleter);
     RepairScheduler scheduler =
         new RepairScheduler(
             context,
-            replicas,
             placer,
             health,
             repairFacts,
@@ -467,7 +423,6 @@ public final class LeaderState {
     ChunkCheck check =
         new ChunkCheck(
             context,
-            replicas,
             replicaFacts,
             checks,
             watcher,
@@ -479,8 +434,6 @@ public final class LeaderState {
     replication =
         new ReplicationMonitor(
             context,
-            servers,
-            replicas,
             chunkUpdates,
             checks,
             watcher,
@@ -493,27 +446,11 @@ public final class LeaderState {
     registry.onReported(_ -> replication.schedule());
     repairExplainer =
         new RepairExplainer(
-            clock,
-            metadata,
-            servers,
-            replicas,
-            replicaFacts,
-            health,
-            scheduler,
-            watcher,
-            placer,
-            misplacement);
+            context, replicaFacts, health, scheduler, watcher, placer, misplacement);
     Rebalancer rebalancer =
-        new Rebalancer(
-            context,
-            servers,
-            replicas,
-            placer,
-            health,
-            scheduler.moves(),
-            replication::repairComesFirst);
+        new Rebalancer(context, placer, health, scheduler.moves(), replication::repairComesFirst);
     rebalance = new RebalanceLog(context, log, rebalancer);
-    tolerance = new ToleranceMonitor(context, servers, replicas, placer, replication, health);
+    tolerance = new ToleranceMonitor(context, placer, replication, health);
 
     // Stripes and snapshots.
     stripes =
@@ -521,8 +458,6 @@ public final class LeaderState {
             context,
             log,
             removals,
-            servers,
-            replicas,
             outbox,
             copyPolicy,
             origins,

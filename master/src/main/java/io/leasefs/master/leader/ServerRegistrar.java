@@ -64,10 +64,8 @@ final class ServerRegistrar {
       TermContext context,
       Proposer log,
       FeatureGate features,
-      ServerView servers,
       ServerRegistry registry,
       LeaseTable leaseTable,
-      ReplicaMap replicas,
       Reconfigurator reconfigurator,
       SessionMonitor sessions,
       SiteLeases sites,
@@ -79,10 +77,10 @@ final class ServerRegistrar {
     this.log = log;
     this.events = context.events();
     this.features = features;
-    this.servers = servers;
+    this.servers = context.servers();
     this.registry = registry;
     this.leaseTable = leaseTable;
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.reconfigurator = reconfigurator;
     this.sessions = sessions;
     this.sites = sites;

@@ -69,11 +69,9 @@ final class SessionMonitor {
   SessionMonitor(
       TermContext context,
       Proposer log,
-      ServerView servers,
       ServerRegistry registry,
       PauseDetector pauses,
       LeaseTable leaseTable,
-      ReplicaMap replicas,
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       ReconfigurationDriver driver,
@@ -87,11 +85,11 @@ final class SessionMonitor {
     this.log = log;
     this.tasks = context.tasks();
     this.events = context.events();
-    this.servers = servers;
+    this.servers = context.servers();
     this.registry = registry;
     this.pauses = pauses;
     this.leaseTable = leaseTable;
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.reconfigurator = reconfigurator;
     this.closer = closer;
   }

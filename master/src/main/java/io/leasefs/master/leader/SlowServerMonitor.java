@@ -13,6 +13,7 @@ import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -34,16 +35,14 @@ final class SlowServerMonitor {
   private final ChunkCloser closer;
 
   SlowServerMonitor(
-      Clock clock,
-      StateReads metadata,
-      ServerView servers,
+      TermContext context,
       SlowServers slowServers,
       WriteStreams writeStreams,
       ReplicaPlacer placer,
       ChunkCloser closer) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.servers = servers;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.servers = context.servers();
     this.slowServers = slowServers;
     this.writeStreams = writeStreams;
     this.placer = placer;

@@ -31,11 +31,10 @@ public final class ChunkCloser {
   private final ReconfigurationRequests requests;
   private ChunkHandle cursor = START;
 
-  public ChunkCloser(
-      TermContext context, ServerView servers, Outbox outbox, ReconfigurationRequests requests) {
+  public ChunkCloser(TermContext context, Outbox outbox, ReconfigurationRequests requests) {
     this.requests = requests;
     this.metadata = context.metadata();
-    this.servers = servers;
+    this.servers = context.servers();
     this.outbox = outbox;
     this.chunkChecks =
         new Backlog<>(context.clock(), context.tasks()::background, this::closeIfUnused);

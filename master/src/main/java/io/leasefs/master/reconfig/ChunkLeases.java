@@ -89,7 +89,6 @@ public final class ChunkLeases {
   ChunkLeases(
       TermContext context,
       Proposer log,
-      ServerView servers,
       PauseDetector pauses,
       LeaseTable leaseTable,
       Outbox outbox,
@@ -103,9 +102,8 @@ public final class ChunkLeases {
     this.metadata = context.metadata();
     this.log = log;
     this.events = context.events();
-    this.servers = servers;
-    this.silentHolders =
-        new SilentHolders(context.clock(), context.tasks(), pauses, leaseTable, this::failOver);
+    this.servers = context.servers();
+    this.silentHolders = new SilentHolders(context, pauses, leaseTable, this::failOver);
     this.leaseTable = leaseTable;
     this.outbox = outbox;
     this.writeStreams = writeStreams;

@@ -54,12 +54,9 @@ public final class FailureReports {
   private final ReconfigurationRequests requests;
 
   FailureReports(
-      TermContext context,
-      ServerView servers,
-      ReconfigurationDriver driver,
-      ReconfigurationRequests requests) {
+      TermContext context, ReconfigurationDriver driver, ReconfigurationRequests requests) {
     this.metadata = context.metadata();
-    this.servers = servers;
+    this.servers = context.servers();
     this.driver = driver;
     this.requests = requests;
     this.blameChecks = new Backlog<>(context.clock(), context.tasks()::urgent, this::checkBlame);

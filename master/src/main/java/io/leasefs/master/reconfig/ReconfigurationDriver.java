@@ -92,8 +92,6 @@ public final class ReconfigurationDriver {
 
   ReconfigurationDriver(
       TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
       Outbox outbox,
       ChunkProposals proposals,
       SealTracker seals,
@@ -103,8 +101,8 @@ public final class ReconfigurationDriver {
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.events = context.events();
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.outbox = outbox;
     this.proposals = proposals;
     this.seals = seals;

@@ -13,6 +13,7 @@ import io.leasefs.master.term.ChunkProposals;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,17 +51,15 @@ public final class ReconfigurationRequests {
   private final RestoredChunks restored;
 
   ReconfigurationRequests(
-      Clock clock,
-      StateReads metadata,
-      ServerView servers,
+      TermContext context,
       ChunkProposals proposals,
       ReconfigurationDriver driver,
       ReconfigurationSlots slots,
       FenceTable fences,
       RestoredChunks restored) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.servers = servers;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.servers = context.servers();
     this.proposals = proposals;
     this.driver = driver;
     this.slots = slots;

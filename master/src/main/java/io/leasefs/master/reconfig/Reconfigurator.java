@@ -5,7 +5,6 @@ import com.google.common.collect.MultimapBuilder;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
@@ -76,34 +75,30 @@ public final class Reconfigurator {
   public Reconfigurator(
       TermContext context,
       Proposer log,
-      ServerView servers,
       PauseDetector pauses,
       LeaseTable leaseTable,
-      ReplicaMap replicas,
       Outbox outbox,
       ChunkUpdates chunkUpdates,
       WriteStreams writeStreams) {
     this.settings = context.settings();
     this.metadata = context.metadata();
-    this.servers = servers;
+    this.servers = context.servers();
     this.outbox = outbox;
     this.chunkUpdates = chunkUpdates;
     this.proposals = new ChunkProposals(context.clock(), log, servers, this::sync);
-    this.restored = new RestoredChunks(context, servers, replicas, outbox, chunkUpdates, proposals);
-    this.seals = new SealTracker(context, replicas, outbox, proposals);
+    this.restored =
+        new RestoredChunks(context, servers, context.replicas(), outbox, chunkUpdates, proposals);
+    this.seals = new SealTracker(context, outbox, proposals);
     ReconfigurationSlots slots = new ReconfigurationSlots(ControlSettings.MOVES_PER_SERVER);
     this.driver =
-        new ReconfigurationDriver(
-            context, servers, replicas, outbox, proposals, seals, slots, fences, restored);
+        new ReconfigurationDriver(context, outbox, proposals, seals, slots, fences, restored);
     this.requests =
-        new ReconfigurationRequests(
-            context.clock(), metadata, servers, proposals, driver, slots, fences, restored);
-    this.failures = new FailureReports(context, servers, driver, requests);
+        new ReconfigurationRequests(context, proposals, driver, slots, fences, restored);
+    this.failures = new FailureReports(context, driver, requests);
     this.leases =
         new ChunkLeases(
             context,
             log,
-            servers,
             pauses,
             leaseTable,
             outbox,

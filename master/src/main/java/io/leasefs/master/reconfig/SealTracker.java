@@ -40,11 +40,11 @@ public final class SealTracker {
   private final Outbox outbox;
   private final ChunkProposals proposals;
 
-  SealTracker(TermContext context, ReplicaMap replicas, Outbox outbox, ChunkProposals proposals) {
+  SealTracker(TermContext context, Outbox outbox, ChunkProposals proposals) {
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.tasks = context.tasks();
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.outbox = outbox;
     this.proposals = proposals;
   }

@@ -6,7 +6,7 @@ import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.PauseDetector;
-import io.leasefs.master.term.TermTasks;
+import io.leasefs.master.term.TermContext;
 import java.util.function.Consumer;
 
 /** Finds the leases whose holder has been silent for so long that they are about to expire. */
@@ -27,16 +27,15 @@ final class SilentHolders {
 
   /** Calls {@code failOver} repeatedly, until the lease is revoked or renewed. */
   SilentHolders(
-      Clock clock,
-      TermTasks tasks,
+      TermContext context,
       PauseDetector pauses,
       LeaseTable leaseTable,
       Consumer<LeaseTable.Lease> failOver) {
-    this.clock = clock;
+    this.clock = context.clock();
     this.pauses = pauses;
     this.leaseTable = leaseTable;
     this.failOver = failOver;
-    this.expiring = new Backlog<>(clock, tasks::urgent, this::failOverIfSilent);
+    this.expiring = new Backlog<>(clock, context.tasks()::urgent, this::failOverIfSilent);
   }
 
   /** Watches the session until it ends. */

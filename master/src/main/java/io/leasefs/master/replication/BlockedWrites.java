@@ -16,6 +16,7 @@ import io.leasefs.master.reconfig.ReconfigurationKind;
 import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,8 +42,7 @@ public final class BlockedWrites {
   private final FailureReports failures;
 
   public BlockedWrites(
-      ServerView servers,
-      ReplicaMap replicas,
+      TermContext context,
       ReplicaHealth health,
       ReplicaFacts facts,
       RemovalGate gate,
@@ -52,8 +52,8 @@ public final class BlockedWrites {
     this.failures = failures;
     this.requests = requests;
     this.driver = driver;
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.health = health;
     this.facts = facts;
     this.gate = gate;

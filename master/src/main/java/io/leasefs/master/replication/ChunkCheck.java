@@ -84,7 +84,6 @@ public final class ChunkCheck {
 
   public ChunkCheck(
       TermContext context,
-      ReplicaMap replicas,
       ReplicaFacts replicaFacts,
       CheckQueue queue,
       ServerWatcher watcher,
@@ -94,7 +93,7 @@ public final class ChunkCheck {
       OrphanCollector orphans,
       ChunkRepair repair) {
     this.metadata = context.metadata();
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.replicaFacts = replicaFacts;
     this.queue = queue;
     this.watcher = watcher;

@@ -59,8 +59,6 @@ public final class LearnerTracker {
 
   public LearnerTracker(
       TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
       Outbox outbox,
       CopyPolicy copyPolicy,
       ReplicaFacts replicaFacts,
@@ -74,8 +72,8 @@ public final class LearnerTracker {
     this.driver = driver;
     this.copyTimeoutNanos = context.settings().repairDelays().copyNanos();
     this.metadata = context.metadata();
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.outbox = outbox;
     this.copyPolicy = copyPolicy;
     this.replicaFacts = replicaFacts;

@@ -14,6 +14,7 @@ import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -41,19 +42,16 @@ public final class Misplacement {
   private long registryVersion = -1;
 
   public Misplacement(
-      ControlSettings settings,
-      StateReads metadata,
-      ServerView servers,
+      TermContext context,
       ServerRegistry registry,
-      ReplicaMap replicas,
       ReplicaPlacer placer,
       ReplicaHealth health,
       ServerWatcher watcher) {
-    this.settings = settings;
-    this.metadata = metadata;
-    this.servers = servers;
+    this.settings = context.settings();
+    this.metadata = context.metadata();
+    this.servers = context.servers();
     this.registry = registry;
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.placer = placer;
     this.health = health;
     this.watcher = watcher;

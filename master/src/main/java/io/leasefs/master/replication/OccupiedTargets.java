@@ -11,6 +11,7 @@ import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -34,16 +35,15 @@ public final class OccupiedTargets {
   private final ReplicaDeleter deleter;
 
   public OccupiedTargets(
-      StateReads metadata,
-      ReplicaMap replicas,
+      TermContext context,
       ReplicaFacts facts,
       ReplicaHealth health,
       Readmission readmission,
       MembershipLog membership,
       RemovalGate gate,
       ReplicaDeleter deleter) {
-    this.metadata = metadata;
-    this.replicas = replicas;
+    this.metadata = context.metadata();
+    this.replicas = context.replicas();
     this.facts = facts;
     this.health = health;
 

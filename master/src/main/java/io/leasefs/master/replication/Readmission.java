@@ -17,6 +17,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.Term;
+import io.leasefs.master.term.TermContext;
 import java.util.Map;
 
 /**
@@ -50,9 +51,7 @@ public final class Readmission {
   private final RestoredChunks restored;
 
   public Readmission(
-      Term term,
-      StateReads metadata,
-      ServerView servers,
+      TermContext context,
       ReplicaVerifier verifier,
       ReplicaFacts replicaFacts,
       ReplicaHealth health,
@@ -60,9 +59,9 @@ public final class Readmission {
       ReplicaDeleter deleter,
       RestoredChunks restored) {
     this.restored = restored;
-    this.term = term;
-    this.metadata = metadata;
-    this.servers = servers;
+    this.term = context.term();
+    this.metadata = context.metadata();
+    this.servers = context.servers();
     this.verifier = verifier;
     this.replicaFacts = replicaFacts;
     this.health = health;

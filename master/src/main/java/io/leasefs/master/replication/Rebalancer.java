@@ -80,8 +80,6 @@ public final class Rebalancer {
 
   public Rebalancer(
       TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
       ReplicaPlacer placer,
       ReplicaHealth health,
       ReplicaMoves moves,
@@ -89,8 +87,8 @@ public final class Rebalancer {
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.steps = new SlicedJob(context.tasks(), this::step);
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.placer = placer;
     this.health = health;
     this.moves = moves;

@@ -16,6 +16,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,10 +36,7 @@ public final class RepairExplainer {
   private final Misplacement misplacement;
 
   public RepairExplainer(
-      Clock clock,
-      StateReads metadata,
-      ServerView servers,
-      ReplicaMap replicas,
+      TermContext context,
       ReplicaFacts replicaFacts,
       ReplicaHealth health,
       RepairScheduler scheduler,
@@ -46,10 +44,10 @@ public final class RepairExplainer {
       ReplicaPlacer placer,
       Misplacement misplacement) {
     this.misplacement = misplacement;
-    this.clock = clock;
-    this.metadata = metadata;
-    this.servers = servers;
-    this.replicas = replicas;
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.replicaFacts = replicaFacts;
     this.health = health;
     this.scheduler = scheduler;

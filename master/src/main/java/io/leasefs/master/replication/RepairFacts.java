@@ -40,8 +40,6 @@ public final class RepairFacts {
 
   public RepairFacts(
       TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
       ReplicaFacts replicaFacts,
       ReplicaPlacer placer,
       ReplicaHealth health,
@@ -49,8 +47,8 @@ public final class RepairFacts {
       MembershipLog membership,
       Misplacement misplacement) {
     this.metadata = context.metadata();
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.replicaFacts = replicaFacts;
     this.placer = placer;
     this.health = health;

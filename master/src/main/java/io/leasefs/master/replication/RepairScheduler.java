@@ -74,7 +74,6 @@ public final class RepairScheduler {
 
   public RepairScheduler(
       TermContext context,
-      ReplicaMap replicas,
       ReplicaPlacer placer,
       ReplicaHealth health,
       RepairFacts repairFacts,
@@ -88,7 +87,7 @@ public final class RepairScheduler {
     this.restored = restored;
     this.clock = context.clock();
     this.metadata = context.metadata();
-    this.replicas = replicas;
+    this.replicas = context.replicas();
     this.placer = placer;
     this.health = health;
     this.repairFacts = repairFacts;

@@ -55,8 +55,6 @@ public final class ReplicaHealth {
 
   public ReplicaHealth(
       TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
       ReplicaFacts replicaFacts,
       ServerWatcher watcher,
       BlockRepair blockRepair,
@@ -70,8 +68,8 @@ public final class ReplicaHealth {
     this.clock = context.clock();
     this.term = context.term();
     this.metadata = context.metadata();
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.replicaFacts = replicaFacts;
     this.watcher = watcher;
     this.blockRepair = blockRepair;

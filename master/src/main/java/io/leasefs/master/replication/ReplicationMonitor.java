@@ -56,8 +56,6 @@ public final class ReplicationMonitor {
 
   public ReplicationMonitor(
       TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
       ChunkUpdates chunkUpdates,
       CheckQueue queue,
       ServerWatcher watcher,
@@ -70,8 +68,8 @@ public final class ReplicationMonitor {
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.checks = new SlicedJob(context.tasks(), this::work);
-    this.servers = servers;
-    this.replicas = replicas;
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.queue = queue;
     this.watcher = watcher;
     this.health = health;

@@ -57,12 +57,11 @@ public final class ServerWatcher {
   private final ServerView servers;
   private final CheckQueue queue;
 
-  public ServerWatcher(
-      TermContext context, ServerView servers, ServerRegistry registry, CheckQueue queue) {
+  public ServerWatcher(TermContext context, ServerRegistry registry, CheckQueue queue) {
     this.settings = context.settings();
     this.term = context.term();
     this.metadata = context.metadata();
-    this.servers = servers;
+    this.servers = context.servers();
     this.queue = queue;
     registry.onChanged(changed::add);
     registry.onReported(server -> {

@@ -1,6 +1,7 @@
 package io.leasefs.master.term;
 
 import io.leasefs.common.edge.Clock;
+import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.server.events.EventSink;
 
 /**
@@ -14,4 +15,6 @@ public record TermContext(
     Term term,
     StateReads metadata,
     TermTasks tasks,
-    EventSink events) {}
+    EventSink events,
+    ServerView servers,
+    ReplicaMap replicas) {}

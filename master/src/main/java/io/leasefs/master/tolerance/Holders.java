@@ -13,6 +13,7 @@ import io.leasefs.master.replication.ReplicationPlanner.Health;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,16 +27,11 @@ final class Holders {
   private final ReplicaMap replicas;
   private final ReplicaHealth health;
 
-  Holders(
-      Clock clock,
-      StateReads metadata,
-      ServerView servers,
-      ReplicaMap replicas,
-      ReplicaHealth health) {
-    this.clock = clock;
-    this.metadata = metadata;
-    this.servers = servers;
-    this.replicas = replicas;
+  Holders(TermContext context, ReplicaHealth health) {
+    this.clock = context.clock();
+    this.metadata = context.metadata();
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.health = health;
   }
 

@@ -9,6 +9,7 @@ import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -42,18 +43,15 @@ final class StopCheck {
   private ChunkHandle cursor = START;
 
   StopCheck(
-      StateReads metadata,
-      TermTasks tasks,
-      ServerView servers,
-      ReplicaMap replicas,
+      TermContext context,
       Holders holders,
       WriteCheck writes,
       Set<ServerId> stopping,
       CompletableFuture<Optional<String>> reply) {
-    this.metadata = metadata;
-    this.tasks = tasks;
-    this.servers = servers;
-    this.replicas = replicas;
+    this.metadata = context.metadata();
+    this.tasks = context.tasks();
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.holders = holders;
     this.writes = writes;
     this.stopping = stopping;

@@ -14,12 +14,10 @@ import io.leasefs.master.replication.ReplicaHealth;
 import io.leasefs.master.replication.ReplicationMonitor;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
-import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.SlicedJob;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import io.leasefs.master.term.TermTasks;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -38,10 +36,9 @@ public final class ToleranceMonitor {
   /** Collected so that the checks of several members cost one count. */
   private final ChunkSet changedStripes = new ChunkSet();
 
-  private final ControlSettings settings;
+  private final TermContext context;
   private final ReplicaPlacer placer;
   private final StateReads metadata;
-  private final TermTasks tasks;
   private final ServerView servers;
   private final ReplicaMap replicas;
   private final ReplicationMonitor replication;
@@ -50,20 +47,17 @@ public final class ToleranceMonitor {
 
   public ToleranceMonitor(
       TermContext context,
-      ServerView servers,
-      ReplicaMap replicas,
       ReplicaPlacer placer,
       ReplicationMonitor replication,
       ReplicaHealth health) {
-    this.settings = context.settings();
+    this.context = context;
     this.placer = placer;
     this.metadata = context.metadata();
-    this.tasks = context.tasks();
-    this.counting = SlicedJob.untilDone(tasks, this::countStripes);
-    this.servers = servers;
-    this.replicas = replicas;
+    this.counting = SlicedJob.untilDone(context.tasks(), this::countStripes);
+    this.servers = context.servers();
+    this.replicas = context.replicas();
     this.replication = replication;
-    holders = new Holders(context.clock(), metadata, servers, replicas, health);
+    holders = new Holders(context, health);
     replication.setListener(this::checked);
   }
 
@@ -89,7 +83,7 @@ public final class ToleranceMonitor {
 
   /** Replies with an obstacle, if any. Visits the servers' chunks unless the counters suffice. */
   public void checkStop(Set<ServerId> stopping, CompletableFuture<Optional<String>> reply) {
-    WriteCheck writes = new WriteCheck(settings, servers, placer, stopping);
+    WriteCheck writes = new WriteCheck(context.settings(), servers, placer, stopping);
     if (replication.refresh()
         && writes.allowsEveryFile()
         && current()
@@ -97,7 +91,7 @@ public final class ToleranceMonitor {
             .isPresent()) {
       reply.complete(Optional.empty());
     } else {
-      new StopCheck(metadata, tasks, servers, replicas, holders, writes, stopping, reply).run();
+      new StopCheck(context, holders, writes, stopping, reply).run();
     }
   }
 
