@@ -1,23 +1,15 @@
 package io.leasefs.master;
 
-import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
-import io.leasefs.common.api.ClusterApi.HeartbeatStream;
-import io.leasefs.common.api.Erasure;
-import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MastersApi;
-import io.leasefs.common.api.Registration;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
@@ -25,11 +17,9 @@ import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.AdminService;
 import io.leasefs.master.service.ClientService;
+import io.leasefs.master.service.ClusterService;
 import io.leasefs.master.service.IdentityService;
-import io.leasefs.master.service.KeySender;
 import io.leasefs.master.service.Layouts;
-import io.leasefs.master.service.PermitService;
-import io.leasefs.master.service.ReservationReplies;
 import io.leasefs.master.service.Revocations;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
@@ -40,8 +30,6 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.server.security.TokenSigner;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -115,8 +103,7 @@ public final class Master {
 
   /** The admin API of one listener. */
   public AdminApi operators(Function<Endpoints, ServerAddress> side) {
-    return new AdminService(
-        loop, new Layouts(side, loop::slowServers), events, scheduler, clock::nanos);
+    return new AdminService(loop, new Layouts(side, loop), events, scheduler, clock::nanos);
   }
 
   /** Requests about identities. The members of {@code group} cannot be revoked. */
@@ -126,38 +113,7 @@ public final class Master {
 
   /** The API for chunkservers. */
   public ClusterApi chunkservers() {
-    ClusterApi api =
-        new ClusterApi() {
-          @Override
-          public CompletableFuture<Registration.Response> register(Registration.Request request) {
-            return loop.register(request);
-          }
-
-          @Override
-          public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
-            return PermitService.permit(loop, acknowledgement);
-          }
-
-          @Override
-          public CompletableFuture<SmallFiles.Reservation> findReservation(ChunkHandle chunk) {
-            return state.read(view -> ReservationReplies.forPeer(view, chunk));
-          }
-
-          @Override
-          public CompletableFuture<Optional<Erasure.Reconstruction>> reconstruction(
-              ChunkHandle chunk, ServerId server) {
-            return CompletableFuture.completedFuture(
-                state.read(
-                    view -> view.stripes().forRead(chunk, server, loop.unreachable()::contains)));
-          }
-
-          @Override
-          public HeartbeatStream heartbeat(
-              Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
-            return loop.heartbeat(responses, broken);
-          }
-        };
-    return signer.isPresent() ? new KeySender(api, signer.get()) : api;
+    return new ClusterService(loop, state, signer);
   }
 
   /** Describes the log rollback that keeps this master read-only, if any. */

@@ -1,6 +1,6 @@
 package io.leasefs.master.cluster;
 
-import io.leasefs.common.api.Copies;
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -489,21 +489,15 @@ public final class ServerRegistry {
     server.stoppedMillis = Optional.of(wallMillis);
   }
 
-  public void releaseReported(Server server, Release release) {
-    server.release = Optional.of(release);
-  }
-
-  /** Records the wall clock in the latest heartbeat, unless that is 0, for unknown. */
-  public void clockReported(Server server, long wallMillis) {
-    if (wallMillis != 0) {
+  /** Records what the latest heartbeat says about the release, the copies and the wall clock. */
+  public void reported(Server server, Heartbeat.Request request) {
+    server.release = Optional.of(request.release());
+    server.copying = Set.copyOf(request.copies().progressing());
+    server.servesClients = request.copies().servesClients();
+    long wallMillis = request.observations().wallMillis();
+    if (wallMillis != 0) { // 0 means unknown
       server.clockOffsetMillis = Optional.of(wallMillis - server.lastContactNanos / 1_000_000);
     }
-  }
-
-  /** Records what a heartbeat says about copies. */
-  public void copiesReported(Server server, Copies.Report report) {
-    server.copying = Set.copyOf(report.progressing());
-    server.servesClients = report.servesClients();
   }
 
   /** Whether the server last reported progress with this replica, on a disk that is not stalled. */

@@ -31,7 +31,6 @@ import io.leasefs.master.term.TermTasks;
 import io.leasefs.master.term.TrashExpiry;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,8 +154,7 @@ public final class TrashCollector {
       if (entry.pending().isPresent() && entry.seal().isPresent()) {
         reconfigurator.sync(chunk); // abandons the reopening
       } else if (entry.pending().isPresent()) {
-        requests.want(
-            chunk, ReconfigurationReason.DELETE, ReconfigurationKind.REVOKE_AND_SEAL, Set.of());
+        requests.want(chunk, ReconfigurationReason.DELETE, ReconfigurationKind.REVOKE_AND_SEAL);
       } else {
         closer.sealUnused(entry, ReconfigurationReason.DELETE);
       }

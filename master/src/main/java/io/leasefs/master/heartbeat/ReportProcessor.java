@@ -88,9 +88,7 @@ public final class ReportProcessor {
 
   void apply(Server server, Request request) {
     ServerId id = server.id();
-    registry.releaseReported(server, request.release());
-    registry.copiesReported(server, request.copies());
-    registry.clockReported(server, request.observations().wallMillis());
+    registry.reported(server, request);
     slowServers.reported(id, request.copies().peerRates(), clock.nanos());
     List<ReplicaReport> reported = applyReplicas(request);
     leases.givenBack(id, server, request.released(), /* revoked= */ false);
@@ -171,8 +169,8 @@ public final class ReportProcessor {
   private void event(EventKind kind, ServerId server, ReplicaReport report) {
     events.record(
         kind,
-        Optional.of(server),
-        Optional.of(report.spec().handle()),
+        server,
+        report.spec().handle(),
         report.accepted(),
         Map.of("replica", report.replica().toString()));
   }

@@ -49,7 +49,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -150,18 +149,12 @@ public final class ClientEvictor {
       await(client, request, reply);
       return;
     }
-    log.propose(
-        new Operation.BeginEviction(client),
+    log.proposeFor(
         reply,
-        (committed, failure) -> {
-          if (committed == null) {
-            reply.completeExceptionally(failure);
-          } else if (committed.result() instanceof OperationResult.Rejected rejected) {
-            reply.completeExceptionally(rejected.toException());
-          } else {
-            record(EventKind.CLIENT_EVICTING, client, caller, committed.result());
-            await(client, request, reply);
-          }
+        new Operation.BeginEviction(client),
+        value -> {
+          record(EventKind.CLIENT_EVICTING, client, caller, value);
+          await(client, request, reply);
         });
   }
 
@@ -294,8 +287,7 @@ public final class ClientEvictor {
       } else if (closer.hasNoWriter(chunk)) {
         closer.closeIfUnused(chunk.handle());
       } else if (!chunk.isSealed() && chunk.pending().isEmpty()) {
-        requests.want(
-            chunk.handle(), ReconfigurationReason.FENCE, ReconfigurationKind.KEEP_OPEN, Set.of());
+        requests.want(chunk.handle(), ReconfigurationReason.FENCE, ReconfigurationKind.KEEP_OPEN);
       }
     }
     return progress.chunks.keySet().stream()
@@ -324,8 +316,9 @@ public final class ClientEvictor {
           new Operation.FinishEviction(client),
           (committed, _) -> {
             progress.finishing = false;
-            if (committed != null) {
-              record(EventKind.CLIENT_EVICTED, client, Optional.empty(), committed.result());
+            if (committed != null
+                && committed.result() instanceof OperationResult.Applied applied) {
+              record(EventKind.CLIENT_EVICTED, client, Optional.empty(), applied.value());
             }
           });
     }
@@ -352,8 +345,8 @@ public final class ClientEvictor {
 
   /** Records nothing for an operation that only repeated an earlier one. */
   private void record(
-      EventKind kind, ClientKey client, Optional<Identity> caller, OperationResult result) {
-    if (result.equals(new OperationResult.Applied(new OperationResult.Counted(1)))) {
+      EventKind kind, ClientKey client, Optional<Identity> caller, OperationResult.Value value) {
+    if (value.equals(new OperationResult.Counted(1))) {
       Map<String, String> fields = new TreeMap<>(Map.of("client", client.toString()));
       caller.ifPresent(identity -> fields.put("by", identity.name()));
       logger.info(

@@ -137,6 +137,16 @@ public final class ControlLoop {
     return later((state, reply) -> reply.complete(query.apply(state)));
   }
 
+  /** Like {@link #ask}, for a task without a result. */
+  public CompletableFuture<Void> tell(Consumer<LeaderState> task) {
+    return ask(
+            state -> {
+              task.accept(state);
+              return true;
+            })
+        .thenAccept(_ -> {});
+  }
+
   /** Like {@link #ask}, for a handler that completes the reply itself. */
   public <T> CompletableFuture<T> later(BiConsumer<LeaderState, CompletableFuture<T>> handler) {
     CompletableFuture<T> reply = new CompletableFuture<>();

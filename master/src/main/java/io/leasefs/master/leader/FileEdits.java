@@ -11,7 +11,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkWaiters;
@@ -39,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Reopens chunks for writes at an offset, seals them for truncation, and returns chunks with a
@@ -159,8 +159,7 @@ public final class FileEdits {
     if (metadata.isDeleted(chunk) || !driver.canBeReopened(chunk)) {
       return false;
     }
-    requests.want(
-        chunk.handle(), ReconfigurationReason.OVERWRITE, ReconfigurationKind.KEEP_OPEN, Set.of());
+    requests.want(chunk.handle(), ReconfigurationReason.OVERWRITE, ReconfigurationKind.KEEP_OPEN);
     return true;
   }
 
@@ -360,16 +359,10 @@ public final class FileEdits {
    */
   void sealUnused(List<ChunkHandle> chunks, Runnable reply) {
     List<CompletableFuture<Boolean>> seals = new ArrayList<>();
-    long deadline = clock.nanos() + WAIT_NANOS;
     for (ChunkHandle chunk : chunks) {
       ChunkEntry entry = metadata.chunk(chunk);
       if (entry != null) {
-        if (entry.pending().isEmpty()) {
-          closer.sealUnused(entry, Operation.ReconfigurationReason.CLOSE);
-        }
-        CompletableFuture<Boolean> sealed = new CompletableFuture<>();
-        waiters.await(chunk, ChunkEntry::hasFinalLength, deadline, sealed::complete);
-        seals.add(sealed);
+        seals.add(sealUntil(entry, ReconfigurationReason.CLOSE, ChunkEntry::hasFinalLength));
       }
     }
     if (seals.isEmpty()) {
@@ -377,5 +370,16 @@ public final class FileEdits {
     } else {
       var _ = CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new)).thenRun(reply);
     }
+  }
+
+  /** Seals a chunk unless it is changing. The result is false if it is not {@code done} in time. */
+  public CompletableFuture<Boolean> sealUntil(
+      ChunkEntry chunk, ReconfigurationReason reason, Predicate<ChunkEntry> done) {
+    if (chunk.pending().isEmpty()) {
+      closer.sealUnused(chunk, reason);
+    }
+    CompletableFuture<Boolean> sealed = new CompletableFuture<>();
+    waiters.await(chunk.handle(), done, clock.nanos() + WAIT_NANOS, sealed::complete);
+    return sealed;
   }
 }

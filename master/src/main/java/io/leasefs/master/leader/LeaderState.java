@@ -255,15 +255,7 @@ public final class LeaderState {
             parts.fences());
     sessions =
         new SessionMonitor(
-            context,
-            log,
-            registry,
-            pauses,
-            leaseTable,
-            reconfigurator,
-            closer,
-            parts.driver(),
-            parts.leases());
+            context, log, registry, pauses, leaseTable, reconfigurator, closer, parts.leases());
     rollbackGuard = new RollbackGuard(context, leadership, log, leaderCheck, onServingChanged);
     registrar =
         new ServerRegistrar(
@@ -496,11 +488,7 @@ public final class LeaderState {
     locks.start();
     copies.tick();
     events.record(
-        EventKind.MASTER_READY,
-        Optional.of(settings.self()),
-        Optional.empty(),
-        0,
-        Map.of("term", Long.toString(term.number())));
+        EventKind.MASTER_READY, settings.self(), Map.of("term", Long.toString(term.number())));
     registrar.start();
     tasks.background(this::maintain);
   }

@@ -252,9 +252,7 @@ final class ServerRegistrar {
         request.endpoints().internal());
     events.record(
         EventKind.SERVER_REGISTERED,
-        Optional.of(request.server()),
-        Optional.empty(),
-        0,
+        request.server(),
         Map.of("incarnation", Long.toString(request.incarnation()), "session", session.toString()));
     replicas.forget(request.server());
     if (older.isPresent()) {

@@ -18,7 +18,6 @@ import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.EndSessions;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkLeases;
-import io.leasefs.master.reconfig.ReconfigurationDriver;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.ServerEntry;
@@ -63,7 +62,6 @@ final class SessionMonitor {
   private final ReplicaMap replicas;
   private final Reconfigurator reconfigurator;
   private final ChunkCloser closer;
-  private final ReconfigurationDriver driver;
   private final ChunkLeases leases;
 
   SessionMonitor(
@@ -74,10 +72,8 @@ final class SessionMonitor {
       LeaseTable leaseTable,
       Reconfigurator reconfigurator,
       ChunkCloser closer,
-      ReconfigurationDriver driver,
       ChunkLeases leases) {
     this.leases = leases;
-    this.driver = driver;
     this.settings = context.settings();
     this.clock = context.clock();
     this.term = context.term();
@@ -181,18 +177,10 @@ final class SessionMonitor {
   void ended(SessionId session, ServerId server, List<ChunkHandle> held, String why) {
     logger.info("session ended session={} server={} why=\"{}\"", session, server, why);
     events.record(
-        EventKind.SESSION_ENDED,
-        Optional.of(server),
-        Optional.empty(),
-        0,
-        Map.of("session", session.toString(), "why", why));
+        EventKind.SESSION_ENDED, server, Map.of("session", session.toString(), "why", why));
     for (ChunkHandle chunk : held) {
       events.record(
-          EventKind.LEASE_EXPIRED,
-          Optional.of(server),
-          Optional.of(chunk),
-          leases.leaseVersion(chunk),
-          Map.of("why", why));
+          EventKind.LEASE_EXPIRED, server, chunk, leases.leaseVersion(chunk), Map.of("why", why));
     }
     Optional<ServerEntry> entry = metadata.read(view -> view.server(server));
     entry.ifPresent(now -> registry.sync(now, clock.nanos()));
@@ -224,12 +212,7 @@ final class SessionMonitor {
   }
 
   private void silent(Server server) {
-    events.record(
-        EventKind.SERVER_SILENT,
-        Optional.of(server.id()),
-        Optional.empty(),
-        0,
-        server.silence(clock.nanos()));
-    driver.serverChanged(server.id());
+    events.record(EventKind.SERVER_SILENT, server.id(), server.silence(clock.nanos()));
+    reconfigurator.serverChanged(server.id());
   }
 }

@@ -98,7 +98,7 @@ public final class ChunkCloser {
       return;
     }
     if (entry.lease().isEmpty()) {
-      requests.want(entry.handle(), reason, ReconfigurationKind.SEAL, Set.of());
+      requests.want(entry.handle(), reason, ReconfigurationKind.SEAL);
       return;
     }
     ChunkEntry.Lease lease = entry.lease().get();

@@ -147,8 +147,7 @@ public final class ChunkLeases {
           new RevokeLease(new LeaseId(chunk, lease.version(), lease.session())),
           (_, _) -> {
             revoking.remove(chunk);
-            requests.want(
-                chunk, ReconfigurationReason.CLOSE, ReconfigurationKind.REVOKE_AND_SEAL, Set.of());
+            requests.want(chunk, ReconfigurationReason.CLOSE, ReconfigurationKind.REVOKE_AND_SEAL);
           });
     }
   }
@@ -211,8 +210,7 @@ public final class ChunkLeases {
 
   private void event(EventKind kind, ChunkHandle chunk, Lease lease, Map<String, String> details) {
     if (!spares.contains(chunk)) {
-      events.record(
-          kind, Optional.of(lease.server()), Optional.of(chunk), lease.version(), details);
+      events.record(kind, lease.server(), chunk, lease.version(), details);
     }
   }
 
@@ -223,8 +221,8 @@ public final class ChunkLeases {
     if (entry.active().version() == lease.version()) {
       events.record(
           EventKind.CHUNK_SEALED,
-          Optional.of(lease.server()),
-          Optional.of(entry.handle()),
+          lease.server(),
+          entry.handle(),
           lease.version(),
           Map.of("lengthBytes", Long.toString(seal.lengthBytes())));
       // An interrupted reconfiguration may have closed the pipeline before all members saw the
@@ -341,8 +339,7 @@ public final class ChunkLeases {
         && entry.lease().isEmpty()
         && entry.seal().isEmpty()
         && entry.pending().isEmpty()) {
-      requests.want(
-          chunk, ReconfigurationReason.HAND_OVER, ReconfigurationKind.KEEP_OPEN, Set.of());
+      requests.want(chunk, ReconfigurationReason.HAND_OVER, ReconfigurationKind.KEEP_OPEN);
     }
   }
 

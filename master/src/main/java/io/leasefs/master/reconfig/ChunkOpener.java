@@ -9,7 +9,6 @@ import io.leasefs.master.term.Term;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.WritePauses;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /** Prepares the last chunk of a file that was opened for writing. */
@@ -92,7 +91,7 @@ public final class ChunkOpener {
       then.accept(true);
       return;
     }
-    requests.want(chunk, ReconfigurationReason.REOPEN, ReconfigurationKind.KEEP_OPEN, Set.of());
+    requests.want(chunk, ReconfigurationReason.REOPEN, ReconfigurationKind.KEEP_OPEN);
     waiters.await(
         chunk,
         now -> now.seal().isEmpty() || !mayReopen(now),

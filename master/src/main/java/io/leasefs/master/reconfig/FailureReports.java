@@ -181,8 +181,7 @@ public final class FailureReports {
       requests.want(
           entry.handle(),
           blamesAll ? ReconfigurationReason.HAND_OVER : ReconfigurationReason.MEMBER_FAILED,
-          blamesAll ? ReconfigurationKind.REVOKE : ReconfigurationKind.KEEP_OPEN,
-          Set.of());
+          blamesAll ? ReconfigurationKind.REVOKE : ReconfigurationKind.KEEP_OPEN);
     } else if (metadata.isDeleted(entry)) {
       // No new replica will come, and the seal that precedes a purge does not need one.
       requests.want(
@@ -204,10 +203,7 @@ public final class FailureReports {
           report.state() == ReplicaState.OPEN ? metadata.chunk(report.spec().handle()) : null;
       if (entry != null && isIdlePair(entry)) {
         requests.want(
-            entry.handle(),
-            ReconfigurationReason.MEMBER_FAILED,
-            ReconfigurationKind.KEEP_OPEN,
-            Set.of());
+            entry.handle(), ReconfigurationReason.MEMBER_FAILED, ReconfigurationKind.KEEP_OPEN);
       }
     }
   }

@@ -358,8 +358,8 @@ public final class ReconfigurationDriver {
     if (operation instanceof RecoverReconfiguration recover) {
       events.record(
           EventKind.CHANGE_RECOVERING,
-          Optional.of(recover.seed().server()),
-          Optional.of(recover.chunk()),
+          recover.seed().server(),
+          recover.chunk(),
           recover.version(),
           Map.of("targets", Integer.toString(recover.targets().size())));
     }

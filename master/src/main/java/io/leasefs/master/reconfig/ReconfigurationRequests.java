@@ -83,6 +83,11 @@ public final class ReconfigurationRequests {
     beginQueued();
   }
 
+  /** As above, if no server is to blame. */
+  public void want(ChunkHandle chunk, ReconfigurationReason reason, ReconfigurationKind kind) {
+    want(chunk, reason, kind, Set.of());
+  }
+
   /**
    * Revokes the lease in favour of one of these servers; false if another reconfiguration is under
    * way.
@@ -107,7 +112,7 @@ public final class ReconfigurationRequests {
         && entry.seal().isEmpty()
         && entry.lease().isEmpty()
         && entry.pending().isEmpty()) {
-      want(chunk, ReconfigurationReason.NO_PRIMARY, ReconfigurationKind.KEEP_OPEN, Set.of());
+      want(chunk, ReconfigurationReason.NO_PRIMARY, ReconfigurationKind.KEEP_OPEN);
     }
   }
 

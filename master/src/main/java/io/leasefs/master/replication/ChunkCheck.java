@@ -1,6 +1,5 @@
 package io.leasefs.master.replication;
 
-import com.google.common.base.Suppliers;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
@@ -14,53 +13,21 @@ import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.state.inode.FileEntry.Place;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One check of one chunk, as a chain of steps. Each step either ends the check or passes the chunk
- * on.
+ * One check of one chunk. A chunk that is not healthy, and need not wait for reports or for the
+ * log, goes on to {@link ChunkRepair}.
  *
  * <p>For example, a server that held one of three replicas has died. The first checks stop at
  * {@link #assess} or plan nothing, while the server may still return. Once it counts as lost,
- * {@link ChunkRepair#addOrRemoveReplicas} queues a copy. The copy's log entry causes the next
- * check, in which {@link ChunkRepair#advanceCopies} sends the command, and the server's report
- * causes another, which promotes the learner. A last one drops the dead member.
+ * {@link RepairScheduler#check} queues a copy. The copy's log entry causes the next check, in which
+ * {@link LearnerTracker#check} sends the command, and the server's report causes another, which
+ * promotes the learner. A last one drops the dead member.
  */
 public final class ChunkCheck {
-  /** Whether the following steps should run. */
-  enum Next {
-    CONTINUE,
-    STOP;
-
-    static Next stopIf(boolean condition) {
-      return condition ? STOP : CONTINUE;
-    }
-  }
-
-  /**
-   * The chunk that is being checked.
-   *
-   * @param entry null if the chunk is not in the log
-   * @param periodic whether the tick has queued it, and not an event
-   * @param reportsIn whether every live server has sent its full report
-   */
-  record Subject(
-      ChunkHandle chunk,
-      @Nullable ChunkEntry entry,
-      Supplier<Map<ServerId, ReplicaReport>> lookUp,
-      boolean periodic,
-      Supplier<Boolean> reportsIn,
-      long now) {
-    Map<ServerId, ReplicaReport> reports() {
-      return lookUp.get();
-    }
-  }
-
-  private final List<Function<Subject, Next>> steps;
   private final HealthCounts counts = new HealthCounts();
   private final ChunkSet suspectsInTrash = new ChunkSet();
 
@@ -102,65 +69,34 @@ public final class ChunkCheck {
     this.misplacement = misplacement;
     this.orphans = orphans;
     this.repair = repair;
-    this.steps =
-        List.of(
-            this::awaitReportsOfItsServers,
-            this::assess,
-            this::awaitReportsOfAllServers,
-            this::awaitRoomInLog,
-            repair::advanceCopies,
-            repair::readmitReplicas,
-            repair::awaitTickIfOpen,
-            repair::repairBlocks,
-            repair::addOrRemoveReplicas,
-            repair::collectOrphans);
   }
 
+  /**
+   * @param reportsIn whether every live server has sent its full report
+   */
   void run(ChunkHandle chunk, Supplier<Boolean> reportsIn, long now) {
-    Subject subject =
-        new Subject(
-            chunk,
-            metadata.chunk(chunk),
-            Suppliers.memoize(() -> replicas.of(chunk)),
-            queue.takePeriodic(chunk),
-            reportsIn,
-            now);
-    for (Function<Subject, Next> step : steps) {
-      if (step.apply(subject) == Next.STOP) {
-        return;
-      }
+    ChunkEntry entry = metadata.chunk(chunk);
+    boolean periodic = queue.takePeriodic(chunk);
+    // No replica is added or deleted while one of the chunk's servers owes a full report.
+    if (entry != null && watcher.holdForReport(entry)) {
+      return;
     }
-  }
-
-  /** No replica is added or deleted while one of the chunk's servers owes a full report. */
-  private Next awaitReportsOfItsServers(Subject subject) {
-    ChunkEntry entry = subject.entry();
-    return Next.stopIf(
-        (entry != null && watcher.holdForReport(entry))
-            || watcher.holdForReport(subject.chunk(), subject.reports().keySet()));
-  }
-
-  /** Nearly every check ends here, because the chunk is healthy. */
-  private Next assess(Subject subject) {
-    return Next.stopIf(!assess(subject.chunk(), subject.entry(), subject.reports(), subject.now()));
-  }
-
-  private Next awaitReportsOfAllServers(Subject subject) {
-    return postponeIf(
-        needsAllReports(subject.entry()) && !subject.reportsIn().get(),
-        subject,
-        awaitingAllReports);
-  }
-
-  private Next awaitRoomInLog(Subject subject) {
-    return postponeIf(membership.isFull(), subject, deferred);
-  }
-
-  private static Next postponeIf(boolean condition, Subject subject, ChunkSet waiting) {
-    if (condition) {
-      waiting.add(subject.chunk());
+    Map<ServerId, ReplicaReport> reports = replicas.of(chunk);
+    if (watcher.holdForReport(chunk, reports.keySet())) {
+      return;
     }
-    return Next.stopIf(condition);
+    if (!assess(chunk, entry, reports, now)) {
+      return; // Nearly every check ends here, because the chunk is healthy.
+    }
+    if (needsAllReports(entry) && !reportsIn.get()) {
+      awaitingAllReports.add(chunk);
+    } else if (membership.isFull()) {
+      deferred.add(chunk);
+    } else if (entry == null) {
+      orphans.collect(null, reports);
+    } else {
+      repair.run(entry, reports, periodic, now);
+    }
   }
 
   /** Updates what is known of the chunk, and returns whether it needs attention. */

@@ -1,17 +1,15 @@
 package io.leasefs.master.replication;
 
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaVerifier;
-import io.leasefs.master.replication.ChunkCheck.Next;
-import io.leasefs.master.replication.ChunkCheck.Subject;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
-import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.Map;
 
 /** The steps of a {@link ChunkCheck} that act on a chunk which is not healthy. */
 public final class ChunkRepair {
@@ -49,50 +47,23 @@ public final class ChunkRepair {
     this.deleter = deleter;
   }
 
-  Next advanceCopies(Subject subject) {
-    return ifLogged(subject, entry -> learners.check(entry, isDue(subject), subject.now()));
-  }
-
-  /** A returning replica may make both a copy and a deletion unnecessary. */
-  Next readmitReplicas(Subject subject) {
-    ChunkEntry entry = subject.entry();
-    return Next.stopIf(
-        entry != null
-            && readmission.check(
-                entry, subject.reports(), misplacement.rackToLeave(entry).isPresent()));
-  }
-
-  /** Repairing an open chunk stalls its writers, so it is paced by the tick and not by events. */
-  Next awaitTickIfOpen(Subject subject) {
-    return Next.stopIf(!isDue(subject));
-  }
-
-  Next repairBlocks(Subject subject) {
-    ChunkEntry entry = subject.entry();
-    if (entry != null && !metadata.isDeleted(entry)) {
-      health.remindLagging(entry, subject.now());
-      blockRepair.check(entry, subject.now());
+  /**
+   * @param periodic whether the tick has queued the chunk, and not an event
+   */
+  void run(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, boolean periodic, long now) {
+    // Repairing an open chunk stalls its writers, so it is paced by the tick and not by events.
+    boolean due = entry.isSealed() || periodic;
+    learners.check(entry, due, now);
+    // A returning replica may make both a copy and a deletion unnecessary.
+    if (readmission.check(entry, reports, misplacement.rackToLeave(entry).isPresent()) || !due) {
+      return;
     }
-    return Next.CONTINUE;
-  }
-
-  Next addOrRemoveReplicas(Subject subject) {
-    return ifLogged(subject, entry -> scheduler.check(entry, subject.now()));
-  }
-
-  Next collectOrphans(Subject subject) {
-    orphans.collect(subject.entry(), subject.reports());
-    return Next.CONTINUE;
-  }
-
-  private static boolean isDue(Subject subject) {
-    ChunkEntry entry = subject.entry();
-    return entry == null || entry.isSealed() || subject.periodic();
-  }
-
-  private static Next ifLogged(Subject subject, Consumer<ChunkEntry> step) {
-    Optional.ofNullable(subject.entry()).ifPresent(step);
-    return Next.CONTINUE;
+    if (!metadata.isDeleted(entry)) {
+      health.remindLagging(entry, now);
+      blockRepair.check(entry, now);
+    }
+    scheduler.check(entry, now);
+    orphans.collect(entry, reports);
   }
 
   void replicaChanged(ServerId server, ChunkHandle chunk) {

@@ -12,7 +12,6 @@ import io.leasefs.master.reconfig.ReconfigurationRequests;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
-import java.util.Set;
 
 /**
  * Moves leases off servers that are draining or in maintenance. A drain moves replicas through
@@ -41,8 +40,7 @@ public final class Decommissioner {
       for (ChunkHandle chunk : metadata.read(view -> view.leasesOf(session))) {
         ChunkEntry entry = metadata.chunk(chunk);
         if (entry != null && entry.pending().isEmpty() && hasSuccessor(entry, server.id())) {
-          requests.want(
-              chunk, ReconfigurationReason.HAND_OVER, ReconfigurationKind.REVOKE, Set.of());
+          requests.want(chunk, ReconfigurationReason.HAND_OVER, ReconfigurationKind.REVOKE);
         }
       }
     }

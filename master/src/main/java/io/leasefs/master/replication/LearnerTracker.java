@@ -160,8 +160,7 @@ public final class LearnerTracker {
         && entry.pending().isEmpty()
         && driver.settings(entry).caughtUp().contains(learner.member().replica())
         && joins.tryAttempt(chunk, now)) {
-      requests.want(
-          chunk, ReconfigurationReason.MEMBER_JOINS, ReconfigurationKind.KEEP_OPEN, Set.of());
+      requests.want(chunk, ReconfigurationReason.MEMBER_JOINS, ReconfigurationKind.KEEP_OPEN);
     }
     List<Member> damaged = health.partialSources(entry);
     if (!damaged.isEmpty()) {

@@ -114,13 +114,7 @@ public final class MembershipLog {
             seal.lengthBytes(),
             seal.checksum()),
         /* thenPause= */ false,
-        () ->
-            events.record(
-                EventKind.REPLICA_ADDED,
-                Optional.of(member.server()),
-                Optional.of(chunk),
-                0,
-                Map.of()));
+        () -> events.record(EventKind.REPLICA_ADDED, member.server(), chunk, 0, Map.of()));
   }
 
   /** Repeats the operation until it has a result, and then calls back. */
@@ -137,8 +131,8 @@ public final class MembershipLog {
           if (committed.result().isApplied()) {
             events.record(
                 EventKind.REPLICA_ADDED,
-                Optional.of(operation.replica().member().server()),
-                Optional.of(chunk),
+                operation.replica().member().server(),
+                chunk,
                 0,
                 Map.of("why", "readmitted"));
           }
@@ -161,8 +155,8 @@ public final class MembershipLog {
         () ->
             events.record(
                 EventKind.REPLICA_REMOVED,
-                Optional.of(member.server()),
-                Optional.of(chunk),
+                member.server(),
+                chunk,
                 0,
                 Map.of("why", reason.text())));
   }

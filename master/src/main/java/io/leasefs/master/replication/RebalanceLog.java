@@ -3,7 +3,6 @@ package io.leasefs.master.replication;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.Proposer;
 import io.leasefs.master.term.StateReads;
@@ -84,24 +83,10 @@ public final class RebalanceLog {
     }
     if (logging && (!running.equals(proposed) || proposal.isCompletedExceptionally())) {
       proposed = running;
-      proposal = propose(new Operation.RecordRebalance(term.number(), running));
+      CompletableFuture<Void> done = new CompletableFuture<>();
+      log.proposeFor(
+          done, new Operation.RecordRebalance(term.number(), running), _ -> done.complete(null));
+      proposal = done;
     }
-  }
-
-  private CompletableFuture<Void> propose(Operation operation) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    log.propose(
-        operation,
-        done,
-        (committed, failure) -> {
-          if (committed == null) {
-            done.completeExceptionally(failure);
-          } else if (committed.result() instanceof Rejected rejected) {
-            done.completeExceptionally(rejected.toException());
-          } else {
-            done.complete(null);
-          }
-        });
-    return done;
   }
 }

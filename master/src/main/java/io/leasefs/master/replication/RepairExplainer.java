@@ -77,11 +77,7 @@ public final class RepairExplainer {
         String next =
             proceeds ? "repair is queued" : "waiting for a chunkserver with room on another rack";
         return Optional.of(
-            new Wait(
-                entry.handle(),
-                "misplaced: " + state + rack.get() + "; " + next,
-                Optional.empty(),
-                -1));
+            openEnded(entry.handle(), "misplaced: " + state + rack.get() + "; " + next));
       }
     }
     return Optional.empty();
@@ -106,9 +102,7 @@ public final class RepairExplainer {
             + scheme.width()
             + "); ";
     if (missing.size() > scheme.parity()) {
-      return Optional.of(
-          new Wait(
-              entry.handle(), state + "a rebuild needs " + scheme.data(), Optional.empty(), -1));
+      return Optional.of(openEnded(entry.handle(), state + "a rebuild needs " + scheme.data()));
     }
     ChunkEntry lost = missing.contains(entry) ? entry : missing.getFirst();
     long now = clock.nanos();
@@ -140,7 +134,7 @@ public final class RepairExplainer {
       return Optional.of(
           intact.size() < count.goal()
               ? nextStep(entry, facts, state, now)
-              : new Wait(chunk, state + "waiting for replica reports", Optional.empty(), -1));
+              : openEnded(chunk, state + "waiting for replica reports"));
     }
     List<ServerId> draining =
         intact.stream().filter(server -> servers.status(server).isDraining()).toList();
@@ -149,7 +143,7 @@ public final class RepairExplainer {
       return Optional.of(nextStep(entry, facts, state, now));
     }
     return count.limitedByServers()
-        ? Optional.of(new Wait(chunk, describeLimit(count), Optional.empty(), -1))
+        ? Optional.of(openEnded(chunk, describeLimit(count)))
         : Optional.empty();
   }
 
@@ -189,7 +183,7 @@ public final class RepairExplainer {
               ? "repair is queued"
               : "each member needs its own chunkserver: start or add one, free space, undo a drain,"
                   + " or use 'leasefs ec clear'";
-      return new Wait(chunk, state + next, Optional.empty(), -1);
+      return openEnded(chunk, state + next);
     }
     Optional<ServerId> corrupt = repairing.or(() -> first(facts.members(), Health.CORRUPT));
     if (corrupt.isPresent()) {
@@ -205,7 +199,7 @@ public final class RepairExplainer {
             ? "repair is queued"
             : "no other chunkserver can take a replica: start or add one, free space, undo a drain,"
                 + " or lower the replication with 'leasefs setrep'";
-    return new Wait(chunk, state + next, Optional.empty(), -1);
+    return openEnded(chunk, state + next);
   }
 
   private static Optional<ServerId> first(List<Copy> replicas, Health health) {
@@ -213,5 +207,10 @@ public final class RepairExplainer {
         .filter(replica -> replica.health() == health)
         .map(replica -> replica.member().server())
         .findFirst();
+  }
+
+  /** A wait for no server in particular, whose end is not known. */
+  public static Wait openEnded(ChunkHandle chunk, String what) {
+    return new Wait(chunk, what, Optional.empty(), -1);
   }
 }

@@ -305,7 +305,8 @@ public final class ReplicaHealth {
                 ? 1
                 : 0;
       } else if (report.state() == ReplicaState.DAMAGED) {
-        if (!isOnFailedDisk(member, report)) {
+        // On a failed disk, it is missing rather than corrupt: it may return intact.
+        if (!replicaFacts.hasFailedDisk(member.server(), report.disk())) {
           damaged++;
           repairable += report.mendable() ? 1 : 0;
         }
@@ -341,12 +342,6 @@ public final class ReplicaHealth {
         && !canConfirmSeal(entry, report)
         && (lagNanos(entry, member, now) > settings.terms().ttlNanos()
             || driver.lacksLoggedRecords(entry, member));
-  }
-
-  /** Such a replica is missing rather than corrupt: it may be intact when its disk returns. */
-  private boolean isOnFailedDisk(Member member, ReplicaReport report) {
-    Server server = servers.find(member.server());
-    return server != null && !server.diskUsable(report.disk());
   }
 
   /** A new replica may be logged up to a heartbeat before its server reports it. */

@@ -36,7 +36,6 @@ import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.DrainServer;
 import io.leasefs.master.log.Operation.RemoveServer;
-import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.reconfig.LeaseMover;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LongRequests;
@@ -200,8 +199,7 @@ public final class AdminService implements AdminApi {
         leader -> {
           leader.reconfigurations().awaitedServers().drainChanged(server);
           if (!undo) {
-            leader.events.record(
-                EventKind.SERVER_DRAINING, Optional.of(server), Optional.empty(), 0, Map.of());
+            leader.events.record(EventKind.SERVER_DRAINING, server, Map.of());
             leader.decommissioner.handOverLeases();
           }
         });
@@ -296,18 +294,12 @@ public final class AdminService implements AdminApi {
 
   private static void propose(
       Proposer log, Operation operation, CompletableFuture<Void> reply, Runnable onApplied) {
-    log.propose(
-        operation,
+    log.proposeFor(
         reply,
-        (committed, failure) -> {
-          if (committed == null) {
-            reply.completeExceptionally(failure);
-          } else if (committed.result() instanceof Rejected rejected) {
-            reply.completeExceptionally(rejected.toException());
-          } else {
-            onApplied.run();
-            reply.complete(null);
-          }
+        operation,
+        _ -> {
+          onApplied.run();
+          reply.complete(null);
         });
   }
 
@@ -345,8 +337,7 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<ChunkStatus> chunk(ChunkHandle chunk) {
     return query(leader ->
-        leader.metadata.read(
-            view -> ChunkInspector.status(leader, view, chunk, layouts, loop.unreachable())));
+        leader.metadata.read(view -> ChunkInspector.status(leader, view, chunk, layouts)));
   }
 
   @Override

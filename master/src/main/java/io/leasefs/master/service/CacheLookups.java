@@ -137,7 +137,7 @@ final class CacheLookups {
     boolean located = !status.folder() && status.chunkCount() == 1 && access.mayRead(status.id());
     return access.withXattrs(
         located
-            ? layouts.file(view, status.id(), 0, 1, loop.unreachable()).withPath(status.path())
+            ? layouts.file(view, status.id(), 0, 1).withPath(status.path())
             : new FileLayout(
                 status.id(), status, List.of(), status.folder() || status.chunkCount() == 0));
   }
@@ -158,10 +158,7 @@ final class CacheLookups {
         status.folder()
             ? new FileLayout(status.id(), status, List.of(), /* complete= */ true)
             : Layouts.named(
-                view,
-                path,
-                layouts.file(
-                    view, status.id(), 0, Math.min(maxChunks, MAX_CHUNKS), loop.unreachable()));
+                view, path, layouts.file(view, status.id(), 0, Math.min(maxChunks, MAX_CHUNKS)));
     return Optional.of(
         view.access(caller)
             .withXattrs(maxChunks > 0 ? Layouts.refuseSymlink(path, layout) : layout));

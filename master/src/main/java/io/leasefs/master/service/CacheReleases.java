@@ -32,11 +32,7 @@ final class CacheReleases {
       BiFunction<T, List<Caching.Lookup>, R> reply) {
     ownership.checkSession(release.session().id());
     Optional<Identity> caller = Caller.current();
-    var _ =
-        loop.ask(leader -> {
-          leader.caches.release(release);
-          return true;
-        });
+    var _ = loop.tell(leader -> leader.caches.release(release));
     CompletableFuture<T> changed = change.get();
     CompletableFuture<R> result =
         changed.thenCompose(value ->

@@ -2,7 +2,6 @@ package io.leasefs.master.service;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkHandle;
@@ -13,10 +12,10 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
-import io.leasefs.master.leader.FileEdits;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.mirror.lease.LateReplies;
@@ -30,16 +29,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.LongSupplier;
 
 /** Admits and logs changes to the namespace, singly or in batches. Thread-safe and non-blocking. */
 final class ChangeService {
   private final ControlLoop loop;
-  private final LongSupplier wallMillis;
 
-  ChangeService(ControlLoop loop, LongSupplier wallMillis) {
+  ChangeService(ControlLoop loop) {
     this.loop = loop;
-    this.wallMillis = wallMillis;
   }
 
   CompletableFuture<FileStatus> change(RequestId id, FilePath path, PathChange change) {
@@ -75,7 +71,7 @@ final class ChangeService {
     return submit(
         id,
         List.of(change.at(path)),
-        (_, call) -> new Operation.ChangePath(call, path, change, wallMillis.getAsLong()),
+        (leader, call) -> new Operation.ChangePath(call, path, change, leader.clock.wallMillis()),
         reply);
   }
 
@@ -201,7 +197,7 @@ final class ChangeService {
   /** Throws NOT_FOUND if the file has been deleted permanently, even if it is not yet purged. */
   static void checkNotDeleted(LeaderState leader, FileId file) {
     if (isDeleted(leader, file)) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": has been deleted");
+      throw Requests.deleted(file);
     }
   }
 
@@ -221,13 +217,7 @@ final class ChangeService {
     if (entry == null || !leader.term.serving() || !isDeleted(leader, entry.spec().file())) {
       return CompletableFuture.completedFuture(false);
     }
-    if (entry.pending().isEmpty()) {
-      leader.closer.sealUnused(entry, Operation.ReconfigurationReason.DELETE);
-    }
-    CompletableFuture<Boolean> sealed = new CompletableFuture<>();
-    long deadline = leader.clock.nanos() + FileEdits.WAIT_NANOS;
-    leader.chunkWaiters().await(chunk, ChunkEntry::isSealed, deadline, sealed::complete);
-    return sealed;
+    return leader.edits.sealUntil(entry, ReconfigurationReason.DELETE, ChunkEntry::isSealed);
   }
 
   private static boolean isDeleted(LeaderState leader, FileId file) {

@@ -22,6 +22,7 @@ import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.lease.Reconfiguration.Waiting;
+import io.leasefs.master.replication.RepairExplainer;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
@@ -34,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Describes one chunk to an operator: its replicas, its lease, and what it is waiting for. */
@@ -42,11 +42,7 @@ final class ChunkInspector {
   private ChunkInspector() {}
 
   static ChunkStatus status(
-      LeaderState leader,
-      StateView view,
-      ChunkHandle chunk,
-      Layouts layouts,
-      Set<ServerId> unreachable) {
+      LeaderState leader, StateView view, ChunkHandle chunk, Layouts layouts) {
     ChunkEntry entry = find(view, chunk);
     FileId file = view.references().keeper(entry);
     ChunkReference position =
@@ -56,8 +52,8 @@ final class ChunkInspector {
             .orElse(Stripe.NO_FILE);
     return new ChunkStatus(
         entry.hasOwner()
-            ? layouts.at(view, entry, position, unreachable).withoutPlaceholder()
-            : layouts.chunk(view, entry, 0, unreachable),
+            ? layouts.at(view, entry, position).withoutPlaceholder()
+            : layouts.chunk(view, entry, 0),
         file,
         view.path(file).filter(_ -> entry.hasOwner()),
         entry.lastVersion(),
@@ -77,25 +73,20 @@ final class ChunkInspector {
     leader
         .edits
         .explainCopy(chunk)
-        .ifPresent(what -> waits.add(new Wait(chunk, what, Optional.empty(), -1)));
+        .ifPresent(what -> waits.add(RepairExplainer.openEnded(chunk, what)));
     if (leader.replication.count(entry).readable()) {
       leader.repairExplainer.explain(entry).ifPresent(waits::add);
     } else if (entry.isSealed() || leader.reconfigurations().deadServerWait(chunk).isEmpty()) {
       waits.add(
-          new Wait(
+          RepairExplainer.openEnded(
               chunk,
               whyNotRead(leader.servers, leader.replicas, entry)
-                  + whyNotReconstructed(leader.metadata, leader.replicaFacts, entry),
-              Optional.empty(),
-              -1));
+                  + whyNotReconstructed(leader.metadata, leader.replicaFacts, entry)));
     }
     if (!waits.isEmpty() && leader.metadata.read(view -> isInTrash(view, entry))) {
       waits.add(
-          new Wait(
-              chunk,
-              "the file is in the trash: restore it, or use 'leasefs trash empty'",
-              Optional.empty(),
-              -1));
+          RepairExplainer.openEnded(
+              chunk, "the file is in the trash: restore it, or use 'leasefs trash empty'"));
     }
     return waits;
   }
@@ -163,7 +154,7 @@ final class ChunkInspector {
     return Math.max(0, end - clock.nanos());
   }
 
-  private static ChunkEntry find(StateView view, ChunkHandle chunk) {
+  static ChunkEntry find(StateView view, ChunkHandle chunk) {
     return view.chunk(chunk)
         .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
   }

@@ -109,19 +109,19 @@ public final class ClientService implements MasterApi {
     this.ownership = new Ownership(state);
     this.names = new NameFilter(state);
     this.contacts = new ClientContacts(loop);
-    Layouts layouts = new Layouts(side, loop::slowServers);
+    Layouts layouts = new Layouts(side, loop);
     this.cacheLookups = new CacheLookups(loop, layouts);
     this.cacheReleases = new CacheReleases(loop, cacheLookups, ownership);
     this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
-    this.changes = new ChangeService(loop, wallMillis);
+    this.changes = new ChangeService(loop);
     this.edits = new EditService(loop, layouts);
-    this.smallFiles = new SmallFileService(loop, settings, layouts, changes);
+    this.smallFiles = new SmallFileService(loop, layouts, changes);
     this.requests = new Requests(loop, state, staleOk);
     this.snapshots = new SnapshotService(loop, requests);
     this.mirrors = new MirrorService(loop);
     this.openFiles =
-        new OpenFileService(loop, settings, state, wallMillis, layouts, edits, ownership, requests);
-    this.spares = new SpareService(loop, wallMillis, layouts);
+        new OpenFileService(loop, settings, state, layouts, edits, ownership, requests);
+    this.spares = new SpareService(loop, layouts);
     this.chunks = new LayoutService(loop, state, layouts, signer, requests);
     this.wallMillis = wallMillis;
   }

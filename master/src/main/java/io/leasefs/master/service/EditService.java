@@ -75,7 +75,7 @@ final class EditService {
     FileEntry file =
         view.file(id)
             .filter(found -> found.place() != FileEntry.Place.DELETING)
-            .orElseThrow(() -> deleted(id));
+            .orElseThrow(() -> Requests.deleted(id));
     long token =
         file.openings().stream()
             .filter(opening -> opening.openNumber() == openNumber)
@@ -95,7 +95,7 @@ final class EditService {
     }
     Optional<ChunkEntry> chunk = view.chunkAt(id, offset);
     int index = chunk.map(ChunkEntry::index).orElse(0);
-    return layouts.file(view, id, index, 1, loop.unreachable());
+    return layouts.file(view, id, index, 1);
   }
 
   CompletableFuture<Void> truncate(RequestId id, FileId file, long length) {
@@ -234,9 +234,5 @@ final class EditService {
 
   private static long deadline(LeaderState leader) {
     return leader.clock.nanos() + FileEdits.WAIT_NANOS;
-  }
-
-  private static LeaseFsException deleted(FileId file) {
-    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": has been deleted");
   }
 }

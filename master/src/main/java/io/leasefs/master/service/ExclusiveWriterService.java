@@ -66,8 +66,7 @@ final class ExclusiveWriterService {
         view.stat(id).orElseThrow(),
         opening.session(),
         openNumber,
-        OpenFileService.lastChunk(view, id)
-            .map(chunk -> layouts.chunk(view, chunk, loop.unreachable())),
+        OpenFileService.lastChunk(view, id).map(chunk -> layouts.chunk(view, chunk)),
         Optional.empty());
   }
 

@@ -13,7 +13,6 @@ import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.Member;
 import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.replication.ReplicaCount;
@@ -35,6 +34,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -397,10 +397,8 @@ final class FileSystemCheck {
   }
 
   private static String names(Configuration configuration) {
-    List<String> names = new ArrayList<>();
-    for (Member member : configuration.members()) {
-      names.add(member.server().name());
-    }
-    return String.join(", ", names);
+    return configuration.members().stream()
+        .map(member -> member.server().name())
+        .collect(Collectors.joining(", "));
   }
 }

@@ -9,7 +9,6 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.term.StateReads;
 import java.util.List;
 import java.util.Optional;
@@ -95,21 +94,13 @@ public final class IdentityService implements IdentityApi {
   }
 
   private CompletableFuture<Void> log(String name, boolean revoked) {
-    CompletableFuture<OperationResult> logged =
-        loop.later((leader, reply) -> {
-          // This change gives the list a new version, after which no offer counts.
-          logOffered(leader);
-          leader.log.propose(
-              new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
-              reply,
-              (committed, failure) -> {
-                if (committed == null) {
-                  reply.completeExceptionally(failure);
-                } else {
-                  reply.complete(committed.result());
-                }
-              });
-        });
-    return logged.thenAccept(OperationResult::valueOrThrow);
+    return loop.later((leader, reply) -> {
+      // This change gives the list a new version, after which no offer counts.
+      logOffered(leader);
+      leader.log.proposeFor(
+          reply,
+          new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
+          _ -> reply.complete(null));
+    });
   }
 }

@@ -60,8 +60,7 @@ final class LayoutService {
             view -> {
               FileAccess access = view.access(caller);
               access.check(path, FileMode.READ);
-              FileLayout layout =
-                  layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable());
+              FileLayout layout = layouts.file(view, view.lookUp(path), fromIndex, limit);
               return access.withXattrs(
                   Layouts.refuseSymlink(path, Layouts.named(view, path, layout)));
             }));
@@ -72,7 +71,7 @@ final class LayoutService {
         requests.lookUp(
             Requests.checked(
                 access -> access.checkLocate(file),
-                view -> layouts.file(view, file, fromIndex, limit, loop.unreachable()))));
+                view -> layouts.file(view, file, fromIndex, limit))));
   }
 
   /**
@@ -83,11 +82,7 @@ final class LayoutService {
       if (!layout.chunks().isEmpty()) {
         ChunkLayout last = layout.chunks().getLast();
         if (last.seal().isEmpty() && last.primary().isEmpty()) {
-          var _ =
-              loop.ask(leader -> {
-                leader.reconfigurationRequests().needPrimary(last.handle());
-                return true;
-              });
+          var _ = loop.tell(leader -> leader.reconfigurationRequests().needPrimary(last.handle()));
         }
       }
       return layout;
@@ -147,8 +142,8 @@ final class LayoutService {
 
   private CompletableFuture<ChunkLayout> currentLayout(
       ChunkHandle chunk, Optional<Identity> caller, boolean queued) {
-    return requests.lookUp(view ->
-        layouts.forWaitingWriter(view, find(view, chunk, caller), queued, loop.unreachable()));
+    return requests.lookUp(
+        view -> layouts.forWaitingWriter(view, find(view, chunk, caller), queued));
   }
 
   private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {
@@ -156,10 +151,7 @@ final class LayoutService {
   }
 
   private static ChunkEntry find(StateView view, ChunkHandle chunk, Optional<Identity> caller) {
-    ChunkEntry entry =
-        view.chunk(chunk)
-            .orElseThrow(
-                () -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+    ChunkEntry entry = ChunkInspector.find(view, chunk);
     FileAccess access = view.access(caller);
     if (view.references()
         .files(entry)
@@ -172,36 +164,30 @@ final class LayoutService {
 
   CompletableFuture<Void> reportSilent(ChunkHandle chunk, long version, boolean connectionReset) {
     Optional<Identity> caller = Caller.current();
-    return loop.ask(
-            leader -> {
-              FileId file = find(leader, chunk, caller).spec().file();
-              // A report can end the writers' lease, so a reader may not make one.
-              if (!state.read(view -> view.access(caller).mayOpenForWrite(file))) {
-                throw new LeaseFsException(
-                    ErrorCode.PERMISSION, "only a writer may report the primary of chunk " + chunk);
-              }
-              leader.failureReports().writerSilent(chunk, version, connectionReset);
-              return true;
-            })
-        .thenAccept(done -> {});
+    return loop.tell(leader -> {
+      FileId file = find(leader, chunk, caller).spec().file();
+      // A report can end the writers' lease, so a reader may not make one.
+      if (!state.read(view -> view.access(caller).mayOpenForWrite(file))) {
+        throw new LeaseFsException(
+            ErrorCode.PERMISSION, "only a writer may report the primary of chunk " + chunk);
+      }
+      leader.failureReports().writerSilent(chunk, version, connectionReset);
+    });
   }
 
   CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
     Optional<Identity> caller = Caller.current();
-    return loop.ask(
-            leader -> {
-              find(leader, chunk, caller);
-              if (leader.corruptionReports.isNew(
-                  chunk, server, leader.replicas.find(chunk, server), block)) {
-                leader.events.record(
-                    EventKind.REPLICA_DAMAGED,
-                    Optional.of(server),
-                    Optional.of(chunk),
-                    0,
-                    Map.of("block", Long.toString(block), "by", "reader"));
-              }
-              return true;
-            })
-        .thenAccept(done -> {});
+    return loop.tell(leader -> {
+      find(leader, chunk, caller);
+      if (leader.corruptionReports.isNew(
+          chunk, server, leader.replicas.find(chunk, server), block)) {
+        leader.events.record(
+            EventKind.REPLICA_DAMAGED,
+            server,
+            chunk,
+            0,
+            Map.of("block", Long.toString(block), "by", "reader"));
+      }
+    });
   }
 }

@@ -15,7 +15,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.model.ServerId;
+import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
@@ -25,9 +25,7 @@ import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** Builds chunk locations for the clients of one listener, leaving out unreachable servers. */
 public final class Layouts {
@@ -35,12 +33,12 @@ public final class Layouts {
   private static final int MAX_CHUNKS = 2_048;
 
   private final Function<Endpoints, ServerAddress> side;
-  private final Supplier<Set<ServerId>> slowServers;
+  private final ControlLoop loop;
 
   /** {@code side} selects which of a server's two addresses the listener's clients receive. */
-  public Layouts(Function<Endpoints, ServerAddress> side, Supplier<Set<ServerId>> slowServers) {
+  public Layouts(Function<Endpoints, ServerAddress> side, ControlLoop loop) {
     this.side = side;
-    this.slowServers = slowServers;
+    this.loop = loop;
   }
 
   /** Where these clients reach a server. */
@@ -49,16 +47,16 @@ public final class Layouts {
   }
 
   /** One chunk. */
-  public ChunkLayout chunk(StateView view, ChunkEntry entry, Set<ServerId> unreachable) {
-    return chunk(view, entry, view.fileOffset(entry.spec().file(), entry.index()), unreachable);
+  public ChunkLayout chunk(StateView view, ChunkEntry entry) {
+    return chunk(view, entry, view.fileOffset(entry.spec().file(), entry.index()));
   }
 
   /** A chunk that a client names by its handle, at the position where it was written. */
-  ChunkLayout byHandle(StateView view, ChunkEntry entry, Set<ServerId> unreachable) {
+  ChunkLayout byHandle(StateView view, ChunkEntry entry) {
     return view.references()
         .origin(entry)
-        .map(kept -> chunk(view, entry.at(kept.from()), kept.offset(), unreachable))
-        .orElseGet(() -> chunk(view, entry, unreachable));
+        .map(kept -> chunk(view, entry.at(kept.from()), kept.offset()))
+        .orElseGet(() -> chunk(view, entry));
   }
 
   /**
@@ -68,9 +66,8 @@ public final class Layouts {
    * @param queued whether the chunk's change waits behind many others. The writer is then told that
    *     the chunk is recovering, so that the wait does not count against its timeout.
    */
-  ChunkLayout forWaitingWriter(
-      StateView view, ChunkEntry entry, boolean queued, Set<ServerId> unreachable) {
-    ChunkLayout layout = byHandle(view, entry, unreachable);
+  ChunkLayout forWaitingWriter(StateView view, ChunkEntry entry, boolean queued) {
+    ChunkLayout layout = byHandle(view, entry);
     if (layout.seal().isPresent() || (entry.pending().isEmpty() && !queued)) {
       return layout;
     }
@@ -89,23 +86,21 @@ public final class Layouts {
   }
 
   /** A chunk at a position that it has or had in a file. One file can hold a chunk twice. */
-  ChunkLayout at(
-      StateView view, ChunkEntry entry, ChunkReference position, Set<ServerId> unreachable) {
+  ChunkLayout at(StateView view, ChunkEntry entry, ChunkReference position) {
     List<ChunkReference> references = view.references().of(entry);
     if (references.contains(position)) {
-      return chunk(view, entry.at(position), unreachable);
+      return chunk(view, entry.at(position));
     }
     return references.stream()
         .flatMap(one -> view.references().retention(one.file()).stream())
         .filter(kept -> kept.from().equals(position))
         .findFirst()
-        .map(kept -> chunk(view, entry.at(position), kept.offset(), unreachable))
-        .orElseGet(() -> byHandle(view, entry, unreachable));
+        .map(kept -> chunk(view, entry.at(position), kept.offset()))
+        .orElseGet(() -> byHandle(view, entry));
   }
 
   /** Part of a file. */
-  public FileLayout file(
-      StateView view, FileId file, int fromIndex, int limit, Set<ServerId> unreachable) {
+  public FileLayout file(StateView view, FileId file, int fromIndex, int limit) {
     FileStatus status =
         view.stat(file)
             .filter(_ -> !view.isPartlyPurged(file))
@@ -137,7 +132,7 @@ public final class Layouts {
                       ChunkHandle.hole(zeros), file, entry.chunkBytes(), entry.durability()),
                   index)
               : view.chunk(handles.get(next++)).orElseThrow().at(new ChunkReference(file, index));
-      chunks.add(forReaders(view, chunk(view, chunk, offset, unreachable), unreachable));
+      chunks.add(forReaders(view, chunk(view, chunk, offset)));
       offset += chunk.loggedLength().orElse(0);
     }
     return new FileLayout(file, status, chunks, next == handles.size());
@@ -148,16 +143,16 @@ public final class Layouts {
    * reconstruct it. Otherwise they are its fallbacks. If more of those fail than the stripe has
    * parity chunks, the rest cannot help.
    */
-  private ChunkLayout forReaders(StateView view, ChunkLayout chunk, Set<ServerId> unreachable) {
+  private ChunkLayout forReaders(StateView view, ChunkLayout chunk) {
     Stripe stripe = view.stripes().of(chunk.handle()).orElse(null);
     if (stripe == null
-        || view.stripes().reconstruction(chunk.handle(), unreachable::contains).isEmpty()) {
+        || view.stripes().reconstruction(chunk.handle(), loop.unreachable()::contains).isEmpty()) {
       return chunk;
     }
     List<Location> others =
         view.stripes().members(chunk.handle()).stream()
             .filter(member -> !member.handle().equals(chunk.handle()))
-            .flatMap(member -> chunk(view, member, 0, unreachable).locations().stream().limit(1))
+            .flatMap(member -> chunk(view, member, 0).locations().stream().limit(1))
             .toList();
     boolean stored = !chunk.locations().isEmpty();
     return new ChunkLayout(
@@ -172,19 +167,19 @@ public final class Layouts {
         stored ? others.reversed().stream().limit(stripe.scheme().parity()).toList() : List.of());
   }
 
-  ChunkLayout chunk(StateView view, ChunkEntry entry, long fileOffset, Set<ServerId> unreachable) {
+  ChunkLayout chunk(StateView view, ChunkEntry entry, long fileOffset) {
     List<Location> locations = new ArrayList<>();
     for (Member member : readableMembers(view, entry)) {
       Optional<ServerEntry> server = view.server(member.server());
       if (server.isPresent()
           && server.get().session().isPresent()
-          && !unreachable.contains(member.server())) {
+          && !loop.unreachable().contains(member.server())) {
         locations.add(
             new Location(
                 member,
                 side.apply(server.get().endpoints()),
                 server.get().rack(),
-                slowServers.get().contains(member.server())));
+                loop.slowServers().contains(member.server())));
       }
     }
     long token =

@@ -41,14 +41,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 
 /** Creates, opens, extends and closes files for their writers. Thread-safe and non-blocking. */
 final class OpenFileService {
   private final ControlLoop loop;
   private final ControlSettings settings;
   private final StateReads state;
-  private final LongSupplier wallMillis;
   private final Layouts layouts;
   private final EditService edits;
   private final Ownership ownership;
@@ -58,7 +56,6 @@ final class OpenFileService {
       ControlLoop loop,
       ControlSettings settings,
       StateReads state,
-      LongSupplier wallMillis,
       Layouts layouts,
       EditService edits,
       Ownership ownership,
@@ -66,7 +63,6 @@ final class OpenFileService {
     this.loop = loop;
     this.settings = settings;
     this.state = state;
-    this.wallMillis = wallMillis;
     this.layouts = layouts;
     this.edits = edits;
     this.ownership = ownership;
@@ -104,7 +100,7 @@ final class OpenFileService {
               request.mode(),
               file.choices(),
               places,
-              wallMillis.getAsLong(),
+              leader.clock.wallMillis(),
               leader.term.number());
         },
         (leader, value) -> state.read(view -> created(leader, view, (Opened) value)));
@@ -151,7 +147,8 @@ final class OpenFileService {
     Optional<Identity> caller = Caller.current();
     return loop.mutate(
             id,
-            (_, call) -> new OpenForWrite(call, path, token, wallMillis.getAsLong(), expected),
+            (leader, call) ->
+                new OpenForWrite(call, path, token, leader.clock.wallMillis(), expected),
             (_, value) -> (Opened) value)
         .thenApply(opened -> state.read(view -> checkRepeat(view, opened, token, caller)))
         .thenCompose(opened ->
@@ -215,7 +212,7 @@ final class OpenFileService {
         status,
         opened.session(),
         opened.openNumber(),
-        last.map(chunk -> layouts.chunk(view, chunk, loop.unreachable())),
+        last.map(chunk -> layouts.chunk(view, chunk)),
         opened.born()
             ? last.flatMap(chunk -> firstGrant(leader.metadata, leader.servers, chunk))
             : Optional.empty());
@@ -270,7 +267,7 @@ final class OpenFileService {
                   afterIndex,
                   seal,
                   leader.placer.places(found.replication(), found.chunkBytes(), Set.of(), writer),
-                  wallMillis.getAsLong(),
+                  leader.clock.wallMillis(),
                   neededBytes);
             },
             (leader, value) -> state.read(view -> added(leader, view, file, (Added) value))));
@@ -292,7 +289,7 @@ final class OpenFileService {
                     ? new LeaseFsException(ErrorCode.STALE_VERSION, "the file has been truncated")
                     : Requests.gone(file));
     return new AddedChunk(
-        layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable()),
+        layouts.at(view, chunk, new ChunkReference(file, added.index())),
         added.born() ? firstGrant(leader.metadata, leader.servers, chunk) : Optional.empty());
   }
 
@@ -317,7 +314,7 @@ final class OpenFileService {
               sealed,
               publication,
               endSession,
-              wallMillis.getAsLong(),
+              leader.clock.wallMillis(),
               writtenMillis);
         });
   }

@@ -117,6 +117,10 @@ final class Requests {
     return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no longer exists");
   }
 
+  static LeaseFsException deleted(FileId file) {
+    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": has been deleted");
+  }
+
   static boolean isValidReplication(int replication) {
     return replication >= 1 && replication <= MAX_REPLICATION;
   }

@@ -18,11 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Describes a reservation of small chunks to its client or to one of its servers. */
-public final class ReservationReplies {
+final class ReservationReplies {
   private ReservationReplies() {}
 
   /** See {@link io.leasefs.common.api.ClusterApi#findReservation}. */
-  public static CompletableFuture<Reservation> forPeer(StateView view, ChunkHandle chunk) {
+  static CompletableFuture<Reservation> forPeer(StateView view, ChunkHandle chunk) {
     try {
       Reserved reserved =
           view.activeReservation(chunk)

@@ -41,14 +41,11 @@ import java.util.concurrent.CompletableFuture;
  */
 final class SmallFileService {
   private final ControlLoop loop;
-  private final ControlSettings settings;
   private final Layouts layouts;
   private final ChangeService changes;
 
-  SmallFileService(
-      ControlLoop loop, ControlSettings settings, Layouts layouts, ChangeService changes) {
+  SmallFileService(ControlLoop loop, Layouts layouts, ChangeService changes) {
     this.loop = loop;
-    this.settings = settings;
     this.layouts = layouts;
     this.changes = changes;
   }
@@ -73,7 +70,7 @@ final class SmallFileService {
         batch.members(),
         (leader, call) -> {
           SmallFiles.verify(batch);
-          var files = new NewFiles(settings.replication(), settings.chunkBytes());
+          var files = new NewFiles(leader.settings.replication(), leader.settings.chunkBytes());
           return new Operation.WriteFiles(
               call,
               new Batch(prepare(batch.changes(), files), batch.released(), batch.endSession()),

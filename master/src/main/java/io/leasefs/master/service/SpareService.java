@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 
 /**
  * Serves the requests for spare chunks (protocol, section 5). Thread-safe and non-blocking.
@@ -39,7 +38,7 @@ import java.util.function.LongSupplier;
  * if a member is draining or slow and a new chunk could avoid such servers. This class checks the
  * members, and SpareApplier checks the rest.
  */
-record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) {
+record SpareService(ControlLoop loop, Layouts layouts) {
   CompletableFuture<AddedChunk> allocate(
       RequestId id, FileId file, ChunkHandle predecessor, Locality writer) {
     Optional<Identity> caller = Caller.current();
@@ -74,7 +73,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
                     ErrorCode.STALE_VERSION, "chunk " + added.chunk() + ": is no longer a spare"))
             .chunk();
     return new AddedChunk(
-        layouts.chunk(view, chunk, 0, loop.unreachable()),
+        layouts.chunk(view, chunk, 0),
         Optional.of(HeartbeatService.grant(metadata, servers, chunk)));
   }
 
@@ -88,7 +87,7 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
               leader.metadata.read(view -> trusted(view, caller, id, file, reported));
           boolean usable = !leader.edits.isTruncating(file) && hasHealthyMembers(leader, spare);
           return new Operation.AttachSpare(
-              call, file, spare, predecessorSeal, usable, wallMillis.getAsLong());
+              call, file, spare, predecessorSeal, usable, leader.clock.wallMillis());
         },
         (leader, value) ->
             value instanceof Added added
@@ -148,6 +147,6 @@ record SpareService(ControlLoop loop, LongSupplier wallMillis, Layouts layouts) 
                 new LeaseFsException(
                     ErrorCode.NOT_FOUND,
                     "file " + file + ": was truncated or deleted during the write"));
-    return layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable());
+    return layouts.at(view, chunk, new ChunkReference(file, added.index()));
   }
 }

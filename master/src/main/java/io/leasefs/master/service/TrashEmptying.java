@@ -60,15 +60,11 @@ final class TrashEmptying {
       finish(reply);
       return;
     }
-    leader.log.propose(
-        new Operation.EvictVersions(entries, /* anyKind= */ true),
+    leader.log.proposeFor(
         reply,
-        (committed, failure) -> {
-          if (committed == null) {
-            reply.completeExceptionally(failure);
-            return;
-          }
-          deleted += ((OperationResult.Counted) committed.result().valueOrThrow()).count();
+        new Operation.EvictVersions(entries, /* anyKind= */ true),
+        value -> {
+          deleted += ((OperationResult.Counted) value).count();
           leader.tasks.background(reply, () -> step(leader, reply));
         });
   }

@@ -6,9 +6,8 @@ import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.Identity;
-import io.leasefs.master.leader.FileEdits;
 import io.leasefs.master.leader.LeaderState;
-import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.ArrayList;
@@ -66,14 +65,6 @@ final class VersionCopies {
   }
 
   private static CompletableFuture<Boolean> seal(LeaderState leader, ChunkEntry chunk) {
-    if (chunk.pending().isEmpty()) {
-      leader.closer.sealUnused(chunk, Operation.ReconfigurationReason.CLOSE);
-    }
-    CompletableFuture<Boolean> sealed = new CompletableFuture<>();
-    long deadline = leader.clock.nanos() + FileEdits.WAIT_NANOS;
-    leader
-        .chunkWaiters()
-        .await(chunk.handle(), ChunkEntry::isShareable, deadline, sealed::complete);
-    return sealed;
+    return leader.edits.sealUntil(chunk, ReconfigurationReason.CLOSE, ChunkEntry::isShareable);
   }
 }

@@ -19,32 +19,19 @@ public final class HeapGuard {
 
   /** Throws NO_SPACE if the heap is too full for new files and directories. */
   public void requireRoom() {
-    if (isNearlyFull()) {
-      throw new LeaseFsException(
-          ErrorCode.NO_SPACE,
-          "the master's heap is nearly full, so it accepts no new files or directories",
-          "delete files and empty the trash, or restart the master with a larger heap (-Xmx)");
-    }
+    refuseIfNearlyFull(
+        "it accepts no new files or directories", "delete files and empty the trash");
   }
 
   /** A removal in a versioned bucket frees nothing, and adds a delete marker. */
   public void requireRoomForVersions() {
-    if (isNearlyFull()) {
-      throw new LeaseFsException(
-          ErrorCode.NO_SPACE,
-          "the master's heap is nearly full, so it accepts no more old versions or delete markers",
-          "delete versions by their ids, or restart the master with a larger heap (-Xmx)");
-    }
+    refuseIfNearlyFull(
+        "it accepts no more old versions or delete markers", "delete versions by their ids");
   }
 
   /** Throws NO_SPACE if the heap is too full for another ACL. */
   public void requireRoomForAcl() {
-    if (isNearlyFull()) {
-      throw new LeaseFsException(
-          ErrorCode.NO_SPACE,
-          "the master's heap is nearly full, so ACLs can only be removed",
-          "delete files and empty the trash, or restart the master with a larger heap (-Xmx)");
-    }
+    refuseIfNearlyFull("ACLs can only be removed", "delete files and empty the trash");
   }
 
   /**
@@ -52,11 +39,18 @@ public final class HeapGuard {
    * still grow, so that a full master remains usable.
    */
   public void requireRoomFor(int count, String what) {
-    if (count >= ENTRIES_IN_FULL_HEAP && isNearlyFull()) {
+    if (count >= ENTRIES_IN_FULL_HEAP) {
+      refuseIfNearlyFull(
+          "it accepts no more " + what, "delete files with --skip-trash and empty the trash");
+    }
+  }
+
+  private void refuseIfNearlyFull(String consequence, String remedy) {
+    if (isNearlyFull()) {
       throw new LeaseFsException(
           ErrorCode.NO_SPACE,
-          "the master's heap is nearly full, so it accepts no more " + what,
-          "delete files with --skip-trash and empty the trash, or restart the master with a larger heap (-Xmx)");
+          "the master's heap is nearly full, so " + consequence,
+          remedy + ", or restart the master with a larger heap (-Xmx)");
     }
   }
 }

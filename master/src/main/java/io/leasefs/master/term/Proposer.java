@@ -108,6 +108,28 @@ public final class Proposer {
         });
   }
 
+  /**
+   * Appends for a request, and passes on the result's value. The request fails instead if the entry
+   * fails or is rejected, or if the term ends first.
+   */
+  public void proposeFor(
+      CompletableFuture<?> request,
+      Operation operation,
+      Consumer<OperationResult.Value> onApplied) {
+    propose(
+        operation,
+        request,
+        (committed, failure) -> {
+          if (committed == null) {
+            request.completeExceptionally(failure);
+          } else if (committed.result() instanceof OperationResult.Rejected rejected) {
+            request.completeExceptionally(rejected.toException());
+          } else {
+            onApplied.accept(committed.result().valueOrThrow());
+          }
+        });
+  }
+
   /** Appends while the master is read-only after a log rollback. */
   public void proposeDuringRollback(
       Operation operation, BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {

@@ -216,7 +216,7 @@ final class World {
             ControlQueue.Threads.of(tasks::add));
     operator =
         new AdminService(
-            loop, new Layouts(Endpoints::internal, Set::of), eventLog, this::after, () -> now);
+            loop, new Layouts(Endpoints::internal, loop), eventLog, this::after, () -> now);
     client =
         new ClientService(
             loop, settings, reads, clock::wallMillis, Endpoints::external, false, Optional.empty());

@@ -24,6 +24,21 @@ public interface EventSink {
       long version,
       Map<String, String> fields);
 
+  /** Records an event about a server. */
+  default void record(EventKind kind, ServerId subject, Map<String, String> fields) {
+    record(kind, Optional.of(subject), Optional.empty(), 0, fields);
+  }
+
+  /** Records an event about a chunk on a server. */
+  default void record(
+      EventKind kind,
+      ServerId subject,
+      ChunkHandle chunk,
+      long version,
+      Map<String, String> fields) {
+    record(kind, Optional.of(subject), Optional.of(chunk), version, fields);
+  }
+
   /** Counts a removal of a replica that was proven to be safe. Most are too frequent for events. */
   default void removed(String reason) {}
 

@@ -27,7 +27,6 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
@@ -162,11 +161,7 @@ public final class Backups {
       led.orTimeout(RESTORE_MINUTES, TimeUnit.MINUTES).join();
       log.append(new MarkRestored()).orTimeout(RESTORE_MINUTES, TimeUnit.MINUTES).join();
     }
-    try (Stream<Path> paths = Files.walk(staging)) {
-      for (Path path : paths.toList()) {
-        CheckpointStore.force(path);
-      }
-    }
+    CheckpointStore.forceTree(staging);
     Files.move(
         LogDirectory.group(staging),
         LogDirectory.group(logDirectory),

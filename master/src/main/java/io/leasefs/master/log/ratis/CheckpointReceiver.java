@@ -9,7 +9,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -59,51 +58,33 @@ final class CheckpointReceiver implements ServerInterceptor {
     furthestBytes.set(0);
     Path transfer = complete;
     if (transfer != null) {
-      try (Stream<Path> paths = Files.walk(transfer)) {
-        for (Path path : paths.toList()) {
-          CheckpointStore.force(path);
-        }
-      }
+      CheckpointStore.forceTree(transfer);
     }
   }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+    return new RefusingListener<>(next.startCall(call, headers)) {
       private @Nullable Transfer transfer;
-      private boolean refused;
 
       @Override
-      public void onMessage(Q message) {
-        if (!refused
-            && message instanceof InstallSnapshotRequestProto request
-            && request.hasSnapshotChunk()) {
-          verify(request);
+      boolean refuse(Q message) {
+        if (!(message instanceof InstallSnapshotRequestProto request
+            && request.hasSnapshotChunk())) {
+          return false;
         }
-        if (!refused) {
-          super.onMessage(message);
-        }
-      }
-
-      private void verify(InstallSnapshotRequestProto request) {
         try {
           if (transfer == null) {
             transfer = new Transfer(request.getSnapshotChunk().getRequestId());
           }
           transfer.verify(request.getSnapshotChunk());
           logProgress(request, transfer.bytes);
+          return false;
         } catch (IOException e) {
-          refused = true;
           warn(request.getServerRequest().getRequestorId().toStringUtf8(), e);
           call.close(Status.DATA_LOSS.withDescription(e.getMessage()), new Metadata());
-        }
-      }
-
-      @Override
-      public void onHalfClose() {
-        if (!refused) {
-          super.onHalfClose();
+          return true;
         }
       }
 

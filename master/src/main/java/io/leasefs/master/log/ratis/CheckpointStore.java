@@ -199,6 +199,14 @@ final class CheckpointStore implements StateMachineStorage {
     }
   }
 
+  static void forceTree(Path root) throws IOException {
+    try (Stream<Path> paths = Files.walk(root)) {
+      for (Path path : paths.toList()) {
+        force(path);
+      }
+    }
+  }
+
   private synchronized void offer(CheckpointFile checkpoint) {
     if (checkpoint.getIndex() >= latestIndex()) {
       latest = checkpoint;

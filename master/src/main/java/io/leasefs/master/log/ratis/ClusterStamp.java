@@ -78,11 +78,12 @@ final class ClusterStamp {
     return request;
   }
 
-  private interface Filter {
+  interface Filter {
     Message apply(Message request) throws IOException;
   }
 
-  private static <T> T intercept(Class<T> type, T target, Filter filter) {
+  /** Passes the request of each call to {@code target} through the filter. */
+  static <T> T intercept(Class<T> type, T target, Filter filter) {
     return Reflection.newProxy(
         type,
         new AbstractInvocationHandler() {

@@ -1,14 +1,10 @@
 package io.leasefs.master.log.ratis;
 
-import com.google.common.reflect.AbstractInvocationHandler;
-import com.google.common.reflect.Reflection;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerId;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,7 +13,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.server.RaftServer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps masters whose logs are from before a restore away from the restored group.
@@ -65,24 +60,17 @@ public final class FormerMasters {
 
   /** The server as the transport should call it. */
   static RaftServer refusedBy(RaftServer server) {
-    return Reflection.newProxy(
+    return ClusterStamp.intercept(
         RaftServer.class,
-        new AbstractInvocationHandler() {
-          @Override
-          protected @Nullable Object handleInvocation(
-              Object proxy, Method method, @Nullable Object[] arguments) throws Throwable {
-            switch (arguments.length == 0 ? null : arguments[0]) {
-              case AppendEntriesRequestProto append -> check(server, append.getLeaderTerm());
-              case InstallSnapshotRequestProto install -> check(server, install.getLeaderTerm());
-              case RequestVoteRequestProto vote -> check(server, vote.getCandidateTerm());
-              case null, default -> {}
-            }
-            try {
-              return method.invoke(server, arguments);
-            } catch (InvocationTargetException e) {
-              throw e.getTargetException();
-            }
+        server,
+        request -> {
+          switch (request) {
+            case AppendEntriesRequestProto append -> check(server, append.getLeaderTerm());
+            case InstallSnapshotRequestProto install -> check(server, install.getLeaderTerm());
+            case RequestVoteRequestProto vote -> check(server, vote.getCandidateTerm());
+            default -> {}
           }
+          return request;
         });
   }
 

@@ -35,20 +35,11 @@ import org.slf4j.LoggerFactory;
 final class LogStateMachine extends BaseStateMachine {
   private static final Logger logger = LoggerFactory.getLogger(LogStateMachine.class);
 
-  /** Notified of leadership changes, on Ratis' threads. */
-  interface Leadership {
-    void leaderChanged(@Nullable RaftPeerId leader);
-
-    void ready();
-
-    void lost();
-  }
-
   private final ReplicatedState state;
   private final Path folder;
   private final DirectorySync directory;
   private final FatalListener fatal;
-  private final Leadership leadership;
+  private final Roles roles;
   private final CheckpointStore storage = new CheckpointStore();
   private final Checkpointer checkpointer;
   private final CheckpointReceiver receiver;
@@ -61,7 +52,7 @@ final class LogStateMachine extends BaseStateMachine {
       RatisSettings settings,
       CheckpointReceiver receiver,
       FatalListener fatal,
-      Leadership leadership) {
+      Roles roles) {
     this.receiver = receiver;
     this.folder = settings.folder();
     this.directory = new DirectorySync(LogDirectory.current(folder));
@@ -69,7 +60,7 @@ final class LogStateMachine extends BaseStateMachine {
         new Checkpointer(state, storage, settings.checkpointEvery(), this::purgeLog);
     this.state = state;
     this.fatal = fatal;
-    this.leadership = leadership;
+    this.roles = roles;
   }
 
   // ---------------------------------------------------------------- start and checkpoints
@@ -278,17 +269,17 @@ final class LogStateMachine extends BaseStateMachine {
     if (leader != null) {
       syncVote();
     }
-    leadership.leaderChanged(leader);
+    roles.leaderChanged(leader);
   }
 
   @Override
   public void notifyLeaderReady() {
-    leadership.ready();
+    roles.ready();
   }
 
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
-    leadership.lost();
+    roles.lost();
   }
 
   @Override

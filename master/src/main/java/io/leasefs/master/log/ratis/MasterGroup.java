@@ -10,7 +10,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
-import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Voters;
@@ -23,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -120,12 +118,8 @@ public final class MasterGroup {
     self.reportEventFailure(fails);
   }
 
-  Map<ServerId, Long> peerWallMillis() {
-    return peers.wallMillis();
-  }
-
-  Map<ServerId, Long> lastPeerWallMillis() {
-    return peers.lastWallMillis();
+  PeerMonitor peers() {
+    return peers;
   }
 
   /** Runs a write to this master's disk. If it hangs, a leader steps down. One at a time. */
@@ -316,9 +310,5 @@ public final class MasterGroup {
     watchdog.close();
     timer.close();
     peers.close();
-  }
-
-  Map<ServerId, Optional<Release>> peerReleases() {
-    return peers.releases();
   }
 }

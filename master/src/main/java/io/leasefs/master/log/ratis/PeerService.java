@@ -7,7 +7,6 @@ import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.thirdparty.com.google.protobuf.BoolValue;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.BytesValue;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -106,30 +105,17 @@ final class PeerService {
   /** Ratis does not check this, so a master that took over another's address would count twice. */
   private <Q, R> ServerCall.Listener<Q> checkAddressee(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-      private boolean refused;
-
+    return new RefusingListener<>(next.startCall(call, headers)) {
       @Override
-      public void onMessage(Q message) {
-        if (refused) {
-          return;
-        }
+      boolean refuse(Q message) {
         String meant = addressee(message);
-        refused = !meant.equals(self.name());
-        if (refused) {
-          call.close(
-              Status.UNAVAILABLE.withDescription(self + " answered instead of " + meant),
-              new Metadata());
-        } else {
-          super.onMessage(message);
+        if (meant.equals(self.name())) {
+          return false;
         }
-      }
-
-      @Override
-      public void onHalfClose() {
-        if (!refused) {
-          super.onHalfClose();
-        }
+        call.close(
+            Status.UNAVAILABLE.withDescription(self + " answered instead of " + meant),
+            new Metadata());
+        return true;
       }
     };
   }

@@ -403,17 +403,17 @@ public final class RatisOperationLog implements OperationLog {
 
   @Override
   public Map<ServerId, Optional<Release>> peerReleases() {
-    return group.peerReleases();
+    return group.peers().releases();
   }
 
   @Override
   public Map<ServerId, Long> peerWallMillis() {
-    return group.peerWallMillis();
+    return group.peers().wallMillis();
   }
 
   @Override
   public Map<ServerId, Long> lastPeerWallMillis() {
-    return group.lastPeerWallMillis();
+    return group.peers().lastWallMillis();
   }
 
   @Override

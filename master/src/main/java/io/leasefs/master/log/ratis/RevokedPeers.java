@@ -5,7 +5,6 @@ import io.leasefs.master.replicated.ReplicatedState;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.security.auth.x500.X500Principal;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -32,22 +31,10 @@ final class RevokedPeers implements ServerInterceptor {
     if (closeIfRevoked(call, name)) {
       return new ServerCall.Listener<>() {};
     }
-    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-      private boolean refused;
-
+    return new RefusingListener<>(next.startCall(call, headers)) {
       @Override
-      public void onMessage(Q message) {
-        refused = refused || closeIfRevoked(call, name);
-        if (!refused) {
-          super.onMessage(message);
-        }
-      }
-
-      @Override
-      public void onHalfClose() {
-        if (!refused) {
-          super.onHalfClose();
-        }
+      boolean refuse(Q message) {
+        return closeIfRevoked(call, name);
       }
     };
   }

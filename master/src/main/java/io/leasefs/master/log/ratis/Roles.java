@@ -10,8 +10,11 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the current role and notifies listeners of changes, in order. Thread-safe. */
-final class Roles implements LogStateMachine.Leadership {
+/**
+ * Tracks the role that Ratis' threads report, and notifies listeners of changes, in order.
+ * Thread-safe.
+ */
+final class Roles {
   private final ServerId self;
   private final List<RoleListener> listeners = new ArrayList<>();
   private @Nullable DivisionInfo ratis;
@@ -36,23 +39,20 @@ final class Roles implements LogStateMachine.Leadership {
     listener.changed(role);
   }
 
-  @Override
-  public synchronized void leaderChanged(@Nullable RaftPeerId leader) {
+  synchronized void leaderChanged(@Nullable RaftPeerId leader) {
     Optional<ServerId> server = RatisOperationLog.server(leader);
     boolean leading = server.equals(Optional.of(self));
     become(leading, leading && role.ready() && role.term() == currentTerm(), server);
   }
 
-  @Override
-  public synchronized void ready() {
+  synchronized void ready() {
     // Ratis may report readiness after the leadership has already been lost.
     if (ratis == null || ratis.isLeader()) {
       become(/* leading= */ true, /* ready= */ true, Optional.of(self));
     }
   }
 
-  @Override
-  public synchronized void lost() {
+  synchronized void lost() {
     become(
         /* leading= */ false,
         /* ready= */ false,
