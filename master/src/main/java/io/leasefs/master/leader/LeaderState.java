@@ -8,12 +8,12 @@ import io.leasefs.master.activity.ActivityTable;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.clients.ClientListing;
 import io.leasefs.master.clients.ClientRegistry;
+import io.leasefs.master.cluster.ChunksByServer;
 import io.leasefs.master.cluster.CopyPolicy;
 import io.leasefs.master.cluster.CorruptionReports;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.SlowServers;
-import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.erasure.StripeConverter;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.gc.OrphanCollector;
@@ -202,7 +202,9 @@ public final class LeaderState {
     expiry = new ExpiryClock(settings.self(), environment.clock(), servers, environment.log());
     Outbox outbox = new Outbox(settings.terms().heartbeatNanos() / 2);
     ChunkUpdates chunkUpdates = new ChunkUpdates();
-    WriteStreams writeStreams = new WriteStreams();
+    // The chunks that have a lease and can grow. An idle primary releases its lease, so these are
+    // being written. Those with a fixed length are left out, because hundreds may be open and idle.
+    ChunksByServer writeStreams = new ChunksByServer();
     writePauses = new WritePauses(context);
     sites = new SiteLeases(context, settings.terms(), mirrorTimers);
     copyPolicy = new CopyPolicy(registry, settings.copyRate());

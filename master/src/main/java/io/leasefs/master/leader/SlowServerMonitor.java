@@ -3,10 +3,10 @@ package io.leasefs.master.leader;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunksByServer;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.cluster.SlowServers;
-import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.reconfig.ChunkCloser;
@@ -30,14 +30,14 @@ final class SlowServerMonitor {
   private final StateReads metadata;
   private final ServerView servers;
   private final SlowServers slowServers;
-  private final WriteStreams writeStreams;
+  private final ChunksByServer writeStreams;
   private final ReplicaPlacer placer;
   private final ChunkCloser closer;
 
   SlowServerMonitor(
       TermContext context,
       SlowServers slowServers,
-      WriteStreams writeStreams,
+      ChunksByServer writeStreams,
       ReplicaPlacer placer,
       ChunkCloser closer) {
     this.clock = context.clock();
@@ -59,7 +59,7 @@ final class SlowServerMonitor {
 
   private void moveWriters(ServerId server) {
     logger.warn("chunkserver is much slower than its peers server={}", server);
-    for (ChunkHandle chunk : writeStreams.through(server)) {
+    for (ChunkHandle chunk : writeStreams.at(server)) {
       ChunkEntry entry = metadata.chunk(chunk);
       if (entry != null
           && entry.pending().isEmpty()

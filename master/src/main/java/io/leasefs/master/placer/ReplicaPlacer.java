@@ -9,11 +9,11 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunksByServer;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
-import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.placement.CandidateSampler;
 import io.leasefs.master.placement.CandidateSampler.Spread;
@@ -51,7 +51,7 @@ public final class ReplicaPlacer {
   private final ServerRegistry registry;
   private final PauseDetector pauses;
   private final ReplicaMap replicas;
-  private final WriteStreams writeStreams;
+  private final ChunksByServer writeStreams;
   private final PlacementPolicy policy;
   private final RandomSource random;
 
@@ -75,7 +75,7 @@ public final class ReplicaPlacer {
       ServerRegistry registry,
       PauseDetector pauses,
       ReplicaMap replicas,
-      WriteStreams writeStreams,
+      ChunksByServer writeStreams,
       PlacementPolicy policy,
       RandomSource random) {
     this.clock = clock;
@@ -511,7 +511,7 @@ public final class ReplicaPlacer {
           server.writeLoad(clock.nanos()),
           servers.leases(server.id()),
           load(server.id(), 0),
-          writeStreams.at(server.id()),
+          writeStreams.countAt(server.id()),
           Locality.ELSEWHERE,
           status.isSlow());
     }

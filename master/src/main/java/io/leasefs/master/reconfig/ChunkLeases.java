@@ -8,8 +8,8 @@ import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.ChunksByServer;
 import io.leasefs.master.cluster.ServerRegistry.Server;
-import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.EndLeases;
@@ -79,7 +79,7 @@ public final class ChunkLeases {
   private final SilentHolders silentHolders;
   private final LeaseTable leaseTable;
   private final Outbox outbox;
-  private final WriteStreams writeStreams;
+  private final ChunksByServer writeStreams;
   private final ChunkProposals proposals;
   private final SealTracker seals;
   private final ReconfigurationDriver driver;
@@ -92,7 +92,7 @@ public final class ChunkLeases {
       PauseDetector pauses,
       LeaseTable leaseTable,
       Outbox outbox,
-      WriteStreams writeStreams,
+      ChunksByServer writeStreams,
       ChunkProposals proposals,
       SealTracker seals,
       ReconfigurationDriver driver,
@@ -190,9 +190,9 @@ public final class ChunkLeases {
     }
     known.put(chunk, now);
     if (entry.hasFixedLength()) {
-      writeStreams.closed(chunk);
+      writeStreams.remove(chunk);
     } else {
-      writeStreams.opened(chunk, entry.active().members());
+      writeStreams.put(chunk, entry.active().members());
     }
     LeaseTable.Lease lease = new LeaseTable.Lease(chunk, now.version(), now.token(), now.session());
     if (now.revoked()) {
@@ -242,7 +242,7 @@ public final class ChunkLeases {
         leaseTable.gone(lease.session(), new LeaseName(chunk, lease.version()));
       }
       servers.countLeases(lease.server(), -1);
-      writeStreams.closed(chunk);
+      writeStreams.remove(chunk);
       revocations.remove(chunk);
     }
   }

@@ -13,6 +13,7 @@ import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ChunksByServer;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.lease.Deadlines;
 import io.leasefs.master.lease.Reconfiguration;
@@ -190,7 +191,9 @@ public final class ReconfigurationDriver {
       }
       return;
     }
-    involved.put(entry);
+    List<Member> participants = new ArrayList<>(entry.active().members());
+    entry.learners().forEach(learner -> participants.add(learner.member()));
+    involved.put(chunk, participants);
     long version = entry.pending().get().version();
     if (reconfiguration == null || reconfiguration.version() != version) {
       long now = clock.nanos();

@@ -5,7 +5,7 @@ import com.google.common.collect.MultimapBuilder;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.cluster.WriteStreams;
+import io.leasefs.master.cluster.ChunksByServer;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.restore.RestoredChunks;
@@ -79,7 +79,7 @@ public final class Reconfigurator {
       LeaseTable leaseTable,
       Outbox outbox,
       ChunkUpdates chunkUpdates,
-      WriteStreams writeStreams) {
+      ChunksByServer writeStreams) {
     this.settings = context.settings();
     this.metadata = context.metadata();
     this.servers = context.servers();

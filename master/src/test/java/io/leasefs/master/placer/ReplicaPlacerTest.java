@@ -18,11 +18,11 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.ChunksByServer;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.cluster.SlowServers;
-import io.leasefs.master.cluster.WriteStreams;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
@@ -55,7 +55,7 @@ class ReplicaPlacerTest {
   private final ServerRegistry registry = new ServerRegistry();
   private final LeaseTerms terms = LeaseTerms.ofTtl(10 * SECOND);
   private final LeaseTable leases = new LeaseTable(terms);
-  private final WriteStreams streams = new WriteStreams();
+  private final ChunksByServer streams = new ChunksByServer();
   private final long[] free = new long[SERVERS];
   private final int[] placed = new int[SERVERS];
   private final ServerView servers;
@@ -127,7 +127,7 @@ class ReplicaPlacerTest {
   void busyServersAreAvoided() {
     start(_ -> "r");
     for (int i = 0; i < 250; i++) {
-      streams.opened(new ChunkHandle(i + 1), List.of(new Member(id(i), disk(i), new ReplicaId(1))));
+      streams.put(new ChunkHandle(i + 1), List.of(new Member(id(i), disk(i), new ReplicaId(1))));
     }
     IntStream.range(0, 500).forEach(_ -> place());
     assertThat(IntStream.of(placed).limit(250).sum()).isLessThan(30);
