@@ -100,12 +100,8 @@ public final class BulkWriter implements AutoCloseable {
     }
     Pending put = new Pending(length, new CompletableFuture<>(), new CompletableFuture<>());
     pending.add(put);
-    CompletableFuture<FileStatus> written;
-    try {
-      written = start(path, content, options, replace, modifiedMillis, publish);
-    } catch (RuntimeException failure) {
-      written = CompletableFuture.failedFuture(failure);
-    }
+    CompletableFuture<FileStatus> written =
+        Futures.start(() -> start(path, content, options, replace, modifiedMillis, publish));
     CompletableFuture<FileStatus> result = new CompletableFuture<>();
     Futures.onDone(
         written,

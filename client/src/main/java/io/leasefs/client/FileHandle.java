@@ -1,5 +1,7 @@
 package io.leasefs.client;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
@@ -227,9 +229,7 @@ public final class FileHandle implements AutoCloseable {
    * not atomic.
    */
   public void punchHole(long offset, long length) {
-    if (offset < 0 || length < 0) {
-      throw new IllegalArgumentException(length + " bytes at offset " + offset);
-    }
+    checkArgument(offset >= 0 && length >= 0, "%s bytes at offset %s", length, offset);
     long end = lengthUpTo(offset + Math.min(length, Long.MAX_VALUE - offset));
     if (end - offset < Frame.PIECE) {
       writeZeros(offset, end);
@@ -322,9 +322,7 @@ public final class FileHandle implements AutoCloseable {
   }
 
   private void resize(long length, Resize direction) {
-    if (length < 0) {
-      throw new IllegalArgumentException("negative length: " + length);
-    }
+    checkArgument(length >= 0, "negative length: %s", length);
     Waits.change(descriptor.resize(length, direction));
   }
 

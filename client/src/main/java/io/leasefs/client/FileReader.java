@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.client.activity.ActivityMeter;
@@ -156,9 +157,7 @@ public final class FileReader implements AutoCloseable {
 
   /** Sets the offset of the next sequential read. It may be past the end of the file. */
   public synchronized void seek(long to) {
-    if (to < 0) {
-      throw new IllegalArgumentException("negative position: " + to);
-    }
+    checkArgument(to >= 0, "negative position: %s", to);
     sequential.seek(to);
   }
 
@@ -167,9 +166,7 @@ public final class FileReader implements AutoCloseable {
    * work. {@code Long.MAX_VALUE} removes the limit.
    */
   public synchronized void limitReadAhead(long end) {
-    if (end < 0) {
-      throw new IllegalArgumentException("negative position: " + end);
-    }
+    checkArgument(end >= 0, "negative position: %s", end);
     sequential.limit(end);
   }
 

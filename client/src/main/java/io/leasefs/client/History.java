@@ -44,11 +44,9 @@ public final class History {
       String id, String path, boolean directory, Instant removed, long lengthBytes, long entries) {}
 
   private final MasterCalls masters;
-  private final ChangeBatches batches;
 
   History(MasterCalls masters) {
     this.masters = masters;
-    this.batches = new ChangeBatches(masters);
   }
 
   /**
@@ -140,8 +138,8 @@ public final class History {
   public int purge(List<TrashEntry> entries) {
     List<SmallFiles.Change> changes = entries.stream().map(History::purgeOf).toList();
     int purged = 0;
-    for (List<SmallFiles.Change> batch : ChangeBatches.split(changes)) {
-      for (SmallFiles.Outcome outcome : batches.send("purge trash entries", batch)) {
+    for (List<SmallFiles.Change> batch : MasterCalls.batches(changes)) {
+      for (SmallFiles.Outcome outcome : masters.send("purge trash entries", batch)) {
         if (!(outcome instanceof SmallFiles.Failed failure)) {
           purged++;
         } else if (failure.code() != ErrorCode.NOT_FOUND) {
@@ -175,7 +173,7 @@ public final class History {
     }
     return new RestorePlan(
         plan,
-        () -> new StepRunner(plan, batch -> batches.send("restore " + plan.target(), batch)).run());
+        () -> new StepRunner(plan, batch -> masters.send("restore " + plan.target(), batch)).run());
   }
 
   /** Otherwise every entry of an existing directory would fail with a message of its own. */

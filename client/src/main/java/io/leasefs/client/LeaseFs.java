@@ -1,5 +1,7 @@
 package io.leasefs.client;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.IoExceptions;
@@ -139,7 +141,6 @@ public final class LeaseFs implements AutoCloseable {
   private LeaseFs(
       LeaseFsConfig config,
       Network network,
-      RandomSource random,
       StreamBuffers buffers,
       MemoryShare memory,
       SendRate rate) {
@@ -147,6 +148,7 @@ public final class LeaseFs implements AutoCloseable {
     this.config = config;
     this.scheduler = new ThreadScheduler();
     Clock clock = new NanoTimeClock();
+    RandomSource random = new SecureRandom()::nextLong;
     ActivityMeter meter = new ActivityMeter(clock);
     ClientEdges plain =
         new ClientEdges(
@@ -234,8 +236,7 @@ public final class LeaseFs implements AutoCloseable {
 
   static LeaseFs connect(
       LeaseFsConfig config, Network network, StreamBuffers buffers, SendRate rate) {
-    SecureRandom random = new SecureRandom();
-    return new LeaseFs(config, network, random::nextLong, buffers, MemoryShare.FULL, rate);
+    return new LeaseFs(config, network, buffers, MemoryShare.FULL, rate);
   }
 
   /** Creates a client that reports failed attempts to reach a master to a listener. */
@@ -246,15 +247,8 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   static LeaseFs connect(LeaseFsConfig config, Patience patience, SharedMemory memory) {
-    SecureRandom random = new SecureRandom();
     LeaseFs client =
-        new LeaseFs(
-            config,
-            remoteNetwork(config),
-            random::nextLong,
-            memory.buffers(),
-            memory,
-            new SendRate());
+        new LeaseFs(config, remoteNetwork(config), memory.buffers(), memory, new SendRate());
     client.router.patience(patience);
     return client;
   }
@@ -550,9 +544,7 @@ public final class LeaseFs implements AutoCloseable {
 
   DelegationClient delegate(String name, boolean writeBack) {
     Optional<Identity> identity = join(admin().identities().whoAmI());
-    if (delegating.getAndSet(true)) {
-      throw new IllegalStateException("this client already uses delegations");
-    }
+    checkState(!delegating.getAndSet(true), "this client already uses delegations");
     var settings = new DelegationClient.Settings(name, identity, writeBack);
     var delegations = new DelegationClient(settings, files, handles.table());
     namespace.use(delegations);

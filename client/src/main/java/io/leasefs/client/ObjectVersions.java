@@ -183,8 +183,8 @@ public final class ObjectVersions {
     }
     Map<Name, LeaseFsException> failures = new LinkedHashMap<>();
     Iterator<Name> next = names.iterator();
-    for (List<SmallFiles.Change> batch : ChangeBatches.split(changes)) {
-      for (SmallFiles.Outcome outcome : new ChangeBatches(masters).send("delete versions", batch)) {
+    for (List<SmallFiles.Change> batch : MasterCalls.batches(changes)) {
+      for (SmallFiles.Outcome outcome : masters.send("delete versions", batch)) {
         Name name = next.next();
         if (outcome instanceof SmallFiles.Failed failed) {
           LeaseFsException failure = failed.toException();

@@ -1,8 +1,8 @@
 package io.leasefs.client.blocking;
 
+import com.google.common.reflect.Reflection;
 import io.leasefs.client.edge.Futures;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -43,21 +43,19 @@ public final class Callbacks implements Executor, AutoCloseable {
   /** Returns a view of the interface whose futures complete on the callback thread. */
   @SuppressWarnings("ReferenceEquality") // A view equals only itself.
   public <T> T wrap(Class<T> api, T target) {
-    return api.cast(
-        Proxy.newProxyInstance(
-            api.getClassLoader(),
-            new Class<?>[] {api},
-            (proxy, method, arguments) -> {
-              if (method.getName().equals("equals")) {
-                return proxy == arguments[0];
-              }
-              try {
-                Object result = method.invoke(target, arguments);
-                return result instanceof CompletableFuture<?> future ? deliver(future) : result;
-              } catch (InvocationTargetException failed) {
-                throw failed.getTargetException();
-              }
-            }));
+    return Reflection.newProxy(
+        api,
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("equals")) {
+            return proxy == arguments[0];
+          }
+          try {
+            Object result = method.invoke(target, arguments);
+            return result instanceof CompletableFuture<?> future ? deliver(future) : result;
+          } catch (InvocationTargetException failed) {
+            throw failed.getTargetException();
+          }
+        });
   }
 
   public static boolean isCurrentThread() {

@@ -1,9 +1,11 @@
 package io.leasefs.client.blocking;
 
+import com.google.common.collect.Lists;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -11,6 +13,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -130,6 +133,19 @@ public final class MasterCalls {
     FilePath parsed = FilePath.parse(path);
     return counted(
         parsed, () -> change(what + " " + path, (master, id) -> request.send(master, id, parsed)));
+  }
+
+  /** Splits changes into batches that the master accepts. */
+  public static List<List<SmallFiles.Change>> batches(List<SmallFiles.Change> changes) {
+    int longest = changes.stream().mapToInt(SmallFiles.Change::pathChars).max().orElse(1);
+    return Lists.partition(
+        changes, Math.min(SmallFiles.MAX_BATCH, SmallFiles.MAX_BATCH_PATH_CHARS / longest));
+  }
+
+  /** Sends one batch, and returns the outcome of each change, which succeeds or fails by itself. */
+  public List<SmallFiles.Outcome> send(String what, List<SmallFiles.Change> changes) {
+    beforeRequest();
+    return Waits.change(router.writeFiles(what, SmallFiles.Batch.of(changes))).outcomes();
   }
 
   /** Counts a call as one operation in the directory that holds this path. */

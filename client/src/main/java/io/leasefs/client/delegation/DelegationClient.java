@@ -56,8 +56,7 @@ public final class DelegationClient {
 
   /** Takes over the small files of the table, which must have no open file yet. */
   public DelegationClient(Settings settings, FileContext files, OpenFileTable openFiles) {
-    this.holder =
-        new Holder(settings, files.edges(), files.router(), files.smallFiles(), openFiles);
+    this.holder = new Holder(settings, files, openFiles);
     this.monitor = holder.monitor;
     this.sessions = new Sessions(holder);
     this.content = new DelegatedContent(holder, sessions, files.openings());
@@ -400,10 +399,8 @@ public final class DelegationClient {
           });
           return setLock(locks, node.id, lastPath, wanted.name(), wanted.range());
         })
-        .exceptionallyCompose(failure ->
-            Futures.failureOf(failure).code() == ErrorCode.FENCED
-                ? locks.set(wanted.name(), wanted.range())
-                : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(
+            Futures.onError(ErrorCode.FENCED, () -> locks.set(wanted.name(), wanted.range())));
   }
 
   /** Like {@link RangeSession#conflict}, but it may return before the wait is over. */

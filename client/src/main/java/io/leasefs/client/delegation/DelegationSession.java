@@ -144,12 +144,7 @@ final class DelegationSession {
   private CompletableFuture<Void> endLoans(Node root) {
     NameLoans loans = loansByRoot.remove(root.id);
     long remaining = loans == null ? 0 : loans.remainingNanos(holder.now());
-    if (remaining == 0) {
-      return CompletableFuture.completedFuture(null);
-    }
-    CompletableFuture<Void> over = new CompletableFuture<>();
-    holder.edges.scheduler().after(remaining, () -> over.complete(null));
-    return over;
+    return remaining == 0 ? Futures.done() : holder.edges.pause(remaining);
   }
 
   void renew() {
@@ -319,9 +314,7 @@ final class DelegationSession {
 
   private CompletableFuture<Void> finishWriters(List<FileId> files) {
     CompletableFuture<Void> finished =
-        CompletableFuture.allOf(
-                files.stream().map(holder.openFiles::recalled).toArray(CompletableFuture<?>[]::new))
-            .exceptionally(reported -> null);
+        Futures.forAll(files, holder.openFiles::recalled).exceptionally(reported -> null);
     if (!finished.isDone()) {
       holder.edges.scheduler().after(WRITERS_NANOS, () -> finished.complete(null));
     }

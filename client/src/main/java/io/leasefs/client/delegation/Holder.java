@@ -2,6 +2,7 @@ package io.leasefs.client.delegation;
 
 import com.google.common.collect.Sets;
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.small.SmallFileClient;
@@ -48,17 +49,12 @@ final class Holder {
   /** The latest loss. */
   @Nullable LeaseFsException lastLoss;
 
-  Holder(
-      DelegationClient.Settings settings,
-      ClientEdges edges,
-      MasterRouter router,
-      SmallFileClient smallFiles,
-      OpenFileTable openFiles) {
+  Holder(DelegationClient.Settings settings, FileContext files, OpenFileTable openFiles) {
     this.settings = settings;
-    this.edges = edges;
+    this.edges = files.edges();
     this.journalLimit = new JournalLimit(edges.memory());
-    this.router = router;
-    this.smallFiles = smallFiles;
+    this.router = files.router();
+    this.smallFiles = files.smallFiles();
     this.openFiles = openFiles;
     this.monitor = new Monitor(edges.scheduler());
   }

@@ -10,10 +10,10 @@ import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.NameOrder;
 import io.leasefs.common.model.Xattrs;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -23,17 +23,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A file or directory in a delegated tree, with the holder's changes applied. */
 final class Node {
-  /** The order of the master's listings, which is that of the UTF-8 bytes. */
-  private static final Comparator<String> NAME_ORDER =
-      (a, b) -> {
-        int shorter = Math.min(a.length(), b.length());
-        for (int i = 0; i < shorter; i++) {
-          if (a.charAt(i) != b.charAt(i)) {
-            return Integer.compare(a.codePointAt(i), b.codePointAt(i));
-          }
-        }
-        return Integer.compare(a.length(), b.length());
-      };
 
   /** A directory entry. */
   record Name(Node directory, String name) {}
@@ -111,8 +100,9 @@ final class Node {
     return node;
   }
 
+  /** Sorted as the master's listings are, which is by UTF-8 bytes. */
   static NavigableMap<String, Node> noChildren() {
-    return new TreeMap<>(NAME_ORDER);
+    return new TreeMap<>(NameOrder::compare);
   }
 
   void set(FileStatus status) {

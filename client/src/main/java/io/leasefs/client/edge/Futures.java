@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -116,6 +117,20 @@ public final class Futures {
         .thenAccept(result -> {})
         .exceptionallyCompose(
             failure -> failedWith(failure, codes) ? done() : failedFuture(failure));
+  }
+
+  /**
+   * For {@code exceptionallyCompose}: continues with the fallback after a failure with this code.
+   */
+  public static <T> Function<Throwable, CompletableFuture<T>> onError(
+      ErrorCode code, Supplier<CompletableFuture<T>> fallback) {
+    return failure -> failedWith(failure, code) ? fallback.get() : failedFuture(failure);
+  }
+
+  /** Runs a task for all items at once. Completes when all have ended. */
+  public static <T> CompletableFuture<Void> forAll(
+      Collection<T> items, Function<T, CompletableFuture<?>> task) {
+    return CompletableFuture.allOf(items.stream().map(task).toArray(CompletableFuture<?>[]::new));
   }
 
   /** Runs a task for one item after another. */

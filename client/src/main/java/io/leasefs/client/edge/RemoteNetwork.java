@@ -3,7 +3,6 @@ package io.leasefs.client.edge;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.DirectReads;
-import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.Scheduler;
@@ -38,22 +37,18 @@ public final class RemoteNetwork implements Network {
 
     this.tls = credentials.isPresent() ? Tls.load(credentials.get()) : null;
     this.channels = new Channels("leasefs-client", 2).secure(tls).withDataProtocol(dataLoops);
-    this.directReads = new DirectReadClient(channels, this::remoteChunkServer);
+    this.directReads = new DirectReadClient(channels, this::chunkServer);
     this.staleLookups = staleLookups;
     this.callTimeoutNanos = callTimeoutNanos;
   }
 
   @Override
-  public MasterApi master(ServerAddress address) {
-    return remoteMaster(address);
+  public AdminApi admin(ServerAddress address) {
+    return master(address);
   }
 
   @Override
-  public AdminApi admin(ServerAddress address) {
-    return remoteMaster(address);
-  }
-
-  private RemoteMaster remoteMaster(ServerAddress address) {
+  public RemoteMaster master(ServerAddress address) {
     return masters.computeIfAbsent(
         address, a -> new RemoteMaster(channels, a, callTimeoutNanos, staleLookups));
   }
@@ -64,11 +59,7 @@ public final class RemoteNetwork implements Network {
   }
 
   @Override
-  public ChunkApi chunkServer(ServerAddress address) {
-    return remoteChunkServer(address);
-  }
-
-  private RemoteChunkServer remoteChunkServer(ServerAddress address) {
+  public RemoteChunkServer chunkServer(ServerAddress address) {
     return chunkServers.computeIfAbsent(
         address, a -> new RemoteChunkServer(channels, a, callTimeoutNanos));
   }

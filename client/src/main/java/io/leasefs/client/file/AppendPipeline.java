@@ -215,7 +215,7 @@ final class AppendPipeline {
           if (Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.RETRY
               && attempt < MAX_CLOSE_ATTEMPTS) {
             Futures.ignore(
-                Futures.start(() -> context.pause(CLOSE_PAUSE_NANOS))
+                Futures.start(() -> context.edges().pause(CLOSE_PAUSE_NANOS))
                     .thenCompose(over -> closeOpening(sealed, writtenMillis, attempt + 1)));
           }
           return Futures.done();

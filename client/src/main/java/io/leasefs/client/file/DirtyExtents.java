@@ -40,11 +40,7 @@ final class DirtyExtents {
   record Batch(List<Extent> extents, boolean mustWait) {
     /** Completes when every extent has been acknowledged or has failed. */
     CompletableFuture<Void> whenOver() {
-      return Futures.whenOver(
-          CompletableFuture.allOf(
-              extents.stream()
-                  .map(each -> each.acknowledged)
-                  .toArray(CompletableFuture<?>[]::new)));
+      return Futures.whenOver(Futures.forAll(extents, each -> each.acknowledged));
     }
   }
 

@@ -32,32 +32,11 @@ import org.jspecify.annotations.Nullable;
 final class ExtentSender {
   private static final long MAX_STREAM_NANOS = 10_000_000_000L;
 
-  /** What the writers need to know of the file's descriptors. */
-  interface Users {
-    /** Whether one of them wants the master to show the file as open all the time. */
-    boolean keepsOpen();
-
-    /** Completes when {@link #checkMayWrite} knows its answer. Never fails. */
-    CompletableFuture<Void> writeGate();
-
-    /** Fails if no more bytes may be sent. */
-    void checkMayWrite();
-
-    /** See {@link DelegatedFiles#tenure}. Any thread. */
-    long tenure();
-
-    /** Has {@link ExtentSender#settle} called after the calls that are waiting. Any thread. */
-    void requestSettle();
-
-    /** Acknowledged bytes could not be fsynced for a close. Any thread. */
-    void lost(Throwable failure);
-  }
-
   private final FileContext context;
   private final FileStatus file;
   private final WriterOpener opener;
   private final FilePath address;
-  private final Users users;
+  private final OpenFile owner;
   private final OverwritePipeline overwrites;
   private final AtomicReference<@Nullable AppendPipeline> stream = new AtomicReference<>();
   private final AtomicLong shownMillis = new AtomicLong(Long.MIN_VALUE);
@@ -81,24 +60,24 @@ final class ExtentSender {
    */
   private boolean withoutGaps;
 
-  ExtentSender(FileContext context, FileStatus file, FilePath address, Users users) {
+  ExtentSender(FileContext context, FileStatus file, FilePath address, OpenFile owner) {
     this.context = context;
     this.file = file;
     this.address = address;
-    this.users = users;
+    this.owner = owner;
     this.opener = new WriterOpener(context, file.id(), address, this::endStreamForAnotherWriter);
     this.overwrites =
         new OverwritePipeline(
             (long) context.framesInFlight() * Frame.MAX_PAYLOAD,
-            users::writeGate,
+            owner::writeGate,
             this::claim,
             this::grow,
-            users::requestSettle);
+            () -> Futures.ignore(owner.flush()));
   }
 
   /** Continues with the exclusive opening that has created the file. */
   void adopt(AsyncAppender creator) {
-    stream.set(new AppendPipeline(context, creator, 0, users::lost));
+    stream.set(new AppendPipeline(context, creator, 0, owner::lostUnsynced));
   }
 
   boolean isOpen() {
@@ -154,12 +133,12 @@ final class ExtentSender {
     AppendPipeline current = stream.get();
     if (current != null
         && current.continuesWith(extent)
-        && (users.keepsOpen() || current.ageNanos() < MAX_STREAM_NANOS)) {
+        && (owner.keepsOpen() || current.ageNanos() < MAX_STREAM_NANOS)) {
       return sendThrough(current, extent);
     }
     long run = extent.offset == runEnd ? runBytes : 0;
     boolean streams =
-        current == null && run >= context.streamAfterBytes() && !(withoutGaps && users.keepsOpen());
+        current == null && run >= context.streamAfterBytes() && !(withoutGaps && owner.keepsOpen());
     runEnd = extent.end();
     runBytes = streams ? 0 : run + extent.length();
     return (streams ? settle().thenCompose(settled -> tryStream(extent.offset)) : settleAppends())
@@ -172,17 +151,17 @@ final class ExtentSender {
   }
 
   private CompletableFuture<Void> sendThrough(AppendPipeline pipeline, Extent extent) {
-    return users
+    return owner
         .writeGate()
         .thenCompose(passed -> claim(extent) ? pipeline.send(extent) : Futures.done());
   }
 
   private <T> CompletableFuture<T> afterWriteGate(T value) {
-    return users.writeGate().thenApply(passed -> value);
+    return owner.writeGate().thenApply(passed -> value);
   }
 
   private boolean claim(Extent extent) {
-    users.checkMayWrite();
+    owner.checkMayWrite();
     boolean claimed = extent.claim();
     if (claimed) {
       writtenMillis = Optional.of(extent.writtenMillis);
@@ -218,7 +197,7 @@ final class ExtentSender {
                           context,
                           exclusive,
                           failure == null ? length : Long.MAX_VALUE,
-                          users::lost));
+                          owner::lostUnsynced));
                   return null;
                 }));
   }
@@ -234,7 +213,7 @@ final class ExtentSender {
           if (!direction.changes(length, wanted)) {
             return Futures.done();
           }
-          users.checkMayWrite();
+          owner.checkMayWrite();
           writtenMillis = Optional.of(nowMillis);
           return wanted > length ? growFrom(length, wanted) : shrink(wanted, direction);
         });
@@ -245,20 +224,18 @@ final class ExtentSender {
     othersUnsynced = true;
     return editor(Permission.GRANTED)
         .thenCompose(open ->
-            (users.keepsOpen() ? Futures.done() : closeAppender())
+            (owner.keepsOpen() ? Futures.done() : closeAppender())
                 .thenCompose(closed -> open.shorten(wanted)))
-        .exceptionallyCompose(failure -> {
-          if (!Futures.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
-            return CompletableFuture.failedFuture(failure);
-          }
-          // Another client has just made the file shorter still.
-          return direction == Resize.EXACTLY ? grow(wanted) : Futures.done();
-        });
+        // Another client has just made the file shorter still.
+        .exceptionallyCompose(
+            Futures.onError(
+                ErrorCode.INVALID_ARGUMENT,
+                () -> direction == Resize.EXACTLY ? grow(wanted) : Futures.done()));
   }
 
   /** Makes the file at least this long. */
   private CompletableFuture<Void> grow(long wanted) {
-    return editor(Permission.GRANTED).thenCompose(open -> Growth.extend(context, open, wanted));
+    return editor(Permission.GRANTED).thenCompose(open -> context.extend(open, wanted));
   }
 
   private CompletableFuture<Void> growFrom(long length, long wanted) {
@@ -272,7 +249,7 @@ final class ExtentSender {
         .thenCompose(settled -> editor(Permission.GRANTED))
         .thenCompose(this::afterWriteGate)
         .thenCompose(open -> {
-          users.checkMayWrite();
+          owner.checkMayWrite();
           writtenMillis = Optional.of(nowMillis);
           if (range.end() - range.start() >= Frame.MAX_PAYLOAD) {
             return open.makeHole(range);
@@ -287,7 +264,7 @@ final class ExtentSender {
   }
 
   private AsyncReader reader() {
-    return new AsyncReader(file.id(), file.path(), context.reads().get(), context.readMode());
+    return context.reader(file.id(), file.path());
   }
 
   /** Completes when every extent that was sent has been acknowledged or has failed. */
@@ -345,7 +322,7 @@ final class ExtentSender {
         .settle()
         .thenCompose(settled -> editor == null ? Futures.done() : editor.finish())
         .exceptionally(failure -> {
-          users.lost(failure);
+          owner.lostUnsynced(failure);
           return null;
         });
   }
@@ -356,7 +333,7 @@ final class ExtentSender {
     return endStream(last)
         .thenCompose(ended -> settle())
         .thenCompose(settled ->
-            streamed && !isOpen() && users.keepsOpen()
+            streamed && !isOpen() && owner.keepsOpen()
                 ? Futures.whenOver(appender(Permission.GRANTED))
                 : Futures.done());
   }
@@ -406,7 +383,7 @@ final class ExtentSender {
     if (closing == null) {
       return Futures.done();
     }
-    CompletableFuture<Void> gate = last == null ? Futures.done() : users.writeGate();
+    CompletableFuture<Void> gate = last == null ? Futures.done() : owner.writeGate();
     if (!gate.isDone()) {
       return gate.thenCompose(passed -> endStream(last));
     }
@@ -462,8 +439,8 @@ final class ExtentSender {
     return opener
         .editor(permission)
         .thenApply(opened -> {
-          opened.useTenures(users::tenure);
-          opened.resumeOnlyAfter(() -> users.writeGate().thenRun(users::checkMayWrite));
+          opened.useTenures(owner::tenure);
+          opened.resumeOnlyAfter(() -> owner.writeGate().thenRun(owner::checkMayWrite));
           editor = opened;
           return opened;
         });
@@ -475,6 +452,7 @@ final class ExtentSender {
     }
     return closeAppender()
         .thenCompose(closed -> opener.appender(permission))
-        .thenApply(opened -> appender = new AppendPipeline(context, opened, 0, users::lost));
+        .thenApply(
+            opened -> appender = new AppendPipeline(context, opened, 0, owner::lostUnsynced));
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.client.file;
 
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
@@ -10,6 +11,7 @@ import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -48,13 +50,19 @@ public record FileContext(
         () -> appender.append(ByteBuffer.allocate(0)));
   }
 
+  /** Completes when the editor's file has had at least this length. What it gains is a hole. */
+  public CompletableFuture<Void> extend(AsyncEditor editor, long wanted) {
+    return reader(editor.file(), editor.path())
+        .lengthUpTo(wanted)
+        .thenCompose(length -> length >= wanted ? Futures.done() : editor.extend(length, wanted));
+  }
+
   long now() {
     return edges.clock().nanos();
   }
 
-  CompletableFuture<Void> pause(long nanos) {
-    CompletableFuture<Void> over = new CompletableFuture<>();
-    edges.scheduler().after(nanos, () -> over.complete(null));
-    return over;
+  /** Returns a reader whose lengths are current. */
+  AsyncReader reader(FileId file, FilePath path) {
+    return new AsyncReader(file, path, reads.get(), readMode);
   }
 }

@@ -124,44 +124,7 @@ public final class OpenFile {
     this.context = context;
     this.listener = listener;
     this.buffer = new DirtyExtents(bufferPermits, this::newExtent, unacknowledged::remove);
-    this.writers =
-        new ExtentSender(
-            context,
-            file,
-            address,
-            new ExtentSender.Users() {
-              @Override
-              public boolean keepsOpen() {
-                return keepers > 0;
-              }
-
-              @Override
-              public CompletableFuture<Void> writeGate() {
-                return writeGate.get();
-              }
-
-              @Override
-              public void checkMayWrite() {
-                if (!mayWrite.getAsBoolean()) {
-                  throw new LeaseFsException(ErrorCode.FENCED, path + ": its lock has been lost");
-                }
-              }
-
-              @Override
-              public long tenure() {
-                return delegated.tenure(id);
-              }
-
-              @Override
-              public void requestSettle() {
-                Futures.ignore(flush());
-              }
-
-              @Override
-              public void lost(Throwable failure) {
-                lostUnsynced(Futures.failureOf(failure));
-              }
-            });
+    this.writers = new ExtentSender(context, file, address, this);
   }
 
   public FileId id() {
@@ -205,6 +168,28 @@ public final class OpenFile {
   /** Bytes that are due wait for a future from this source, before that condition is checked. */
   public void writeOnlyAfter(Supplier<CompletableFuture<Void>> gate) {
     writeGate = gate;
+  }
+
+  /** Completes when {@link #checkMayWrite} knows its answer. Never fails. */
+  CompletableFuture<Void> writeGate() {
+    return writeGate.get();
+  }
+
+  /** Fails if no more bytes may be sent. */
+  void checkMayWrite() {
+    if (!mayWrite.getAsBoolean()) {
+      throw new LeaseFsException(ErrorCode.FENCED, path + ": its lock has been lost");
+    }
+  }
+
+  /** Whether a descriptor wants the master to show the file as open all the time. */
+  boolean keepsOpen() {
+    return keepers > 0;
+  }
+
+  /** See {@link DelegatedFiles#tenure}. */
+  long tenure() {
+    return delegated.tenure(id);
   }
 
   /** Completes when all earlier writes are visible to readers, or lost. */
@@ -292,9 +277,10 @@ public final class OpenFile {
     lose(memoryWriters, failure);
   }
 
-  private void lostUnsynced(LeaseFsException failure) {
+  /** Acknowledged bytes could not be fsynced for a close. */
+  void lostUnsynced(Throwable failure) {
     delegated.changedByWriters(id);
-    lose(unclosedWriters, failure);
+    lose(unclosedWriters, Futures.failureOf(failure));
   }
 
   private void lose(Set<Descriptor> descriptors, LeaseFsException failure) {
@@ -329,7 +315,8 @@ public final class OpenFile {
       return closed;
     }
     if (shutdownDeadline == null) {
-      shutdownDeadline = Futures.whenOver(Futures.start(() -> context.pause(IDLE_SHUTDOWN_NANOS)));
+      shutdownDeadline =
+          Futures.whenOver(Futures.start(() -> context.edges().pause(IDLE_SHUTDOWN_NANOS)));
     }
     return CompletableFuture.anyOf(closed, shutdownDeadline);
   }

@@ -97,8 +97,7 @@ public final class OpenFileTable {
     synchronized (this) {
       all = List.copyOf(entries.values());
     }
-    return CompletableFuture.allOf(
-        all.stream().map(entry -> entry.file.shutDown()).toArray(CompletableFuture<?>[]::new));
+    return Futures.forAll(all, entry -> entry.file.shutDown());
   }
 
   private Descriptor descriptor(FileStatus file, FilePath address, boolean created) {

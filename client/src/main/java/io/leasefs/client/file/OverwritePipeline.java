@@ -99,9 +99,7 @@ final class OverwritePipeline {
 
   /** Completes when every extent has been acknowledged or has failed. */
   CompletableFuture<Void> settle() {
-    CompletableFuture<Void> all =
-        CompletableFuture.allOf(
-            window.stream().map(write -> write.ended).toArray(CompletableFuture<?>[]::new));
+    CompletableFuture<Void> all = Futures.forAll(window, write -> write.ended);
     for (Write write : window) {
       all = all.thenCompose(earlier -> write.repeatIfPastEnd());
     }

@@ -94,7 +94,7 @@ final class WriterOpener {
           }
           long pause = Math.min(MAX_PAUSE_NANOS, Math.max(MIN_PAUSE_NANOS, waited / 20));
           Futures.onDone(
-              Futures.start(() -> context.pause(pause)),
+              Futures.start(() -> context.edges().pause(pause)),
               over -> attempt(opening, startNanos + excused, waitNanos, result),
               result::completeExceptionally);
         });

@@ -156,12 +156,8 @@ public final class LockClient {
     closed = true;
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     executor.execute(() -> {
-      CompletableFuture<?>[] closing =
-          List.copyOf(sessions).stream()
-              .map(LockSession::close)
-              .toArray(CompletableFuture<?>[]::new);
       Futures.onDone(
-          CompletableFuture.allOf(closing),
+          Futures.forAll(List.copyOf(sessions), LockSession::close),
           all -> done.complete(true),
           failure -> done.complete(false));
       if (!done.isDone()) {

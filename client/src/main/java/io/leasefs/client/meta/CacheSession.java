@@ -1,12 +1,14 @@
 package io.leasefs.client.meta;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +17,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -140,6 +143,25 @@ final class CacheSession {
         releases,
         /* cooperative= */ false,
         /* knowsAcls= */ false);
+  }
+
+  /**
+   * Makes one attempt to send changes together with the leases that they would revoke, and caches
+   * the new attributes in the reply. The master revokes whatever is not released, so correctness
+   * depends neither on {@link AffectedPaths} nor on whether a change is answered.
+   */
+  CompletableFuture<SmallFiles.BatchResult> writeFiles(
+      MasterApi master, RequestId id, SmallFiles.Batch batch) {
+    Caching.Release release = release(batch.members());
+    if (release == null) {
+      return master.writeFiles(id, batch);
+    }
+    return master
+        .cacheWriteFiles(id, batch, release)
+        .thenApply(reply -> {
+          put(release, reply.lookups());
+          return reply.result();
+        });
   }
 
   /**

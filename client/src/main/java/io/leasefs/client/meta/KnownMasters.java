@@ -1,7 +1,7 @@
 package io.leasefs.client.meta;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.common.model.ServerAddress;
 import java.util.Collections;
 import java.util.Iterator;
@@ -22,8 +22,7 @@ final class KnownMasters {
 
   KnownMasters(List<ServerAddress> listed) {
     if (listed.isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "no master address", "give one as HOST:PORT");
+      throw invalid("no master address", "give one as HOST:PORT");
     }
     this.listed = List.copyOf(listed);
   }

@@ -1,5 +1,7 @@
 package io.leasefs.client.meta;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
@@ -94,7 +96,7 @@ public final class MasterRouter {
 
   private volatile @Nullable MasterRouter parent;
   private volatile Patience patience = Patience.UNTIL_THE_LIMIT;
-  private volatile OwnChanges ownChanges = OwnChanges.UNCACHED;
+  private volatile Supplier<@Nullable CacheSession> cacheSession = () -> null;
   private volatile Supplier<ClientDescription> description = () -> ClientDescription.UNKNOWN;
   private volatile Runnable leaderFound = () -> {};
 
@@ -540,16 +542,21 @@ public final class MasterRouter {
 
   /** Whether there is a cache session whose leases {@link #writeFiles} can release. */
   public boolean releasesLeases() {
-    return ownChanges.releasesLeases();
+    return cacheSession.get() != null;
   }
 
   /** Like {@link #change}, and releases the cache leases that are in the batch's way. */
   public CompletableFuture<SmallFiles.BatchResult> writeFiles(String what, SmallFiles.Batch batch) {
-    return change(what, (master, id) -> ownChanges.writeFiles(master, id, batch));
+    return change(
+        what,
+        (master, id) -> {
+          CacheSession cache = cacheSession.get();
+          return cache == null ? master.writeFiles(id, batch) : cache.writeFiles(master, id, batch);
+        });
   }
 
-  void releaseWith(OwnChanges cache) {
-    ownChanges = cache;
+  void releaseWith(Supplier<@Nullable CacheSession> current) {
+    cacheSession = current;
   }
 
   @SuppressWarnings("ReferenceEquality") // Keeps a newer greeting.
@@ -908,8 +915,7 @@ public final class MasterRouter {
     }
 
     private LeaseFsException closedFailure() {
-      LeaseFsException failure =
-          new LeaseFsException(ErrorCode.INVALID_ARGUMENT, what + ": the client is closed");
+      LeaseFsException failure = invalid(what + ": the client is closed");
       return inDoubt ? outcomeUnknown(failure) : failure;
     }
 

@@ -65,7 +65,7 @@ public final class MetadataCache {
     this.router = router;
     this.name = name;
     this.maxEntries = maxEntries;
-    router.releaseWith(new OwnChanges(() -> current));
+    router.releaseWith(() -> current);
   }
 
   /** The cached status of an existing path; null otherwise. Does not parse the path. */
@@ -430,12 +430,7 @@ public final class MetadataCache {
   /** Completes when the master may learn which entries the session has dropped. */
   private CompletableFuture<Void> afterLoans(CacheSession session) {
     long wait = session.loanWaitNanos();
-    if (wait == 0) {
-      return CompletableFuture.completedFuture(null);
-    }
-    CompletableFuture<Void> over = new CompletableFuture<>();
-    edges.scheduler().after(wait, () -> over.complete(null));
-    return over;
+    return wait == 0 ? Futures.done() : edges.pause(wait);
   }
 
   private synchronized void reset() {

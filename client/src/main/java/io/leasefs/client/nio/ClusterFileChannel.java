@@ -1,5 +1,7 @@
 package io.leasefs.client.nio;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import com.google.common.math.LongMath;
 import io.leasefs.client.FileHandle;
 import io.leasefs.common.error.ErrorCode;
@@ -297,9 +299,7 @@ final class ClusterFileChannel extends FileChannel {
     if (isDirectory()) {
       throw Failures.of(path, "is a directory");
     }
-    if (target.isReadOnly()) {
-      throw new IllegalArgumentException("the buffer is read-only");
-    }
+    checkArgument(!target.isReadOnly(), "the buffer is read-only");
   }
 
   private void checkReadable() throws ClosedChannelException {
@@ -327,8 +327,6 @@ final class ClusterFileChannel extends FileChannel {
   }
 
   private static void checkNotNegative(long value) {
-    if (value < 0) {
-      throw new IllegalArgumentException("negative position or size: " + value);
-    }
+    checkArgument(value >= 0, "negative position or size: %s", value);
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.client.nio;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.IoExceptions;
@@ -154,10 +156,7 @@ final class ClusterFileSystem extends FileSystem {
   @Override
   public PathMatcher getPathMatcher(String syntaxAndPattern) {
     int colon = syntaxAndPattern.indexOf(':');
-    if (colon <= 0) {
-      throw new IllegalArgumentException(
-          syntaxAndPattern + ": expected glob:PATTERN or regex:PATTERN");
-    }
+    checkArgument(colon > 0, "%s: expected glob:PATTERN or regex:PATTERN", syntaxAndPattern);
     String syntax = syntaxAndPattern.substring(0, colon);
     String text = syntaxAndPattern.substring(colon + 1);
     Pattern pattern =

@@ -1,5 +1,7 @@
 package io.leasefs.client.nio;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.client.LeaseFs;
 import java.io.IOError;
 import java.io.IOException;
@@ -171,10 +173,8 @@ final class ClusterPath implements Path {
   @Override
   public Path relativize(Path other) {
     ClusterPath target = of(other);
-    if (target.absolute != absolute) {
-      throw new IllegalArgumentException(
-          "only one of '" + this + "' and '" + other + "' is absolute");
-    }
+    checkArgument(
+        target.absolute == absolute, "only one of '%s' and '%s' is absolute", this, other);
     if (isEmpty()) {
       return target;
     }
@@ -182,10 +182,7 @@ final class ClusterPath implements Path {
     ClusterPath to = target.normalize();
     int common = from.commonNames(to);
     List<String> left = from.names.subList(common, from.names.size());
-    if (left.contains("..")) {
-      throw new IllegalArgumentException(
-          "no relative path leads from '" + this + "' to '" + other + "'");
-    }
+    checkArgument(!left.contains(".."), "no relative path leads from '%s' to '%s'", this, other);
     List<String> steps = new ArrayList<>(Collections.nCopies(left.size(), ".."));
     steps.addAll(to.names.subList(common, to.names.size()));
     return with(false, steps);

@@ -3,6 +3,8 @@ package io.leasefs.client.nio;
 import static io.leasefs.client.blocking.IoExceptions.describe;
 import static io.leasefs.client.blocking.IoExceptions.wasInterrupted;
 
+import com.google.common.collect.Lists;
+import com.google.common.io.Closer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -97,20 +99,8 @@ final class Failures {
 
   /** Runs every step and throws the first failure, with later ones suppressed. */
   static void closeAll(List<? extends Closeable> steps) throws IOException {
-    IOException first = null;
-    for (Closeable step : steps) {
-      try {
-        step.close();
-      } catch (IOException failure) {
-        if (first == null) {
-          first = failure;
-        } else {
-          first.addSuppressed(failure);
-        }
-      }
-    }
-    if (first != null) {
-      throw first;
+    try (Closer closer = Closer.create()) {
+      Lists.reverse(steps).forEach(closer::register); // It closes the last one first.
     }
   }
 

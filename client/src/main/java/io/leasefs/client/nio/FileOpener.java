@@ -1,5 +1,6 @@
 package io.leasefs.client.nio;
 
+import static com.google.common.base.Preconditions.checkArgument;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
@@ -38,20 +39,15 @@ import java.util.Set;
 final class FileOpener {
   private static final int OWNER_WRITE = 0200;
 
-  /** A file that is ready to be opened, whether it is new, and whether it is open already. */
-  private record Prepared(FileHandle handle, boolean created, boolean open) {
-    static Prepared existingFile(FileHandle handle) {
-      return new Prepared(handle, /* created= */ false, /* open= */ false);
-    }
-
-    static Prepared newFile(FileHandle handle) {
-      return new Prepared(handle, /* created= */ true, /* open= */ false);
-    }
-
-    static Prepared openNewFile(FileHandle handle) {
-      return new Prepared(handle, /* created= */ true, /* open= */ true);
-    }
+  /** How far a file has come before it is opened for writing. */
+  private enum Stage {
+    EXISTING,
+    CREATED,
+    CREATED_AND_OPEN
   }
+
+  /** A file that is ready to be opened. */
+  private record Prepared(FileHandle handle, Stage stage) {}
 
   private final ClusterPath path;
   private final LeaseFs client;
@@ -75,9 +71,7 @@ final class FileOpener {
     List<OpenOption> all =
         new ArrayList<>(
             options.length == 0 ? List.of(CREATE, TRUNCATE_EXISTING) : List.of(options));
-    if (all.contains(READ)) {
-      throw new IllegalArgumentException("an output stream cannot have READ");
-    }
+    checkArgument(!all.contains(READ), "an output stream cannot have READ");
     all.add(WRITE);
     return Failures.call(path, new FileOpener(path, all)::openOutputStream);
   }
@@ -165,11 +159,11 @@ final class FileOpener {
   private FileHandle openForWriting(Prepared file) throws IOException {
     FileHandle handle = file.handle();
     try {
-      if (!file.open()) {
+      if (file.stage() != Stage.CREATED_AND_OPEN) {
         handle.keepOpen(flags.append());
         InternalAccess.beforeWrites(client, handle, handle.status());
       }
-      if (flags.truncate() && !file.created()) {
+      if (flags.truncate() && file.stage() == Stage.EXISTING) {
         handle.truncate(0);
         if (handle.status().lengthBytes() == 0) {
           touch(handle.status());
@@ -218,20 +212,21 @@ final class FileOpener {
     if (status.isSymlink()) {
       throw Failures.of(path, "is a symbolic link");
     }
-    return Prepared.existingFile(client.handles().open(status));
+    return new Prepared(client.handles().open(status), Stage.EXISTING);
   }
 
   private Prepared create(String text, int mode, boolean streams) {
     CreateOptions options = path.getFileSystem().newFiles().withMode(mode);
     if (streams) {
-      return Prepared.newFile(client.handles().create(text, options));
+      return new Prepared(client.handles().create(text, options), Stage.CREATED);
     }
     if ((mode & OWNER_WRITE) == 0) {
       return createReadOnly(text, options);
     }
     FileWriter creator = client.create(text, options);
     creator.close();
-    return Prepared.newFile(client.handles().open(creator.closedAs().orElse(creator.status())));
+    return new Prepared(
+        client.handles().open(creator.closedAs().orElse(creator.status())), Stage.CREATED);
   }
 
   /** A channel opens a new file a second time, which its mode allows only while it is hidden. */
@@ -246,7 +241,7 @@ final class FileOpener {
         handle.close();
         throw failure;
       }
-      return Prepared.openNewFile(handle);
+      return new Prepared(handle, Stage.CREATED_AND_OPEN);
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.client.read;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
@@ -124,9 +126,7 @@ public final class AsyncReader {
   /** Like {@link #read(long, ByteBuffer)}, but can be cancelled. */
   public CompletableFuture<Integer> read(
       long position, ByteBuffer target, ReadCancellation cancellation) {
-    if (position < 0) {
-      throw new IllegalArgumentException("negative position: " + position);
-    }
+    checkArgument(position >= 0, "negative position: %s", position);
     RangeRead read = new RangeRead(position, target, cancellation);
     read.go();
     return read.result;
@@ -199,9 +199,7 @@ public final class AsyncReader {
 
   /** Returns the first bytes from the position on that are in no hole. More may follow at once. */
   public CompletableFuture<Optional<DataRange>> findData(long position) {
-    if (position < 0) {
-      throw new IllegalArgumentException("negative position: " + position);
-    }
+    checkArgument(position >= 0, "negative position: %s", position);
     CompletableFuture<Optional<DataRange>> result = new CompletableFuture<>();
     new RangeRead(position, ByteBuffer.allocate(0), new ReadCancellation())
         .findData(position, result);
@@ -326,12 +324,16 @@ public final class AsyncReader {
      * been acknowledged since, so it is fetched again (protocol, section 7).
      */
     private void endsAsOf(long askedAt) {
+      endsAsOf(askedAt, () -> result.complete(total() > 0 ? total() : -1), this::go);
+    }
+
+    private void endsAsOf(long askedAt, Runnable ended, Runnable again) {
       if (askedAt >= startedAt) {
-        result.complete(total() > 0 ? total() : -1);
+        ended.run();
       } else {
         source.cache().forget(file);
         notBefore = startedAt;
-        go();
+        again.run();
       }
     }
 
@@ -459,7 +461,7 @@ public final class AsyncReader {
         findData(WritableChunks.end(chunk), answer);
       } else {
         Futures.onDone(
-            source.reads().findData(chunk, at - chunk.fileOffset(), mode),
+            source.reads().findData(chunk, at - chunk.fileOffset(), mode, cancellation),
             end -> searched(chunk, found.askedAt(), at, end, answer),
             failure -> failed(failure, () -> findData(at, answer), answer));
       }
@@ -489,13 +491,7 @@ public final class AsyncReader {
 
     /** As {@link #endsAsOf}. */
     private void noDataAsOf(long askedAt, long at, CompletableFuture<Optional<DataRange>> answer) {
-      if (askedAt >= startedAt) {
-        answer.complete(Optional.empty());
-      } else {
-        source.cache().forget(file);
-        notBefore = startedAt;
-        findData(at, answer);
-      }
+      endsAsOf(askedAt, () -> answer.complete(Optional.empty()), () -> findData(at, answer));
     }
 
     private static LeaseFsException endedEarly(ChunkLayout chunk) {

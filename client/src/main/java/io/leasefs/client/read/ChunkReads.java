@@ -123,10 +123,6 @@ public final class ChunkReads {
   }
 
   /** Asks a replica for {@link ReadEnd#data}. */
-  CompletableFuture<ReadEnd> findData(ChunkLayout chunk, long offset, ReadMode mode) {
-    return findData(chunk, offset, mode, new ReadCancellation());
-  }
-
   CompletableFuture<ReadEnd> findData(
       ChunkLayout chunk, long offset, ReadMode mode, ReadCancellation cancellation) {
     Reading reading =

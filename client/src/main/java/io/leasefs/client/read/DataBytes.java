@@ -1,12 +1,12 @@
 package io.leasefs.client.read;
 
 import com.google.common.collect.Lists;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileStatus;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -37,23 +37,18 @@ public final class DataBytes {
             ? Math.max(knownLength, layout.status().lengthBytes())
             : layout.status().lengthBytes();
     total.set(length - layout.status().details().holeBytes().orElse(0));
-    CompletableFuture<Void> all = CompletableFuture.allOf();
-    for (List<ChunkLayout> batch : Lists.partition(layout.storedChunks(), PARALLEL)) {
-      all =
-          all.thenCompose(earlier ->
-              CompletableFuture.allOf(
-                  batch.stream()
-                      .map(chunk -> correct(chunk, length))
-                      .toArray(CompletableFuture<?>[]::new)));
-    }
-    return all.handle((done, failure) -> total.get());
+    return Futures.forEach(
+            Lists.partition(layout.storedChunks(), PARALLEL),
+            batch -> Futures.forAll(batch, chunk -> correct(chunk, length)))
+        .handle((done, failure) -> total.get());
   }
 
   private CompletableFuture<Void> correct(ChunkLayout chunk, long fileLength) {
     long counted = chunk.seal().map(ChunkSeal::lengthBytes).orElse(fileLength - chunk.fileOffset());
     return source
         .reads()
-        .findData(chunk, chunk.spec().capacityBytes(), ChunkApi.ReadMode.DEFAULT)
+        .findData(
+            chunk, chunk.spec().capacityBytes(), ChunkApi.ReadMode.DEFAULT, new ReadCancellation())
         .thenAccept(end ->
             end.data().ifPresent(run -> total.addAndGet(Math.min(0, run.dataBytes() - counted))));
   }

@@ -216,16 +216,11 @@ final class PartScheduler {
   }
 
   private void read(Part part, Requests requests) {
-    CompletableFuture<Integer> read;
-    try {
-      read =
-          reader.readFrom(requests.server, part.from(), part.loan().buffer().limit(part.bytes()));
-    } catch (RuntimeException failure) {
-      // This may be a network thread, and the reader waits only for the part.
-      read = CompletableFuture.failedFuture(failure);
-    }
+    // Nothing may be thrown: this may be a network thread, and the reader waits only for the part.
     Futures.onDone(
-        read,
+        Futures.start(() ->
+            reader.readFrom(
+                requests.server, part.from(), part.loan().buffer().limit(part.bytes()))),
         count -> {
           ended(part, requests);
           dispatch();

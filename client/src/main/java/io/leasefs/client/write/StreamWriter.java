@@ -1,5 +1,7 @@
 package io.leasefs.client.write;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.activity.StreamCounter;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool.Loan;
@@ -181,9 +183,7 @@ public final class StreamWriter implements AutoCloseable {
     while (bytes.hasRemaining()) {
       ByteBuffer buffer = room(bytes.remaining());
       int part = Math.min(bytes.remaining(), buffer.remaining());
-      ByteBuffer slice = bytes.duplicate();
-      slice.limit(slice.position() + part);
-      buffer.put(slice);
+      buffer.put(bytes.slice(bytes.position(), part));
       bytes.position(bytes.position() + part);
       written += part;
       counter.wrote(part);
@@ -194,9 +194,7 @@ public final class StreamWriter implements AutoCloseable {
     check();
     if (bytes < 0 || status().lengthBytes() > 0) {
       throw reported(
-          new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
-              status().path() + ": a hole needs a new file and a length of 0 or more"));
+          invalid(status().path() + ": a hole needs a new file and a length of 0 or more"));
     }
     if (bytes < Frame.PIECE) {
       write(Zeros.of((int) bytes));
@@ -435,9 +433,7 @@ public final class StreamWriter implements AutoCloseable {
 
   private void check() {
     if (closed || streamClosed) {
-      throw reported(
-          new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT, status().path() + ": the writer is closed"));
+      throw reported(invalid(status().path() + ": the writer is closed"));
     }
     throwFailure();
   }
@@ -519,7 +515,7 @@ public final class StreamWriter implements AutoCloseable {
     if (closed) {
       throwFailure();
       if (!publishing) {
-        throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the put was aborted");
+        throw invalid("the put was aborted");
       }
     }
     close(Optional.of(publication));
@@ -530,7 +526,7 @@ public final class StreamWriter implements AutoCloseable {
   public synchronized FileStatus closeUnpublished() {
     if (closed) {
       throwFailure();
-      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the put has ended");
+      throw invalid("the put has ended");
     }
     close(Optional.empty());
     return closedAs().orElseThrow();

@@ -6,7 +6,6 @@ import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.FileContext;
-import io.leasefs.client.file.Growth;
 import io.leasefs.client.lookup.Lookups;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.overwrite.AsyncEditor;
@@ -205,7 +204,7 @@ public final class WriterFactory {
     }
     AsyncEditor editor = openEditor(path, token);
     try {
-      Waits.change(Growth.extend(context, editor, length));
+      Waits.change(context.extend(editor, length));
       Waits.change(editor.finish());
     } finally {
       // If the close fails, the editor's session expires and closes the file.

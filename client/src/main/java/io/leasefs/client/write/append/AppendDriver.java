@@ -88,17 +88,14 @@ final class AppendDriver implements ChunkWrites.Listener {
       OpenFile opened,
       long token,
       long exclusiveOpening,
-      ClientEdges edges,
-      MasterRouter router,
-      ChunkWrites streams,
       OpenFiles owner,
       WriteCore<CompletableFuture<Written>> core) {
     this.opened = opened;
     this.token = token;
     this.exclusiveOpening = exclusiveOpening;
-    this.edges = edges;
-    this.router = router;
-    this.streams = streams;
+    this.edges = owner.edges;
+    this.router = owner.router;
+    this.streams = owner.streams;
     this.owner = owner;
     this.core = core;
     this.floor = core.floor();

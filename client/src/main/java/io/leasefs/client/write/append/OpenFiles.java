@@ -30,10 +30,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class OpenFiles {
   final SendRate rate;
-  private final ClientEdges edges;
-  private final MasterRouter router;
+  final ClientEdges edges;
+  final MasterRouter router;
+  final ChunkWrites streams;
   private final ClientSession session;
-  private final ChunkWrites streams;
   private final WriteLimits limits;
 
   private final Map<FileId, AppendDriver> files = new LinkedHashMap<>();
@@ -144,8 +144,7 @@ public final class OpenFiles {
             open.last(),
             open.birth(),
             edges.clock().nanos());
-    return new AppendDriver(
-        open, token, exclusive ? open.openNumber() : 0, edges, router, streams, this, core);
+    return new AppendDriver(open, token, exclusive ? open.openNumber() : 0, this, core);
   }
 
   CompletableFuture<FileStatus> close(

@@ -1,5 +1,8 @@
 package io.leasefs.client.write.append;
 
+import static com.google.common.base.Preconditions.checkArgument;
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.client.write.frame.WritableChunks;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,9 +70,7 @@ public final class WriteCore<T> {
       Optional<ChunkLayout> last,
       Optional<LeaseGrant> initialGrant,
       long now) {
-    if (firstSequence < 1) {
-      throw new IllegalArgumentException("sequences start at 1: " + firstSequence);
-    }
+    checkArgument(firstSequence >= 1, "sequences start at 1: %s", firstSequence);
     this.file = file;
     window = new WriteWindow<>(actions);
     cursor = new ChunkCursor<>(window, actions);
@@ -92,10 +94,8 @@ public final class WriteCore<T> {
       boolean endsChunk,
       @Nullable WriteStream stream,
       long now) {
-    if (payload.remaining() > Frame.MAX_PAYLOAD) {
-      throw new IllegalArgumentException(
-          "the payload exceeds the frame limit: " + payload.remaining());
-    }
+    int bytes = payload.remaining();
+    checkArgument(bytes <= Frame.MAX_PAYLOAD, "the payload exceeds the frame limit: %s", bytes);
     return submit(
         new PendingWrite<>(tag, MutationKind.APPEND, payload, checksums, endsChunk, stream, now),
         now);
@@ -202,6 +202,7 @@ public final class WriteCore<T> {
     boolean wasSealed = cursor.seal.isPresent();
     cursor.chunk = layout.atPositionOf(cursor.chunk);
     boolean unchanged = cursor.target != null && WritableChunks.isUndisturbed(layout, before);
+    ServerAddress primary = layout.primary().map(Location::address).orElse(null);
     if (layout.recovering()) {
       timers.deadline.recovering(now);
     } else if (unchanged && window.isAwaitingAnswer()) {
@@ -217,7 +218,6 @@ public final class WriteCore<T> {
         cursor.nextMember();
       }
       // Only the primary can answer for a chunk that is open for overwrites.
-      ServerAddress primary = layout.primary().map(Location::address).orElse(null);
       if (primary != null && !primary.equals(cursor.target)) {
         window.resendOutstanding();
         cursor.target = primary;
@@ -242,7 +242,6 @@ public final class WriteCore<T> {
     }
     sender.sessionLost |= cursor.notAppliedUnexplained;
     cursor.notAppliedUnexplained = false;
-    ServerAddress primary = layout.primary().map(Location::address).orElse(null);
     if (primary == null) {
       cursor.layoutWanted = true;
       return finish(now);
@@ -523,16 +522,8 @@ public final class WriteCore<T> {
   }
 
   private void check(boolean holds, String what) {
-    if (!holds) {
-      throw new IllegalStateException(
-          what
-              + ": file "
-              + file
-              + " window "
-              + window.numbered.keySet()
-              + " next "
-              + window.nextSequence);
-    }
+    Set<Long> sequences = window.numbered.keySet();
+    checkState(holds, "%s: file %s window %s next %s", what, file, sequences, window.nextSequence);
   }
 
   @Override

@@ -17,7 +17,6 @@ import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -345,19 +344,10 @@ final class WriteSender<T> {
     if (now < timers.deadline.expiresAt()) {
       return;
     }
-    List<PendingWrite<T>> late = new ArrayList<>();
-    for (PendingWrite<T> write : window.numbered.values()) {
+    for (PendingWrite<T> write : window.all()) {
       if (now >= write.submittedAt + limits.timeoutNanos()) {
-        late.add(write);
+        window.fail(write, timeoutFailure(write));
       }
-    }
-    for (PendingWrite<T> write : window.queue) {
-      if (now >= write.submittedAt + limits.timeoutNanos()) {
-        late.add(write);
-      }
-    }
-    for (PendingWrite<T> write : late) {
-      window.fail(write, timeoutFailure(write));
     }
   }
 

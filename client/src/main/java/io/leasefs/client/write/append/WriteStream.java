@@ -1,7 +1,7 @@
 package io.leasefs.client.write.append;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,9 +21,6 @@ final class WriteStream {
 
   /** Returns the failure that ended the stream. */
   LeaseFsException failure() {
-    LeaseFsException why = failure;
-    return why == null
-        ? new LeaseFsException(ErrorCode.INTERNAL, "the stream has not failed")
-        : why;
+    return Objects.requireNonNull(failure, "the stream has not failed");
   }
 }

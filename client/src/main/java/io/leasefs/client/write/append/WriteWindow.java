@@ -63,6 +63,13 @@ final class WriteWindow<T> {
     return numbered.values().stream().filter(write -> write.sequence > sequence).toList();
   }
 
+  /** A copy of the window, followed by the queue. */
+  List<PendingWrite<T>> all() {
+    List<PendingWrite<T>> all = new ArrayList<>(numbered.values());
+    all.addAll(queue);
+    return all;
+  }
+
   boolean hasUnknownOutcome() {
     return numbered.values().stream().anyMatch(PendingWrite::mayBeInFile);
   }
@@ -121,8 +128,7 @@ final class WriteWindow<T> {
       return;
     }
     stream.breakWith(failure);
-    List<PendingWrite<T>> all = new ArrayList<>(numbered.values());
-    all.addAll(queue);
+    List<PendingWrite<T>> all = all();
     for (PendingWrite<T> later : all.subList(all.indexOf(write), all.size())) {
       if (later.stream == stream) {
         failOne(later, failure);
@@ -133,9 +139,7 @@ final class WriteWindow<T> {
   /** Fails all unfinished and future writes of the stream. */
   void fail(WriteStream stream, LeaseFsException failure) {
     stream.breakWith(failure);
-    List<PendingWrite<T>> all = new ArrayList<>(numbered.values());
-    all.addAll(queue);
-    for (PendingWrite<T> write : all) {
+    for (PendingWrite<T> write : all()) {
       if (write.stream == stream) {
         failOne(write, failure);
       }
@@ -158,9 +162,7 @@ final class WriteWindow<T> {
 
   /** Fails the writes that need at least this much room. An empty one needs a byte. */
   void failFromLength(int bytes, LeaseFsException failure) {
-    List<PendingWrite<T>> all = new ArrayList<>(numbered.values());
-    all.addAll(queue);
-    for (PendingWrite<T> write : all) {
+    for (PendingWrite<T> write : all()) {
       if (Math.max(1, write.length()) >= bytes) {
         fail(write, failure);
       }

@@ -113,10 +113,7 @@ public final class FileSync {
       call.nextPage();
     } else {
       Futures.onDone(
-          CompletableFuture.allOf(
-              written.stream().map(this::force).toArray(CompletableFuture<?>[]::new)),
-          call.result::complete,
-          stale -> call.nextPage());
+          Futures.forAll(written, this::force), call.result::complete, stale -> call.nextPage());
     }
     return call.result;
   }
@@ -141,16 +138,14 @@ public final class FileSync {
                   + " are reachable"));
     }
     try {
-      return CompletableFuture.allOf(
-          chunk.locations().stream()
-              .map(location -> edges.network().chunkServer(location.address()))
-              .map(server ->
-                  server.sync(
-                      chunk.handle(),
-                      chunk.configuration().version(),
-                      chunk.seal(),
-                      unsynced.getOrDefault(chunk.handle(), ChunkPosition.NONE)))
-              .toArray(CompletableFuture<?>[]::new));
+      ChunkPosition follows = unsynced.getOrDefault(chunk.handle(), ChunkPosition.NONE);
+      return Futures.forAll(
+          chunk.locations(),
+          location ->
+              edges
+                  .network()
+                  .chunkServer(location.address())
+                  .sync(chunk.handle(), chunk.configuration().version(), chunk.seal(), follows));
     } catch (LeaseFsException refused) {
       return CompletableFuture.failedFuture(refused);
     }

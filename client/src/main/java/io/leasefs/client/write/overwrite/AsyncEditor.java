@@ -1,5 +1,7 @@
 package io.leasefs.client.write.overwrite;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
+
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
@@ -519,16 +521,11 @@ public final class AsyncEditor {
         .thenCompose(layout ->
             layout.chunks().stream().allMatch(last -> last.withoutPlaceholder().seal().isPresent())
                 ? CompletableFuture.completedFuture(null)
-                : pause(
+                : edges
+                    .pause(
                         Math.min(
                             PAUSES.maxPauseNanos(), Math.max(PAUSES.firstPauseNanos(), waited / 4)))
                     .thenCompose(done -> awaitSealed(layout.status(), startNanos)));
-  }
-
-  private CompletableFuture<Void> pause(long nanos) {
-    CompletableFuture<Void> over = new CompletableFuture<>();
-    edges.scheduler().after(nanos, () -> over.complete(null));
-    return over;
   }
 
   private long now() {
@@ -739,15 +736,14 @@ public final class AsyncEditor {
                 ErrorCode.TIMED_OUT, "waited " + timeoutNanos / 1_000_000 + " ms for " + awaited));
       } else {
         long nanos = PAUSES.pauseNanos(++rounds, edges.random().nextLong());
-        Futures.onDone(pause(nanos), done -> locateAlone(), this::fail);
+        Futures.onDone(edges.pause(nanos), done -> locateAlone(), this::fail);
       }
     }
 
     private void failPastEnd() {
       knownLength.set(0);
       fail(
-          new LeaseFsException(
-              ErrorCode.INVALID_ARGUMENT,
+          invalid(
               "offset " + offset + " is past the end of the file",
               "extend the file first, or write at or before the end"));
     }

@@ -221,7 +221,8 @@ final class WriteAttempt implements ChunkWrites.Listener {
       return;
     }
     if (edges.clock().nanos() >= deadline.expiresAt()) {
-      giveUp("no replica of chunk " + frame.chunk() + " answered in time");
+      result.completeExceptionally(
+          unknown("no replica of chunk " + frame.chunk() + " answered in time"));
       return;
     }
     resolving = true;
@@ -291,10 +292,6 @@ final class WriteAttempt implements ChunkWrites.Listener {
         Checksums.NONE,
         ByteBuffer.allocate(0),
         Optional.empty());
-  }
-
-  private void giveUp(String reason) {
-    result.completeExceptionally(unknown(reason));
   }
 
   static LeaseFsException unknown(String reason) {
