@@ -50,10 +50,8 @@ final class Ancestors {
       if (!acl.isEmpty()) {
         changes.add(new PathChange.SetAcl(Optional.of(acl.access()), Optional.empty()));
       }
-      changes.add(
-          new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty()));
-      return site.named(site.files().apply(changes.stream().map(it -> it.at(directory)).toList()))
-          .thenAccept(_ -> {});
+      changes.add(setMode(mode));
+      return site.apply(directory, changes.toArray(PathChange[]::new));
     }
 
     private Access withMode(int bits) {
@@ -142,16 +140,12 @@ final class Ancestors {
       return Futures.done();
     }
     return standby
-        .ask(master -> master.stat(standby.directory()))
+        .stat(standby.directory())
         .thenCompose(root -> {
           int mode = modeOfRoot(root);
-          var change =
-              new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
           return mode == root.mode()
               ? Futures.done()
-              : standby
-                  .named(standby.files().apply(List.of(change.at(standby.directory()))))
-                  .thenAccept(_ -> {});
+              : standby.apply(standby.directory(), setMode(mode));
         });
   }
 
@@ -164,7 +158,7 @@ final class Ancestors {
       return completedFuture(Optional.empty());
     }
     return source
-        .ask(master -> master.stat(source.directory()))
+        .stat(source.directory())
         .thenApply(root ->
             Optional.of(unmatched.getLast())
                 .filter(_ -> modeOfRoot(root) != root.mode())
@@ -175,9 +169,8 @@ final class Ancestors {
 
   /** Fails unless {@link #createMissing} can make the standby as private as the source. */
   void check() {
-    Optional<FileStatus> excess = excess();
-    if (excess.isPresent()) {
-      throw LeaseFsException.invalid(problem(excess.get()), advice(excess.get()));
+    if (unmatched.size() > missing.size()) {
+      throw LeaseFsException.invalid(problem(unmatched.getLast()), advice(unmatched.getLast()));
     }
   }
 
@@ -216,10 +209,6 @@ final class Ancestors {
     return source.directory().names().size() - ancestor.path().names().size();
   }
 
-  private Optional<FileStatus> excess() {
-    return unmatched.size() > missing.size() ? Optional.of(unmatched.getLast()) : Optional.empty();
-  }
-
   private String problem(FileStatus ancestor) {
     return "%s: its parents admit users whom %s keeps out of %s"
         .formatted(standby, ancestor.path(), source);
@@ -238,16 +227,13 @@ final class Ancestors {
   /** The site's ancestors from the root, as far as they exist. */
   private static CompletableFuture<List<FileStatus>> existing(Site site) {
     List<FileStatus> found = new ArrayList<>();
-    CompletableFuture<?> asked = Futures.done();
-    for (FilePath path : above(site.directory())) {
-      asked = asked.thenCompose(_ -> site.ask(master -> master.stat(path))).thenAccept(found::add);
-    }
-    return asked
-        .thenApply(_ -> found)
-        .exceptionallyCompose(failure ->
-            Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND
-                ? completedFuture(found)
-                : CompletableFuture.failedFuture(failure));
+    CompletableFuture<Void> asked =
+        Futures.forEach(above(site.directory()), path -> site.stat(path).thenAccept(found::add));
+    return Futures.ignoreErrors(asked, ErrorCode.NOT_FOUND).thenApply(_ -> found);
+  }
+
+  private static PathChange setMode(int mode) {
+    return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty());
   }
 
   private static List<FilePath> above(FilePath directory) {

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -122,16 +123,10 @@ final class MirrorSnapshots {
   }
 
   CompletableFuture<Void> deleteExcept(List<String> used) {
+    Predicate<String> unused = NAME.asMatchPredicate().and(name -> !used.contains(name));
     return list()
-        .thenCompose(all -> {
-          CompletableFuture<Void> deleted = Futures.done();
-          for (SnapshotStatus one : all) {
-            if (NAME.matcher(one.name()).matches() && !used.contains(one.name())) {
-              deleted = deleted.thenCompose(_ -> deleteUnlessRead(one.name()));
-            }
-          }
-          return deleted;
-        });
+        .thenApply(all -> all.stream().map(SnapshotStatus::name).filter(unused).toList())
+        .thenCompose(names -> Futures.forEach(names, this::deleteUnlessRead));
   }
 
   private CompletableFuture<Void> deleteUnlessRead(String name) {

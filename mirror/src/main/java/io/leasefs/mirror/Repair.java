@@ -109,7 +109,7 @@ public final class Repair {
         unreadable.all(),
         path ->
             source
-                .named(source.files().find(Site.below(source.directory(), path)))
+                .find(Site.below(source.directory(), path))
                 .thenAccept(found -> found.ifPresent(status -> damaged.put(path, status))));
   }
 

@@ -7,7 +7,6 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -65,21 +64,15 @@ final class RestartCheck {
   }
 
   private CompletableFuture<Boolean> sourceHasShrunk(String directory) {
-    return usage(Site.below(root, directory))
+    return source
+        .usage(Site.below(root, directory))
         .thenCompose(then ->
             then.isEmpty() && !directory.isEmpty()
                 ? sourceHasShrunk("")
-                : usage(Site.below(source.directory(), directory))
+                : source
+                    .usage(Site.below(source.directory(), directory))
                     .thenApply(now ->
                         now.isEmpty() || then.isEmpty() || isSmaller(now.get(), then.get())));
-  }
-
-  private CompletableFuture<Optional<Usage>> usage(FilePath directory) {
-    return find(directory)
-        .thenCompose(found ->
-            found.isEmpty()
-                ? completedFuture(Optional.empty())
-                : source.ask(master -> master.usage(directory)).thenApply(Optional::of));
   }
 
   private static boolean isSmaller(Usage now, Usage then) {
@@ -107,9 +100,5 @@ final class RestartCheck {
             standby.site.gaps(standby.state()),
             (now, last) ->
                 !now.isPartial() && !Set.copyOf(last.unreadable().all()).containsAll(now.lost()));
-  }
-
-  private CompletableFuture<Optional<FileStatus>> find(FilePath path) {
-    return source.named(source.files().find(path));
   }
 }

@@ -159,10 +159,8 @@ final class Rounds {
     return standby
         .site
         .ask(master -> master.quota(path))
-        .exceptionallyCompose(failure ->
-            Futures.failureOf(failure).code() == ErrorCode.NOT_A_DIRECTORY
-                ? nearestQuota(path.parent())
-                : failedFuture(failure))
+        .exceptionallyCompose(
+            Futures.onError(ErrorCode.NOT_A_DIRECTORY, () -> nearestQuota(path.parent())))
         .thenCompose(found ->
             found.quota().equals(Quota.NONE) && !path.isRoot()
                 ? nearestQuota(path.parent())

@@ -8,14 +8,17 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.MirrorApi.Peer;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.mirror.tree.ClusterFiles;
 import java.util.List;
@@ -25,6 +28,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * One side of a mirror: a directory in a cluster.
@@ -55,11 +59,7 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
 
   /** Returns the number of files in the directory, or 0 if it does not exist. */
   public CompletableFuture<Long> countFiles() {
-    return named(files.find(directory))
-        .thenCompose(found ->
-            found.isEmpty()
-                ? completedFuture(0L)
-                : ask(master -> master.usage(directory)).thenApply(usage -> usage.files()));
+    return usage(directory).thenApply(found -> found.map(Usage::files).orElse(0L));
   }
 
   /** Returns the number of the mirror's own snapshots that are not locked. */
@@ -140,6 +140,29 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
     return named(router().askAdmin("a request of the mirror", 0, question));
   }
 
+  CompletableFuture<FileStatus> stat(FilePath path) {
+    return ask(master -> master.stat(path));
+  }
+
+  CompletableFuture<Optional<FileStatus>> find(FilePath path) {
+    return named(files.find(path));
+  }
+
+  /** Empty if the path does not exist. */
+  CompletableFuture<Optional<Usage>> usage(FilePath path) {
+    return find(path)
+        .thenCompose(found ->
+            found.isEmpty()
+                ? completedFuture(Optional.empty())
+                : ask(master -> master.usage(path)).thenApply(Optional::of));
+  }
+
+  /** Applies changes to one path in one step. */
+  CompletableFuture<Void> apply(FilePath path, PathChange... changes) {
+    return named(files.apply(Stream.of(changes).map(it -> it.at(path)).toList()))
+        .thenAccept(_ -> {});
+  }
+
   /** Resolves a relative path, which may be empty. */
   static FilePath below(FilePath root, String path) {
     return path.isEmpty() ? root : new FilePath((root.isRoot() ? "" : root.text()) + "/" + path);
@@ -167,7 +190,7 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   }
 
   CompletableFuture<Boolean> hasChunk(FilePath file, Predicate<ChunkLayout> wanted) {
-    return named(files.find(file))
+    return find(file)
         .thenCompose(found ->
             found.filter(entry -> !entry.isDirectory() && !entry.isSymlink()).isEmpty()
                 ? completedFuture(false)

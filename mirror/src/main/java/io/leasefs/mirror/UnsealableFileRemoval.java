@@ -1,13 +1,10 @@
 package io.leasefs.mirror;
 
-import static java.util.concurrent.CompletableFuture.failedFuture;
-
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -44,10 +41,9 @@ final class UnsealableFileRemoval {
   CompletableFuture<Void> runBefore(Supplier<CompletableFuture<Void>> snapshot) {
     return removeAll()
         .thenCompose(_ -> snapshot.get())
-        .exceptionallyCompose(failure ->
-            Futures.failedWith(failure, ErrorCode.TOO_FEW_SERVERS)
-                ? removeAll().thenCompose(_ -> snapshot.get())
-                : failedFuture(failure));
+        .exceptionallyCompose(
+            Futures.onError(
+                ErrorCode.TOO_FEW_SERVERS, () -> removeAll().thenCompose(_ -> snapshot.get())));
   }
 
   private CompletableFuture<Void> removeAll() {
@@ -59,14 +55,14 @@ final class UnsealableFileRemoval {
   }
 
   private CompletableFuture<Void> delete(FilePath file) {
-    return apply(file, PathChange.Delete.entryPermanently());
+    return site.apply(file, PathChange.Delete.entryPermanently());
   }
 
   private CompletableFuture<Void> moveAside(FilePath file) {
     FilePath aside = FilePath.PUT_ASIDE.child(uniqueName(file));
-    return apply(FilePath.PUT_ASIDE, PathChange.Mkdir.withParents(0700))
+    return site.apply(FilePath.PUT_ASIDE, PathChange.Mkdir.withParents(0700))
         .thenCompose(
-            _ -> apply(file, new PathChange.Rename(aside, PathChange.Rename.Mode.NO_REPLACE)))
+            _ -> site.apply(file, new PathChange.Rename(aside, PathChange.Rename.Mode.NO_REPLACE)))
         .thenRun(() ->
             attempt.notice(
                 site + ": " + file + " was open when its data was lost; moved it to " + aside));
@@ -77,9 +73,5 @@ final class UnsealableFileRemoval {
     String prefix = HexFormat.of().toHexDigits(site.edges().random().nextLong(), 12);
     int[] beginning = file.name().codePoints().limit(MAX_NAME_CODE_POINTS).toArray();
     return prefix + "-" + new String(beginning, 0, beginning.length);
-  }
-
-  private CompletableFuture<Void> apply(FilePath path, PathChange change) {
-    return site.named(site.files().apply(List.of(change.at(path)))).thenAccept(_ -> {});
   }
 }

@@ -96,14 +96,10 @@ public final class Verification {
   private CompletableFuture<Optional<Result>> compare(
       Round first, Round second, TreeComparison.Unreadable unreadable) {
     CompletableFuture<Optional<Result>> result =
-        TreeComparison.run(
-                one.files(),
+        new TreeComparison(one.files(), other.files(), readData, unreadable, found)
+            .run(
                 SnapshotApi.path(one.directory(), first.snapshot()),
-                other.files(),
-                SnapshotApi.path(other.directory(), second.snapshot()),
-                readData,
-                unreadable,
-                found)
+                SnapshotApi.path(other.directory(), second.snapshot()))
             .thenApply(totals -> Optional.of(new Result(first, totals)));
     return attempt.await(result, () -> result.cancel(false));
   }

@@ -15,6 +15,7 @@ import io.leasefs.mirror.tree.TreeComparison;
 import io.leasefs.simulator.workload.PlainClient;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The standby gets the source's ACLs, and no others. */
@@ -93,8 +94,13 @@ class MirrorAclsTest extends MirrorFixture {
     Program sites = new Program(OPTIONS);
     List<TreeComparison.Kind> found = new ArrayList<>();
     script.await(
-        TreeComparison.run(
-            sites.main.files(), DATA, sites.dr.files(), DATA, false, it -> found.add(it.kind())));
+        new TreeComparison(
+                sites.main.files(),
+                sites.dr.files(),
+                false,
+                new TreeComparison.Unreadable(Set.of(), Set.of()),
+                it -> found.add(it.kind()))
+            .run(DATA, DATA));
 
     assertThat(found).contains(TreeComparison.Kind.ACL).doesNotContain(TreeComparison.Kind.MODE);
   }

@@ -78,13 +78,13 @@ final class TransferScript implements AutoCloseable {
   List<String> mismatches(boolean readData) {
     List<String> found = new ArrayList<>();
     sites.await(
-        TreeComparison.run(
-            source.files,
-            ScriptedTree.ROOT,
-            standby.files,
-            ScriptedTree.ROOT,
-            readData,
-            mismatch -> found.add(mismatch.path() + " " + mismatch.kind())));
+        new TreeComparison(
+                source.files,
+                standby.files,
+                readData,
+                new TreeComparison.Unreadable(Set.of(), Set.of()),
+                mismatch -> found.add(mismatch.path() + " " + mismatch.kind()))
+            .run(ScriptedTree.ROOT, ScriptedTree.ROOT));
     return found;
   }
 

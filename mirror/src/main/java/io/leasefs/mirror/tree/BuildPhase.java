@@ -66,12 +66,7 @@ final class BuildPhase {
       return completedFuture(false);
     }
     return target
-        .call(files ->
-            files
-                .router()
-                .ask(
-                    "snapshots of " + directory,
-                    master -> master.listSnapshots(directory, false, "", 1)))
+        .ask("snapshots of " + directory, master -> master.listSnapshots(directory, false, "", 1))
         .thenApply(snapshots -> {
           if (!snapshots.isEmpty()) {
             leaveOut(entry, directory.child(entry.name()));

@@ -1,6 +1,5 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.client.edge.Futures.done;
 import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -9,6 +8,7 @@ import io.leasefs.client.activity.ActivityMeter;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.api.AdminApi.Severity;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -46,6 +46,10 @@ final class ClusterCalls {
     return steps.call(() -> request.apply(files));
   }
 
+  <T> CompletableFuture<T> ask(String what, Function<MasterApi, CompletableFuture<T>> question) {
+    return steps.call(() -> files.router().ask(what, question));
+  }
+
   CompletableFuture<Optional<FileStatus>> find(FilePath path) {
     return steps.call(() -> files.find(path));
   }
@@ -71,13 +75,9 @@ final class ClusterCalls {
 
   /** Applies changes in order. As many of the last ones as fit in one batch are atomic. */
   CompletableFuture<Void> applyAll(List<PathChange.At> changes) {
-    CompletableFuture<Void> applied = done();
-    for (List<PathChange.At> backwards :
-        Lists.partition(changes.reversed(), SmallFiles.MAX_BATCH).reversed()) {
-      List<PathChange.At> group = backwards.reversed();
-      applied = applied.thenCompose(_ -> steps.call(() -> files.apply(group))).thenAccept(_ -> {});
-    }
-    return applied;
+    return Futures.forEach(
+        Lists.partition(changes.reversed(), SmallFiles.MAX_BATCH).reversed(),
+        backwards -> steps.call(() -> files.apply(backwards.reversed())));
   }
 
   /** Gives the entry at the path a mode, unless it has that already or has gone. */

@@ -8,6 +8,7 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.common.error.ErrorCode;
@@ -38,7 +39,7 @@ final class CopySync {
     CompletableFuture<Void> run(List<ChunkLayout> chunks);
   }
 
-  private final Steps steps;
+  private final Transfer transfer;
   private final ClusterCalls target;
   private final FileStatus copy;
 
@@ -49,7 +50,7 @@ final class CopySync {
   private int firstIndex;
 
   CopySync(Transfer transfer, FileStatus copy) {
-    this.steps = transfer.steps();
+    this.transfer = transfer;
     this.target = transfer.target();
     this.copy = copy;
   }
@@ -112,8 +113,7 @@ final class CopySync {
   private CompletableFuture<Void> readBack(List<Overwrite> writes) {
     return target
         .call(files -> files.layout(copy.path(), 0).thenApply(files::reader))
-        .thenCompose(reader ->
-            ForEach.run(steps, Cursor.of(writes.iterator()), 1, write -> compare(reader, write)));
+        .thenCompose(reader -> transfer.forEach(writes, 1, write -> compare(reader, write)));
   }
 
   private CompletableFuture<Void> compare(AsyncReader reader, Overwrite write) {
@@ -137,10 +137,8 @@ final class CopySync {
   private CompletableFuture<Void> forChunks(FileLayout page, RangeSet<Long> ranges, Task task) {
     List<ChunkLayout> chunks =
         page.storedChunks().stream().filter(chunk -> ranges.intersects(extent(chunk))).toList();
-    CompletableFuture<Void> ended = done();
-    for (List<ChunkLayout> group : Lists.partition(chunks, FileSync.PAGE)) {
-      ended = ended.thenCompose(_ -> task.run(group));
-    }
+    CompletableFuture<Void> ended =
+        Futures.forEach(Lists.partition(chunks, FileSync.PAGE), task::run);
     return page.complete() || page.chunks().getLast().fileOffset() >= ranges.span().upperEndpoint()
         ? ended
         : ended.thenCompose(_ -> forChunks(page.nextIndex(), ranges, task));

@@ -1,6 +1,7 @@
 package io.leasefs.mirror.tree;
 
 import static io.leasefs.client.edge.Futures.done;
+import static io.leasefs.client.edge.Futures.ignoreErrors;
 import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -64,7 +65,7 @@ final class DetachPhase {
     return transfer
         .createStaging()
         .exceptionallyCompose(failure ->
-            Futures.failureOf(failure).code() == ErrorCode.QUOTA_EXCEEDED
+            Futures.failedWith(failure, ErrorCode.QUOTA_EXCEEDED)
                 ? makeRoom(job.oldRoot(), job.target()).thenCompose(_ -> transfer.createStaging())
                 : failedFuture(failure))
         .thenCompose(_ -> detachBelow(job.oldRoot(), job.target(), /* toBeDeleted= */ false));
@@ -94,10 +95,8 @@ final class DetachPhase {
       return below;
     }
     var delete = PathChange.Delete.entryPermanently();
-    return below
-        .thenCompose(
-            _ -> tolerate(target.apply(path, delete), ErrorCode.NOT_FOUND, ErrorCode.NOT_EMPTY))
-        .thenAccept(_ -> {});
+    return below.thenCompose(
+        _ -> ignoreErrors(target.apply(path, delete), ErrorCode.NOT_FOUND, ErrorCode.NOT_EMPTY));
   }
 
   /** If the directory is to be deleted, that will also delete the entries that are left. */
@@ -135,8 +134,8 @@ final class DetachPhase {
     PathChange close = Attributes.setMode(Narrowing.closedMode(entry.status()));
     var move =
         new PathChange.Rename(transfer.staging().moved(entry), PathChange.Rename.Mode.NO_REPLACE);
-    CompletableFuture<Void> staged = target.applyAll(List.of(close.at(path), move.at(path)));
-    return tolerate(staged.thenApply(_ -> true), ErrorCode.NOT_FOUND).thenAccept(_ -> {});
+    return ignoreErrors(
+        target.applyAll(List.of(close.at(path), move.at(path))), ErrorCode.NOT_FOUND);
   }
 
   /** One of a file's names is enough in the staging directory. */
@@ -150,11 +149,10 @@ final class DetachPhase {
     if (entry.counterpart().orElseThrow().details().links() <= old.details().links()) {
       return done();
     }
-    return tolerate(
-            target.apply(transfer.staging().moved(entry), new PathChange.CreateLink(path)),
-            ErrorCode.ALREADY_EXISTS,
-            ErrorCode.NOT_FOUND)
-        .thenAccept(_ -> {});
+    return ignoreErrors(
+        target.apply(transfer.staging().moved(entry), new PathChange.CreateLink(path)),
+        ErrorCode.ALREADY_EXISTS,
+        ErrorCode.NOT_FOUND);
   }
 
   /** Without an old snapshot, only a listing tells what the target holds. */

@@ -45,9 +45,9 @@ final class DonorReader {
                 .computeIfAbsent(place.donor(), _ -> new LinkedHashMap<>())
                 .put(range, place.shift()));
     var donors = new DonorReader(transfer.target());
-    return ForEach.run(
-            transfer.steps(),
-            Cursor.of(shifts.entrySet().iterator()),
+    return transfer
+        .forEach(
+            shifts.entrySet(),
             LOOKUPS_IN_FLIGHT,
             donor -> donors.add(copies.apply(donor.getKey()), donor.getValue()))
         .thenApply(_ -> donors);

@@ -4,6 +4,7 @@ import static io.leasefs.client.edge.Futures.done;
 import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.RangeMap;
 import com.google.common.collect.TreeRangeMap;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
@@ -74,9 +75,8 @@ final class Donors {
     if (!baseInDoubt || job.base().isEmpty()) {
       return done();
     }
-    return ForEach.run(
-        transfer.steps(),
-        Cursor.of(files.stream().filter(file -> !isNew(file) && !isUnusable(file)).iterator()),
+    return transfer.forEach(
+        Iterables.filter(files, file -> !isNew(file) && !isUnusable(file)),
         LOOKUPS_IN_FLIGHT,
         file ->
             tolerate(
@@ -163,9 +163,9 @@ final class Donors {
         };
     previous.ifPresent(consider);
     offers.put(wanted.status().path(), ClonePlan.repetitions(wanted));
-    return ForEach.run(
-            transfer.steps(),
-            Cursor.of(others.iterator()),
+    return transfer
+        .forEach(
+            others,
             LOOKUPS_IN_FLIGHT,
             path -> transfer.source().sealedChunks(path).thenAccept(consider))
         .thenApply(_ ->

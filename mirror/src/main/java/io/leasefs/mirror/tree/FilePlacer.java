@@ -63,8 +63,7 @@ final class FilePlacer {
 
   /** Call it when all names have been placed. */
   CompletableFuture<Void> finish() {
-    return ForEach.run(
-        transfer.steps(), Cursor.of(lastNames.values().iterator()), 1, this::placeLastName);
+    return transfer.forEach(lastNames.values(), 1, this::placeLastName);
   }
 
   private CompletableFuture<Void> orSkip(
@@ -245,9 +244,9 @@ final class FilePlacer {
     // A file that was written under a fenced lock cannot be replaced, but it can be deleted.
     return target
         .applyAll(changes)
-        .exceptionallyCompose(failure ->
-            Futures.failureOf(failure).code() == ErrorCode.FENCED
-                ? target.delete(path).thenCompose(_ -> target.applyAll(changes))
-                : failedFuture(failure));
+        .exceptionallyCompose(
+            Futures.onError(
+                ErrorCode.FENCED,
+                () -> target.delete(path).thenCompose(_ -> target.applyAll(changes))));
   }
 }

@@ -96,9 +96,8 @@ public final class FileRepair {
             .delete(staging)
             .thenCompose(_ -> transfer.createStaging())
             .thenCompose(_ ->
-                ForEach.run(
-                    steps,
-                    Cursor.of(files.iterator()),
+                transfer.forEach(
+                    files,
                     FILES_IN_FLIGHT,
                     file -> repair(file).thenAccept(outcome -> listener.accept(file, outcome))))
             .thenCompose(_ -> target.delete(staging))
@@ -133,8 +132,7 @@ public final class FileRepair {
   }
 
   private CompletableFuture<Optional<FileStatus>> findFile(FilePath path) {
-    return tolerate(backup.stat(path), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
-        .thenApply(found -> found.filter(entry -> !entry.isDirectory() && !entry.isSymlink()));
+    return backup.findFile(path).thenApply(found -> found.filter(entry -> !entry.isSymlink()));
   }
 
   private CompletableFuture<Outcome> repairFrom(Damaged file, FileStatus copy) {
@@ -159,17 +157,7 @@ public final class FileRepair {
 
   /** Files that were one at the time of the snapshot need a staging directory each. */
   private CompletableFuture<FileStatus> fetch(Damaged file, FileStatus copy) {
-    var staging = new Staging(transfer.staging().part(file.status()));
-    var own =
-        new Transfer(
-            transfer.job(),
-            /* sameCluster= */ false,
-            steps,
-            transfer.walk(),
-            backup,
-            target,
-            staging,
-            transfer.counters());
+    Transfer own = transfer.stagingIn(transfer.staging().part(file.status()));
     var sender = new FileSender(own, new Throttle(steps, 0), _ -> file.status().replication());
     Counters.Share share =
         own.counters().new Share(new Side(copy, 0, Optional.empty(), /* sameChunks= */ false));
@@ -187,9 +175,7 @@ public final class FileRepair {
           changes.addAll(Attributes.accessChanges(present, staged));
           return target.applyAll(changes);
         })
-        .thenCompose(_ ->
-            ForEach.run(
-                steps, Cursor.of(file.names().iterator()), 1, name -> publish(file, staged, name)))
+        .thenCompose(_ -> transfer.forEach(file.names(), 1, name -> publish(file, staged, name)))
         .thenApply(_ -> older.isEmpty() ? Outcome.REPAIRED : Outcome.REPLACED_BY_OLDER);
   }
 

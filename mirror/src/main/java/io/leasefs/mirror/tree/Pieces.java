@@ -23,14 +23,6 @@ final class Pieces implements Cursor<DataRange> {
   private final int pieceBytes;
   private long dataEnd;
 
-  Pieces(
-      LongFunction<CompletableFuture<Optional<DataRange>>> findData,
-      RangeSet<Long> ranges,
-      RangeSet<Long> zeroed,
-      int pieceBytes) {
-    this(findData, _ -> Long.MAX_VALUE, ranges, zeroed, pieceBytes);
-  }
-
   /**
    * Creates a cursor over ranges that are closed below and open above.
    *

@@ -157,8 +157,8 @@ final class RangeCopy {
       holes.add(new HoleChange.Punch(range.lowerEndpoint(), range.upperEndpoint()));
     }
     holes.add(new HoleChange.Extend(lengthBytes));
-    return ForEach.run(
-            steps, Cursor.of(holes.iterator()), 1, hole -> steps.call(() -> editor.makeHole(hole)))
+    return transfer
+        .forEach(holes, 1, hole -> steps.call(() -> editor.makeHole(hole)))
         .thenCompose(_ -> target.chunks(copy.path()))
         .thenCompose(chunks -> overwrite(editor, ranges, chunks.holes()));
   }

@@ -151,10 +151,7 @@ final class Room {
   /** The directory of a donor that is provided early may not exist yet. */
   private CompletableFuture<Optional<Budget>> read(FilePath directory) {
     CompletableFuture<QuotaUsage> usage =
-        transfer
-            .target()
-            .call(files ->
-                files.router().ask("quota of " + directory, master -> master.quota(directory)));
+        transfer.target().ask("quota of " + directory, master -> master.quota(directory));
     return tolerate(usage, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
         .thenApply(found ->
             found

@@ -24,7 +24,7 @@ final class Survey {
     }
     return transfer
         .source()
-        .call(files -> files.router().ask("usage of " + root, master -> master.usage(root)))
+        .ask("usage of " + root, master -> master.usage(root))
         .thenAccept(usage -> transfer.counters().bytesLeft.set(usage.lengthBytes()))
         .thenApply(_ -> Long.MAX_VALUE);
   }

@@ -1,7 +1,6 @@
 package io.leasefs.mirror.tree;
 
 import static io.leasefs.client.edge.Futures.done;
-import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.leasefs.client.edge.Futures;
@@ -54,8 +53,8 @@ final class Suspects {
 
   static CompletableFuture<Suspects> of(Transfer transfer, TreeTransfer.Phase resumeAt) {
     var suspects = new Suspects(transfer);
-    Cursor<String> paths = Cursor.of(transfer.job().again().iterator());
-    return ForEach.run(transfer.steps(), paths, LOOKUPS_IN_FLIGHT, suspects::lookUp)
+    return transfer
+        .forEach(transfer.job().again(), LOOKUPS_IN_FLIGHT, suspects::lookUp)
         .thenCompose(_ -> resumeAt.isDetach() ? done() : suspects.readNotes())
         .thenCompose(_ -> suspects.findOtherNames())
         .thenCompose(_ -> suspects.findUnusable())
@@ -117,11 +116,9 @@ final class Suspects {
 
   private CompletableFuture<Void> readNotes() {
     Cursor<FileStatus> staged = transfer.target().list(transfer.staging().directory());
-    return tolerate(
-            ForEach.run(transfer.steps(), staged, LOOKUPS_IN_FLIGHT, this::readNote)
-                .thenApply(_ -> true),
-            ErrorCode.NOT_FOUND)
-        .thenAccept(_ -> {});
+    return Futures.ignoreErrors(
+        ForEach.run(transfer.steps(), staged, LOOKUPS_IN_FLIGHT, this::readNote),
+        ErrorCode.NOT_FOUND);
   }
 
   private CompletableFuture<Void> readNote(FileStatus staged) {
@@ -141,9 +138,8 @@ final class Suspects {
   private CompletableFuture<Void> findUnusable() {
     TreeTransfer.Job job = transfer.job();
     var paths = new TreeSet<>(job.base().map(TreeTransfer.Base::unusable).orElse(Set.of()));
-    return ForEach.run(
-        transfer.steps(),
-        Cursor.of(paths.iterator()),
+    return transfer.forEach(
+        paths,
         LOOKUPS_IN_FLIGHT,
         path ->
             transfer

@@ -1,6 +1,5 @@
 package io.leasefs.mirror.tree;
 
-import static io.leasefs.client.edge.Futures.tolerate;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.RangeSet;
@@ -16,6 +15,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** The parts that the phases of one run share. */
 record Transfer(
@@ -31,6 +31,17 @@ record Transfer(
   /** A path within a root, without a leading slash. It is empty for the root itself. */
   static String relative(FilePath root, FilePath path) {
     return path.equals(root) ? "" : path.text().substring(root.text().length() + 1);
+  }
+
+  /** Starts a task for each item in order, and runs at most {@code width} at a time. */
+  <T> CompletableFuture<Void> forEach(
+      Iterable<T> items, int width, Function<T, CompletableFuture<?>> task) {
+    return ForEach.run(steps, Cursor.of(items.iterator()), width, task);
+  }
+
+  Transfer stagingIn(FilePath directory) {
+    return new Transfer(
+        job, sameCluster, steps, walk, source, target, new Staging(directory), counters);
   }
 
   /** Reads a file of the new snapshot. Retries for a lost chunk would delay every round. */
@@ -77,8 +88,7 @@ record Transfer(
 
   CompletableFuture<Void> createStaging() {
     var mkdir = PathChange.Mkdir.withoutParents(Staging.PRIVATE_MODE);
-    return tolerate(target.apply(staging.directory(), mkdir), ErrorCode.ALREADY_EXISTS)
-        .thenAccept(_ -> {});
+    return Futures.ignoreErrors(target.apply(staging.directory(), mkdir), ErrorCode.ALREADY_EXISTS);
   }
 
   /** Moves an entry from the staging directory, if it is there, to its new path. */

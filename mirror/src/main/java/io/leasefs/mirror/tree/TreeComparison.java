@@ -89,7 +89,14 @@ public final class TreeComparison {
   private long bytes;
   private long mismatches;
 
-  private TreeComparison(
+  /**
+   * Prepares one run.
+   *
+   * @param readData whether to compare the bytes as well as the checksums that the masters have
+   * @param unreadable it reports these files, and does not try to read them
+   * @param found gets one difference at a time, in no particular order, and must not block
+   */
+  public TreeComparison(
       ClusterFiles one,
       ClusterFiles other,
       boolean readData,
@@ -105,33 +112,9 @@ public final class TreeComparison {
     this.found = found;
   }
 
-  /**
-   * Compares a tree with the copy at {@code otherPath}.
-   *
-   * @param readData whether to compare the bytes as well as the checksums that the masters have
-   * @param found gets one difference at a time, in no particular order, and must not block
-   */
-  public static CompletableFuture<Totals> run(
-      ClusterFiles one,
-      FilePath path,
-      ClusterFiles other,
-      FilePath otherPath,
-      boolean readData,
-      Consumer<Mismatch> found) {
-    return run(one, path, other, otherPath, readData, new Unreadable(Set.of(), Set.of()), found);
-  }
-
-  /** Also reports the files that are known to be unreadable, and does not try to read them. */
-  public static CompletableFuture<Totals> run(
-      ClusterFiles one,
-      FilePath path,
-      ClusterFiles other,
-      FilePath otherPath,
-      boolean readData,
-      Unreadable unreadable,
-      Consumer<Mismatch> found) {
-    var comparison = new TreeComparison(one, other, readData, unreadable, found);
-    return comparison.steps.start(() -> comparison.compareRoots(path, otherPath));
+  /** Compares a tree with the copy at {@code otherPath}. */
+  public CompletableFuture<Totals> run(FilePath path, FilePath otherPath) {
+    return steps.start(() -> compareRoots(path, otherPath));
   }
 
   private CompletableFuture<Totals> compareRoots(FilePath path, FilePath otherPath) {
@@ -232,6 +215,7 @@ public final class TreeComparison {
     var pieces =
         new Pieces(
             start -> steps.call(() -> one.findData(start)),
+            _ -> Long.MAX_VALUE,
             original.all(),
             copy.holes(),
             throttle.pieceBytes());

@@ -65,15 +65,9 @@ public final class TreeTransfer {
       unreadable = Set.copyOf(unreadable);
     }
 
-    /** A job that uses no snapshot of the target. */
-    public Job(
-        FilePath directory, Optional<String> from, String to, FilePath target, List<String> again) {
-      this(directory, from, to, target, again, Optional.empty(), Optional.empty(), Set.of());
-    }
-
-    /** A job whose target has all files of the old snapshot. */
+    /** A job that uses no snapshot of the target, which has all files of the old snapshot. */
     public Job(FilePath directory, Optional<String> from, String to, FilePath target) {
-      this(directory, from, to, target, List.of());
+      this(directory, from, to, target, List.of(), Optional.empty(), Optional.empty(), Set.of());
     }
 
     FilePath oldRoot() {

@@ -22,13 +22,14 @@ class PiecesTest {
 
   @Test
   void holesAreReadWhereTheCopyMayHaveOtherBytes() {
-    assertThat(all(new Pieces(PiecesTest::findData, FILE, NOTHING, 3 * MIB)))
+    assertThat(all(new Pieces(PiecesTest::findData, _ -> Long.MAX_VALUE, FILE, NOTHING, 3 * MIB)))
         .containsExactly(new DataRange(0, 3 * MIB), new DataRange(3 * MIB, 4 * MIB));
   }
 
   @Test
   void holesAreLeftOutWhereTheCopyHasZeros() {
-    assertThat(all(new Pieces(PiecesTest::findData, FILE, FILE, 3 * MIB))).containsExactly(DATA);
+    assertThat(all(new Pieces(PiecesTest::findData, _ -> Long.MAX_VALUE, FILE, FILE, 3 * MIB)))
+        .containsExactly(DATA);
   }
 
   @Test
