@@ -10,7 +10,6 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.hadoop.HadoopIllegalArgumentException;
 import org.apache.hadoop.fs.ChecksumException;
 import org.apache.hadoop.fs.ClusterStorageCapacityExceededException;
@@ -19,6 +18,7 @@ import org.apache.hadoop.fs.InvalidPathException;
 import org.apache.hadoop.fs.ParentNotDirectoryException;
 import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.security.AccessControlException;
+import org.apache.hadoop.util.functional.CallableRaisingIOE;
 
 /**
  * Translates client errors into the exceptions that HDFS throws. The exception for a path of the
@@ -105,9 +105,9 @@ final class Failures {
   }
 
   /** Returns the result of the call or translates its failure. */
-  static <T> T call(Supplier<T> call) throws IOException {
+  static <T> T call(CallableRaisingIOE<T> call) throws IOException {
     try {
-      return call.get();
+      return call.apply();
     } catch (LeaseFsException failure) {
       throw of(failure);
     }

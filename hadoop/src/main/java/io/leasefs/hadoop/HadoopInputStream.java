@@ -184,21 +184,13 @@ final class HadoopInputStream extends FSInputStream
   @Override
   public long skip(long bytes) throws IOException {
     checkOpen();
-    try {
-      return sequential.skip(bytes);
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    return Failures.call(() -> sequential.skip(bytes));
   }
 
   @Override
   public int available() throws IOException {
     checkOpen();
-    try {
-      return sequential.available();
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    return Failures.call(sequential::available);
   }
 
   @Override

@@ -227,11 +227,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
 
   @Override
   public FSDataInputStream open(PathHandle handle, int bufferSize) throws IOException {
-    try {
-      return input(FileHandle.parse(handle).open(read()));
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    return Failures.call(() -> input(FileHandle.parse(handle).open(read())));
   }
 
   @Override

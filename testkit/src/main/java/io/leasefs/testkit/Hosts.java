@@ -1,6 +1,5 @@
 package io.leasefs.testkit;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.server.certs.CertificateAuthority;
@@ -29,8 +28,7 @@ public enum Hosts {
     }
     for (String host : List.of("cs" + chunkServers, "master" + masters)) {
       if (System.getenv("LEASEFS_NET") == null || !Files.exists(NAMESPACES.resolve(host))) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
+        throw LeaseFsException.invalid(
             "there is no host " + host,
             "run this within 'leasefs-net run --no-cluster --masters "
                 + masters

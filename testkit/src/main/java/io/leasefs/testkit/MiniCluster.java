@@ -20,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,6 +28,7 @@ import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,17 +68,14 @@ public final class MiniCluster implements AutoCloseable {
   /** Guarded by this. */
   private boolean stopped;
 
-  private MiniCluster(
-      MiniConfig config,
-      Hosts hosts,
-      List<String> launcher,
-      List<ServerChild> masters,
-      List<ServerChild> chunkServers) {
+  private MiniCluster(MiniConfig config, Hosts hosts, List<String> launcher, int chunkServerCount)
+      throws IOException {
     this.config = config;
     this.hosts = hosts;
     this.launcher = launcher;
-    this.masters = masters;
-    this.chunkServers = Collections.unmodifiableList(chunkServers);
+    this.chunkServers =
+        IntStream.rangeClosed(1, chunkServerCount).mapToObj(this::newChunkServer).toList();
+    this.masters = newMasters();
 
     this.temporary = config.temporary();
     this.hook = new Thread(() -> end(temporary), "stop the mini-cluster");
@@ -122,36 +119,14 @@ public final class MiniCluster implements AutoCloseable {
     if (config.secure()) {
       MiniCertificates.issueAll(config, hosts);
     }
-    List<ServerChild> chunkServers = new ArrayList<>();
-    for (int i = 1; i <= count; i++) {
-      String name = "cs" + i;
-      List<String> flags = new ArrayList<>();
-      flags.addAll(List.of("--name", name));
-      flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
-      flags.addAll(List.of("--admin", hosts.hostOf(name) + ":0"));
-      flags.addAll(MiniCertificates.flags(config, name));
-      flags.addAll(config.chunkServerFlags());
-      flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
-      if (!flags.contains("--rack")) {
-        flags.addAll(List.of("--rack", "r" + (i + 1) / 2));
-      }
-      chunkServers.add(child(config, hosts, launcher, name, CHUNKSERVER, flags));
-    }
-    MiniCluster cluster =
-        new MiniCluster(
-            config, hosts, launcher, masterChildren(config, hosts, launcher), chunkServers);
+    MiniCluster cluster = new MiniCluster(config, hosts, launcher, count);
     Runtime.getRuntime().addShutdownHook(cluster.hook);
     try {
       cluster.startMaster();
       cluster.savePorts();
-      for (ServerChild chunkServer : chunkServers) {
-        cluster.launch(chunkServer);
-      }
-      for (ServerChild chunkServer : chunkServers) {
-        chunkServer.awaitStart(START_LIMIT_NANOS);
-      }
+      cluster.restartChunkServers(cluster.chunkServers);
       cluster.addJoiningMasters();
-      cluster.awaitNodes(chunkServers.size());
+      cluster.awaitNodes(count);
     } catch (RuntimeException e) {
       cluster.close(false);
       throw e;
@@ -159,8 +134,21 @@ public final class MiniCluster implements AutoCloseable {
     return cluster;
   }
 
-  private static List<ServerChild> masterChildren(
-      MiniConfig config, Hosts hosts, List<String> launcher) throws IOException {
+  private ServerChild newChunkServer(int number) {
+    String name = "cs" + number;
+    List<String> flags = new ArrayList<>(List.of("--name", name));
+    flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
+    flags.addAll(List.of("--admin", hosts.hostOf(name) + ":0"));
+    flags.addAll(MiniCertificates.flags(config, name));
+    flags.addAll(config.chunkServerFlags());
+    flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
+    if (!flags.contains("--rack")) {
+      flags.addAll(List.of("--rack", "r" + (number + 1) / 2));
+    }
+    return child(name, CHUNKSERVER, flags);
+  }
+
+  private List<ServerChild> newMasters() throws IOException {
     StringJoiner peers = new StringJoiner(",");
     for (int i = 1; i <= config.masters(); i++) {
       peers.add(i + "=" + hosts.address(MASTER + i, FreePorts.next().port()));
@@ -178,7 +166,7 @@ public final class MiniCluster implements AutoCloseable {
       if (config.masters() > 1 && !flags.contains("--peers")) {
         flags.addAll(List.of("--peers", peers.toString()));
       }
-      masters.add(child(config, hosts, launcher, name, MASTER, flags));
+      masters.add(child(name, MASTER, flags));
     }
     return List.copyOf(masters);
   }
@@ -220,16 +208,10 @@ public final class MiniCluster implements AutoCloseable {
         .count();
   }
 
-  private static ServerChild child(
-      MiniConfig config,
-      Hosts hosts,
-      List<String> launcher,
-      String name,
-      String role,
-      List<String> flags) {
+  private ServerChild child(String name, String role, List<String> flags) {
     List<String> command = new ArrayList<>(hosts.commandPrefix(name));
     if (launcher.isEmpty()) {
-      command.addAll(javaCommand(config));
+      command.addAll(javaCommand());
       flags.stream()
           .filter(flag -> flag.startsWith(FOR_JVM))
           .forEach(flag -> command.add(flag.substring(FOR_JVM.length())));
@@ -253,10 +235,6 @@ public final class MiniCluster implements AutoCloseable {
 
   /** The command that starts a JVM like those of the servers, up to the main class. */
   public List<String> javaCommand() {
-    return javaCommand(config);
-  }
-
-  private static List<String> javaCommand(MiniConfig config) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
@@ -294,8 +272,7 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   /** Counts the registered chunkservers, including draining and drained ones. */
-  private static int registered(LeaseFs client) {
-    ClusterStatus status = LeaseFs.join(client.admin().status());
+  private static int registered(ClusterStatus status) {
     return status.nodesLive() + status.nodesDraining();
   }
 
@@ -304,7 +281,7 @@ public final class MiniCluster implements AutoCloseable {
     await(
         "not all of " + wanted + " chunkservers have registered",
         chunkServers(),
-        client -> registered(client) >= wanted);
+        client -> registered(LeaseFs.join(client.admin().status())) >= wanted);
   }
 
   private void await(String otherwise, List<ServerChild> needed, Predicate<LeaseFs> done) {
@@ -396,7 +373,7 @@ public final class MiniCluster implements AutoCloseable {
           ClusterStatus status = LeaseFs.join(client.admin().status());
           return status.reportsIn()
               && mastersUp(client) == runningMasters()
-              && status.nodesLive() + status.nodesDraining() == running.size()
+              && registered(status) == running.size()
               && status.nodesSilent() == 0
               && status.underReplicated() + status.damaged() + status.unavailable() == 0;
         });

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -92,16 +93,8 @@ public record MiniConfig(
       List<String> masterFlags,
       List<String> chunkServerFlags)
       throws IOException {
-    return new MiniConfig(
-        Files.createTempDirectory(prefix),
-        !keep,
-        chunkServers,
-        masterFlags,
-        chunkServerFlags,
-        Map.of(),
-        List.of(),
-        1,
-        /* secure= */ false);
+    return in(Files.createTempDirectory(prefix), chunkServers, masterFlags, chunkServerFlags)
+        .with(copy -> copy.temporary = !keep);
   }
 
   /**
@@ -120,63 +113,51 @@ public record MiniConfig(
 
   /** Returns a copy with these JVM flags. */
   public MiniConfig withJvmFlags(String... flags) {
-    return new MiniConfig(
-        folder,
-        temporary,
-        chunkServers,
-        masterFlags,
-        chunkServerFlags,
-        ownFlags,
-        List.of(flags),
-        masters,
-        secure);
+    return with(copy -> copy.jvmFlags = List.of(flags));
   }
 
   /** Returns a copy with these flags for individual servers. */
   public MiniConfig withOwnFlags(Map<String, List<String>> flags) {
-    return new MiniConfig(
-        folder,
-        temporary,
-        chunkServers,
-        masterFlags,
-        chunkServerFlags,
-        flags,
-        jvmFlags,
-        masters,
-        secure);
+    return with(copy -> copy.ownFlags = flags);
   }
 
   /** Returns a copy with this many masters. An existing cluster with fewer is grown. */
   public MiniConfig withMasters(int count) {
-    return new MiniConfig(
-        folder,
-        temporary,
-        chunkServers,
-        masterFlags,
-        chunkServerFlags,
-        ownFlags,
-        jvmFlags,
-        count,
-        secure);
+    return with(copy -> copy.masters = count);
   }
 
   /** Returns a copy with or without mutual TLS. */
   public MiniConfig withSecure(boolean tls) {
-    return new MiniConfig(
-        folder,
-        temporary,
-        chunkServers,
-        masterFlags,
-        chunkServerFlags,
-        ownFlags,
-        jvmFlags,
-        masters,
-        tls);
+    return with(copy -> copy.secure = tls);
   }
 
   public List<String> masterNames() {
     return IntStream.rangeClosed(1, masters)
         .mapToObj(i -> i == 1 ? "master" : "master" + i)
         .toList();
+  }
+
+  private MiniConfig with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
+    return new MiniConfig(
+        folder,
+        copy.temporary,
+        chunkServers,
+        masterFlags,
+        chunkServerFlags,
+        copy.ownFlags,
+        copy.jvmFlags,
+        copy.masters,
+        copy.secure);
+  }
+
+  /** The settings that a copy can change. */
+  private final class Copy {
+    boolean temporary = temporary();
+    Map<String, List<String>> ownFlags = ownFlags();
+    List<String> jvmFlags = jvmFlags();
+    int masters = masters();
+    boolean secure = secure();
   }
 }

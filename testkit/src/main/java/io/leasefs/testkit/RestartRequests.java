@@ -7,7 +7,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Lets another process ask a mini-cluster's process to restart a server. The request is the file
@@ -51,19 +51,14 @@ public final class RestartRequests {
 
   /** Takes the next request. */
   public Optional<String> take() throws IOException {
-    TreeMap<String, Path> requests = new TreeMap<>();
+    TreeSet<String> names = new TreeSet<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-      for (Path file : files) {
-        String name = file.getFileName().toString();
-        if (!name.contains(".")) {
-          requests.put(name, file);
-        }
-      }
+      files.forEach(file -> names.add(file.getFileName().toString()));
     } catch (NoSuchFileException e) {
       return Optional.empty(); // no request was ever made
     }
-    for (String server : requests.keySet()) {
-      if (cancel(server)) {
+    for (String server : names) {
+      if (!server.contains(".") && cancel(server)) {
         return Optional.of(server);
       }
     }

@@ -1,5 +1,7 @@
 package io.leasefs.testkit;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import com.google.common.base.Splitter;
 import io.leasefs.common.api.Internal;
 import io.leasefs.common.error.ErrorCode;
@@ -70,9 +72,7 @@ public final class ServerChild {
 
   /** Starts the process; {@link #awaitReady} waits for it to serve. */
   public void start(List<String> moreFlags) {
-    if (isAlive()) {
-      throw new IllegalStateException(name + " is already running");
-    }
+    checkState(!isAlive(), "%s is already running", name);
     List<String> whole = new ArrayList<>(command);
     whole.addAll(moreFlags);
     CompletableFuture<Map<String, String>> fresh = new CompletableFuture<>();
@@ -147,12 +147,10 @@ public final class ServerChild {
   private String lastLogLine() {
     try {
       List<String> lines = Files.readAllLines(log);
-      for (int i = lines.size() - 1; i >= 0; i--) {
-        if (lines.get(i).startsWith("leasefs:")) {
-          return lines.get(i);
-        }
-      }
-      return lines.isEmpty() ? "it wrote no log" : lines.get(lines.size() - 1);
+      return lines.reversed().stream()
+          .filter(line -> line.startsWith("leasefs:"))
+          .findFirst()
+          .orElse(lines.isEmpty() ? "it wrote no log" : lines.getLast());
     } catch (IOException e) {
       return "its log cannot be read: " + e.getMessage();
     }
