@@ -205,7 +205,7 @@ public final class ChunkServer implements ChunkApi {
             payloads,
             new AtomicInteger());
     table = new ReplicaTable(context, volumes, edges.pool);
-    PeerService peerService = new PeerService(config.name(), table, forwards, payloads);
+
     FailureDetector detector = new FailureDetector(edges.detectorTicks, Optional.of(config.name()));
     PeerConnector unmonitored = faults.isPresent() ? inboundFaults : edges.peers;
     PeerConnector toPeers =
@@ -219,11 +219,11 @@ public final class ChunkServer implements ChunkApi {
             detector,
             edges.pool,
             edges.clock,
-            peerService,
+            new PeerService(context, table, this::resetPeer),
             forwards,
             payloads,
             config.peerQueueBytes());
-    peerService.replyThrough(peers);
+
     PeerConnector toServers =
         PeerConnector.withDirectReads(
             (server, address) ->
@@ -243,6 +243,7 @@ public final class ChunkServer implements ChunkApi {
     MasterCommands commands =
         new MasterCommands(
             table,
+            this::reportToMaster,
             peers,
             copier,
             repair::repairBlocks,
@@ -280,7 +281,7 @@ public final class ChunkServer implements ChunkApi {
             this::copyReport,
             throttle::setRate,
             events);
-    commands.reportTo(session);
+
     permits = new Permits(edges.clock, session::permitEndNanos, session::leader, table::terms);
     DiskReaders readers = new DiskReaders(volumes.all(), READ_THREADS);
     BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, READ_THREADS);
@@ -299,7 +300,7 @@ public final class ChunkServer implements ChunkApi {
         new SmallChunkReceiver(
             table, volumes, forwarder, frames, edges.clock, this::reportToMaster);
 
-    retirer = new ReplicaRetirer(table, repair, this::reportToMaster);
+    retirer = new ReplicaRetirer(table, repair);
     monitors =
         new VolumeMonitors(
             volumes,
@@ -358,6 +359,10 @@ public final class ChunkServer implements ChunkApi {
 
   private void sendToPeer(ServerId peer, PeerMessage message) {
     peers.send(peer, message);
+  }
+
+  private void resetPeer(ServerId peer, String why) {
+    peers.reset(peer, why);
   }
 
   /**
@@ -580,7 +585,7 @@ public final class ChunkServer implements ChunkApi {
 
   /** Returns the held chunk leases that are valid now. For tests; see {@link #copies}. */
   public List<Heartbeat.HeldLease> validLeases() {
-    return session.validLeases();
+    return leasesValidAgo(0);
   }
 
   /**

@@ -36,6 +36,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.Locality;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.peer.LagAwareScheduler;
@@ -97,6 +98,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -339,7 +341,7 @@ public final class ChunkServerMain {
             storage.record(),
             storage.events(),
             faults);
-    ChunkServerMetrics.register(process.metrics(), server, storage.volumes());
+    new ChunkServerMetrics(process.metrics()).register(server, storage.volumes());
     serve(process, host, server, storage, admin, listen(process, host, server, storage, tokens));
   }
 
@@ -634,7 +636,7 @@ public final class ChunkServerMain {
     Threads threads = host.threads();
     Channels heartbeats = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
     process.onStop("heartbeat channels", heartbeats);
-    ChunkServerMetrics.register(process.metrics(), heartbeats.traffic());
+    new ChunkServerMetrics(process.metrics()).register(heartbeats.traffic());
     Channels peers =
         new Channels(threads.network())
             .secure(process.tls().orElse(null))
@@ -764,7 +766,7 @@ public final class ChunkServerMain {
       Optional<TokenVerifier> tokens)
       throws IOException {
     ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server, tokens);
-    ChunkServerMetrics.register(process.metrics(), endpoint);
+    new ChunkServerMetrics(process.metrics()).register(endpoint);
     Config config = process.config();
     // A direct read takes two file descriptors, and half of all descriptors are left for gRPC.
     int connections =
@@ -788,7 +790,7 @@ public final class ChunkServerMain {
             endpoint,
             loops,
             Math.min(MAX_DATA_CONNECTIONS, DescriptorBudget.openFiles() / 4));
-    ChunkServerMetrics.register(process.metrics(), direct, data);
+    new ChunkServerMetrics(process.metrics()).register(direct, data);
     return direct.serving(data).offeredBy(endpoint);
   }
 
@@ -977,23 +979,9 @@ public final class ChunkServerMain {
 
   /** Returns a function that runs tasks on the pool and waits for all of them. */
   private static Consumer<List<Runnable>> inParallel(ThreadPool pool) {
-    return tasks -> {
-      CountDownLatch left = new CountDownLatch(tasks.size());
-      for (Runnable task : new ArrayList<>(tasks)) {
-        pool.execute(() -> {
-          try {
-            task.run();
-          } finally {
-            left.countDown();
-          }
-        });
-      }
-      try {
-        left.await();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    };
+    return tasks ->
+        Loops.map(tasks, task -> CompletableFuture.runAsync(task, pool))
+            .forEach(CompletableFuture::join);
   }
 
   /** Keeps the process alive until a signal ends it, because all other threads are daemons. */

@@ -10,90 +10,75 @@ import io.leasefs.server.rpc.direct.DirectPort;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.function.ToDoubleFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Registers the metrics of a chunkserver process. */
 final class ChunkServerMetrics {
-  private ChunkServerMetrics() {}
+  private final MeterRegistry metrics;
 
-  static void register(MeterRegistry metrics, ChunkServer server, VolumeSet volumes) {
-    var _ =
-        Gauge.builder("leasefs.flight.bytes", server, ChunkServer::flightBytes)
-            .description("payload under way")
-            .register(metrics);
-    var _ =
-        Gauge.builder("leasefs.leases.held", server, s -> s.standing().leases())
-            .description("chunk leases held")
-            .register(metrics);
-    var _ =
-        Gauge.builder("leasefs.chunks", server, s -> s.standing().chunks())
-            .description("copies of chunks")
-            .register(metrics);
-    var _ =
-        Gauge.builder("leasefs.disk.stalled.nanos", volumes, VolumeSet::stalledNanos)
-            .description("how long the oldest disk action has been waiting")
-            .register(metrics);
-    var _ =
-        FunctionCounter.builder("leasefs.pack.compactions", volumes, VolumeSet::packCompactions)
-            .description("packs whose live records have been moved")
-            .register(metrics);
-    var _ =
-        FunctionCounter.builder(
-                "leasefs.direct.write.bytes", server, _ -> DirectWriter.writtenBytes())
-            .description("bytes written with direct I/O")
-            .register(metrics);
-    var _ =
-        FunctionCounter.builder("leasefs.forwarded.chunks", server, ChunkServer::forwardedChunks)
-            .description("small chunks passed to the next server of a chain")
-            .register(metrics);
-    var _ =
-        FunctionCounter.builder("leasefs.reflinked.bytes", server, ChunkServer::reflinkedBytes)
-            .description("bytes that copies on write have shared instead of writing them")
-            .register(metrics);
-    var _ =
-        Gauge.builder("leasefs.payload.buffers", PayloadPool::buffersInUse)
-            .description("pooled payload buffers in use")
-            .register(metrics);
+  ChunkServerMetrics(MeterRegistry metrics) {
+    this.metrics = metrics;
   }
 
-  static void register(MeterRegistry metrics, Traffic heartbeats) {
-    var _ =
-        FunctionCounter.builder(
-                "leasefs.heartbeats.answered", heartbeats, Traffic::messagesReceived)
-            .description("answers of the master to heartbeats")
-            .register(metrics);
-    var _ =
-        FunctionCounter.builder(
-                "leasefs.heartbeat.bytes", heartbeats, t -> t.bytesSent() + t.bytesReceived())
-            .description("bytes of heartbeats and their answers")
-            .register(metrics);
+  void register(ChunkServer server, VolumeSet volumes) {
+    gauge("leasefs.flight.bytes", "payload under way", server::flightBytes);
+    gauge("leasefs.leases.held", "chunk leases held", () -> server.standing().leases());
+    gauge("leasefs.chunks", "copies of chunks", () -> server.standing().chunks());
+    gauge(
+        "leasefs.disk.stalled.nanos",
+        "how long the oldest disk action has been waiting",
+        volumes::stalledNanos);
+    counter(
+        "leasefs.pack.compactions",
+        "packs whose live records have been moved",
+        volumes::packCompactions);
+    counter(
+        "leasefs.direct.write.bytes", "bytes written with direct I/O", DirectWriter::writtenBytes);
+    counter(
+        "leasefs.forwarded.chunks",
+        "small chunks passed to the next server of a chain",
+        server::forwardedChunks);
+    counter(
+        "leasefs.reflinked.bytes",
+        "bytes that copies on write have shared instead of writing them",
+        server::reflinkedBytes);
+    gauge("leasefs.payload.buffers", "pooled payload buffers in use", PayloadPool::buffersInUse);
   }
 
-  static void register(MeterRegistry metrics, DirectPort port, DataServer data) {
-    var _ =
-        FunctionCounter.builder("leasefs.direct.read.bytes", port, DirectPort::bytesSent)
-            .description("bytes sent by direct reads")
-            .register(metrics);
-    var _ =
-        Gauge.builder("leasefs.data.connections", data, DataServer::connections)
-            .description("open connections of the data protocol")
-            .register(metrics);
+  void register(Traffic heartbeats) {
+    counter(
+        "leasefs.heartbeats.answered",
+        "answers of the master to heartbeats",
+        heartbeats::messagesReceived);
+    counter(
+        "leasefs.heartbeat.bytes",
+        "bytes of heartbeats and their answers",
+        () -> heartbeats.bytesSent() + heartbeats.bytesReceived());
   }
 
-  static void register(MeterRegistry metrics, ChunkServerEndpoint endpoint) {
-    registerWrites(metrics, "direct", endpoint, ChunkServerEndpoint::directBytes);
-    registerWrites(metrics, "grpc", endpoint, ChunkServerEndpoint::grpcBytes);
+  void register(DirectPort port, DataServer data) {
+    counter("leasefs.direct.read.bytes", "bytes sent by direct reads", port::bytesSent);
+    gauge("leasefs.data.connections", "open connections of the data protocol", data::connections);
   }
 
-  private static void registerWrites(
-      MeterRegistry metrics,
-      String transport,
-      ChunkServerEndpoint endpoint,
-      ToDoubleFunction<ChunkServerEndpoint> bytes) {
+  void register(ChunkServerEndpoint endpoint) {
+    String name = "leasefs.write.received.bytes";
+    String description = "payload bytes received from writers and from the previous replica";
+    counter(name, description, endpoint::directBytes, "transport", "direct");
+    counter(name, description, endpoint::grpcBytes, "transport", "grpc");
+  }
+
+  private void gauge(String name, String description, Supplier<Number> value) {
+    var _ = Gauge.builder(name, value).description(description).register(metrics);
+  }
+
+  /** A counter refers to its object weakly, so that is the registry, which outlives the counter. */
+  private void counter(String name, String description, LongSupplier value, String... tags) {
     var _ =
-        FunctionCounter.builder("leasefs.write.received.bytes", endpoint, bytes)
-            .description("payload bytes received from writers and from the previous replica")
-            .tag("transport", transport)
+        FunctionCounter.builder(name, metrics, _ -> (double) value.getAsLong())
+            .description(description)
+            .tags(tags)
             .register(metrics);
   }
 }

@@ -8,6 +8,7 @@ import io.leasefs.chunkserver.store.ChunkInstall;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.directory.DiskCall;
 import io.leasefs.chunkserver.volume.DeletionGate;
 import io.leasefs.chunkserver.volume.DeletionReason;
 import io.leasefs.chunkserver.volume.VolumeSet;
@@ -183,31 +184,21 @@ final class CopyReceiver implements CopyTarget.Factory {
     public CompletableFuture<?> finish(Snapshot state) {
       // The fsyncs can take seconds, so they run on the disk's threads.
       ReplicaReport old = replaced;
+      Runnable prepare = DiskCall.asStage(() -> install.prepare(command.version(), state));
       CompletableFuture<Void> vacated =
           old == null
               ? CompletableFuture.allOf()
-              : CompletableFuture.runAsync(() -> prepare(state), volume::execute)
-                  .thenRunAsync(() -> replace(old), table.stripe(command.chunk()));
+              : CompletableFuture.runAsync(prepare, volume::execute)
+                  .thenRunAsync(
+                      DiskCall.asStage(() -> replace(old)), table.stripe(command.chunk()));
       return vacated
           .thenApplyAsync(_ -> makeDurable(state), volume::execute)
           .thenAcceptAsync(this::adoptUnlessDeleted, table.stripe(command.chunk()));
     }
 
-    private void prepare(Snapshot state) {
-      try {
-        install.prepare(command.version(), state);
-      } catch (IOException e) {
-        throw new CompletionException(e);
-      }
-    }
-
-    private void replace(ReplicaReport old) {
+    private void replace(ReplicaReport old) throws IOException {
       deleteReplaced(command, old);
-      try {
-        install.claim();
-      } catch (IOException e) {
-        throw new CompletionException(e);
-      }
+      install.claim();
     }
 
     private StoredChunk makeDurable(Snapshot state) {

@@ -2,6 +2,7 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.erasure.Decoding;
 import io.leasefs.chunkserver.erasure.StripeDecoder;
+import io.leasefs.chunkserver.read.Slots;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;

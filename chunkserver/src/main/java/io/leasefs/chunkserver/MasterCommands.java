@@ -5,8 +5,6 @@ import io.leasefs.chunkserver.lease.LeaseValidity;
 import io.leasefs.chunkserver.pipeline.Peers;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.session.HeartbeatUpdate;
-import io.leasefs.chunkserver.session.MasterSession;
-import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.chunkserver.session.SessionListener;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Heartbeat;
@@ -27,7 +25,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +37,7 @@ final class MasterCommands implements SessionListener {
   private static final Logger logger = LoggerFactory.getLogger(MasterCommands.class);
 
   private final ReplicaTable table;
+  private final Consumer<HeartbeatUpdate> updates;
   private final Peers peers;
   private final ChunkCopier copier;
   private final BiConsumer<Heartbeat.RepairCommand, ReplicaLoop> repairer;
@@ -49,7 +47,6 @@ final class MasterCommands implements SessionListener {
   private final BiConsumer<SessionId, LeaseTerms> whenJoined;
   private final Consumer<LeaseFsException> whenRefused;
   private final Consumer<Boolean> whenStopped;
-  private @Nullable MasterSession session;
 
   private volatile long sessionNumber;
 
@@ -61,6 +58,7 @@ final class MasterCommands implements SessionListener {
    */
   MasterCommands(
       ReplicaTable table,
+      Consumer<HeartbeatUpdate> updates,
       Peers peers,
       ChunkCopier copier,
       BiConsumer<Heartbeat.RepairCommand, ReplicaLoop> repairer,
@@ -71,6 +69,7 @@ final class MasterCommands implements SessionListener {
       Consumer<LeaseFsException> whenRefused,
       Consumer<Boolean> whenStopped) {
     this.table = table;
+    this.updates = updates;
     this.peers = peers;
     this.copier = copier;
     this.repairer = repairer;
@@ -81,24 +80,6 @@ final class MasterCommands implements SessionListener {
     this.whenJoined = whenJoined;
     this.whenRefused = whenRefused;
     this.whenStopped = whenStopped;
-  }
-
-  /**
-   * Sets the session that carries reports to the master. Called once, before the session starts.
-   */
-  void reportTo(MasterSession target) {
-    this.session = target;
-  }
-
-  private void report(HeartbeatUpdate update) {
-    post(new SessionEvent.Told(update));
-  }
-
-  private void post(SessionEvent event) {
-    MasterSession to = session;
-    if (to != null) {
-      to.post(event);
-    }
   }
 
   @Override
@@ -123,7 +104,7 @@ final class MasterCommands implements SessionListener {
                 "lease released because this server has no replica chunk={} version={}",
                 grant.handle(),
                 grant.version());
-            report(new HeartbeatUpdate.Released(nameOf(grant)));
+            updates.accept(new HeartbeatUpdate.Released(nameOf(grant)));
           }
         });
   }
@@ -182,7 +163,7 @@ final class MasterCommands implements SessionListener {
           if (loop != null) {
             loop.step(new ReplicaEvent.Commanded(seal));
           } else {
-            report(new HeartbeatUpdate.Sealed(Heartbeat.SealAnswer.unknownChunk(seal)));
+            updates.accept(new HeartbeatUpdate.Sealed(Heartbeat.SealAnswer.unknownChunk(seal)));
           }
         });
   }
@@ -213,7 +194,7 @@ final class MasterCommands implements SessionListener {
                       && status.badBlocks().isEmpty()
                       && status.report().replica().equals(command.replica());
               verifying.remove(command);
-              report(
+              updates.accept(
                   new HeartbeatUpdate.Verified(
                       new Heartbeat.VerifyAnswer(command.chunk(), command.replica(), intact)));
             });

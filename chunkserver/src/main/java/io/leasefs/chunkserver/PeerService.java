@@ -1,7 +1,5 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.chunkserver.pipeline.FlightBudget;
-import io.leasefs.chunkserver.pipeline.PayloadReferences;
 import io.leasefs.chunkserver.pipeline.PeerInbox;
 import io.leasefs.chunkserver.pipeline.PeerPayloads;
 import io.leasefs.chunkserver.pipeline.Peers;
@@ -15,6 +13,8 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,22 +26,15 @@ import org.slf4j.LoggerFactory;
 final class PeerService implements PeerInbox {
   private static final Logger logger = LoggerFactory.getLogger(PeerService.class);
 
-  private final ServerId self;
+  private final ReplicaLoop.Context context;
   private final ReplicaTable table;
-  private final FlightBudget budget;
-  private final PayloadReferences payloads;
-  private @Nullable Peers peers;
+  private final BiConsumer<ServerId, String> reset;
 
-  PeerService(ServerId self, ReplicaTable table, FlightBudget budget, PayloadReferences payloads) {
-    this.self = self;
+  /** {@code reset} breaks the streams that a peer has opened; see {@link Peers#reset}. */
+  PeerService(ReplicaLoop.Context context, ReplicaTable table, BiConsumer<ServerId, String> reset) {
+    this.context = context;
     this.table = table;
-    this.budget = budget;
-    this.payloads = payloads;
-  }
-
-  /** Sets the streams on which replies are sent. Call it once, before the first message. */
-  void replyThrough(Peers streams) {
-    this.peers = streams;
+    this.reset = reset;
   }
 
   @Override
@@ -49,16 +42,16 @@ final class PeerService implements PeerInbox {
     Mutation mutation = PeerPayloads.mutationOf(message);
     ByteBuffer payload = PeerPayloads.of(message);
     int bytes = payload.remaining();
-    payloads.adopt(payload);
-    budget.take(bytes);
+    context.payloads().adopt(payload);
+    context.budget().take(bytes);
     table
         .stripe(message.chunk())
         .execute(() -> {
           try {
             arrived(from, message, mutation);
           } finally {
-            budget.release(bytes);
-            payloads.release(payload);
+            context.budget().release(bytes);
+            context.payloads().release(payload);
           }
         });
   }
@@ -70,9 +63,7 @@ final class PeerService implements PeerInbox {
           from,
           message.chunk(),
           mutation.serial());
-      if (peers != null) {
-        peers.reset(from, "a payload does not match its checksums");
-      }
+      reset.accept(from, "a payload does not match its checksums");
       return;
     }
     ReplicaLoop loop =
@@ -82,48 +73,39 @@ final class PeerService implements PeerInbox {
     if (loop != null) {
       loop.step(new ReplicaEvent.PeerArrived(from, message));
     } else {
-      answerForMissingReplica(from, message);
+      negativeReplyTo(message).ifPresent(reply -> context.peers().accept(from, reply));
     }
   }
 
-  /** Replies negatively to a request about a chunk that is not here. Other messages are dropped. */
-  private void answerForMissingReplica(ServerId from, PeerMessage message) {
-    Peers streams = peers;
-    if (streams == null) {
-      return;
-    }
-    switch (message) {
-      case PeerMessage.Forward forward ->
-          streams.send(
-              from,
+  /** The reply to a request about a chunk that is not here. Other messages get none. */
+  private Optional<PeerMessage> negativeReplyTo(PeerMessage message) {
+    ServerId self = context.self();
+    return Optional.ofNullable(
+        switch (message) {
+          case PeerMessage.Forward forward ->
               new PeerMessage.ChainProgress(
                   forward.chunk(),
                   forward.mutation().version(),
-                  List.of(new MemberProgress(self, 0, Health.DIVERGED))));
-      case PeerMessage.Reconcile reconcile ->
-          streams.send(
-              from,
+                  List.of(new MemberProgress(self, 0, Health.DIVERGED)));
+          case PeerMessage.Reconcile reconcile ->
               new PeerMessage.ReconcileRefused(
-                  reconcile.chunk(), self, reconcile.version(), 0, /* damaged= */ true));
-      case PeerMessage.CommittedQuery query ->
-          streams.send(
-              from,
+                  reconcile.chunk(), self, reconcile.version(), 0, /* damaged= */ true);
+          case PeerMessage.CommittedQuery query ->
               new PeerMessage.CommittedAnswer(
-                  query.chunk(), query.version(), query.queryNumber(), /* valid= */ false, 0, 0));
-      case PeerMessage.PromiseQuery query ->
-          streams.send(
-              from,
+                  query.chunk(), query.version(), query.queryNumber(), /* valid= */ false, 0, 0);
+          case PeerMessage.PromiseQuery query ->
               new PeerMessage.PromiseAnswer(
-                  query.chunk(), query.version(), query.queryNumber(), /* standing= */ false));
-      case PeerMessage.Recovery recovery -> {}
-      case PeerMessage.Committed committed -> {}
-      case PeerMessage.ChainProgress progress -> {}
-      case PeerMessage.Reconciled reconciled -> {}
-      case PeerMessage.ReconcileRefused refused -> {}
-      case PeerMessage.RecoveryProgress progress -> {}
-      case PeerMessage.CommittedAnswer answer -> {}
-      case PeerMessage.PromiseAnswer answer -> {}
-    }
+                  query.chunk(), query.version(), query.queryNumber(), /* standing= */ false);
+          case PeerMessage.Recovery _,
+              PeerMessage.Committed _,
+              PeerMessage.ChainProgress _,
+              PeerMessage.Reconciled _,
+              PeerMessage.ReconcileRefused _,
+              PeerMessage.RecoveryProgress _,
+              PeerMessage.CommittedAnswer _,
+              PeerMessage.PromiseAnswer _ ->
+              null;
+        });
   }
 
   @Override

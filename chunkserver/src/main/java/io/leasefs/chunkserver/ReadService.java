@@ -185,19 +185,9 @@ final class ReadService {
       ReadEnd extent,
       Sink<ReadPart> parts,
       CompletableFuture<ReadEnd> future) {
-    long wanted = Math.min(request.lengthBytes(), extent.committedLength() - request.offset());
-    var pump =
-        new Pump<>(
-            readers.of(volume),
-            new Source(
-                volume,
-                content,
-                extent,
-                request.offset(),
-                request.offset() + Math.max(0, wanted),
-                request.findsData()),
-            parts,
-            future);
+    Source source = new Source(volume, content, request, extent);
+    var pump = new Pump<>(readers.of(volume), source, parts, future);
+    long wanted = source.end - request.offset();
     if (!extent.sealed() || wanted <= DirectReads.MAX_SHORT_BYTES) {
       pump.start();
       return;
@@ -230,19 +220,13 @@ final class ReadService {
      */
     private int step = PART_BYTES;
 
-    Source(
-        ChunkStore volume,
-        ReplicaContent content,
-        ReadEnd extent,
-        long offset,
-        long end,
-        boolean findsData) {
+    Source(ChunkStore volume, ReplicaContent content, ReadRequest request, ReadEnd extent) {
       this.volume = volume;
-      this.findsData = findsData;
+      this.findsData = request.findsData();
       this.content = content;
       this.extent = extent;
-      this.offset = offset;
-      this.end = end;
+      this.offset = request.offset();
+      this.end = offset + Math.clamp(extent.committedLength() - offset, 0, request.lengthBytes());
     }
 
     @Override

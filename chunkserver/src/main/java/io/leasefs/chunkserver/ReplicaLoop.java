@@ -66,7 +66,12 @@ final class ReplicaLoop {
       Scheduler scheduler,
       FlightBudget budget,
       PayloadReferences payloads,
-      AtomicInteger stalledReplicas) {}
+      AtomicInteger stalledReplicas) {
+    /** Records an event about this server's replica of the chunk. */
+    void record(EventKind kind, ChunkHandle chunk, long version, Map<String, String> fields) {
+      events.record(kind, Optional.of(self), Optional.of(chunk), version, fields);
+    }
+  }
 
   /** The maximum number of corruption events recorded for one replica. */
   private static final int MAX_CORRUPTION_EVENTS = 64;
@@ -236,15 +241,8 @@ final class ReplicaLoop {
   }
 
   ReplicaImage committedImage() {
-    return new ReplicaImage(
-        report.spec(),
-        core.self(),
-        report.promised(),
-        /* learner= */ false,
-        core.certainty(),
-        core.snapshot(),
-        report.committedSerial(),
-        List.of());
+    return ReplicaImage.committed(
+        report.spec(), core.self(), report.promised(), core.certainty(), core.snapshot());
   }
 
   /** Returns the replica's state as of the last event. May be called from any thread. */
@@ -437,26 +435,17 @@ final class ReplicaLoop {
    */
   private void recordCorruption(ReplicaEvent.DamageFound found) {
     if (recordedCorruption.size() < MAX_CORRUPTION_EVENTS && recordedCorruption.add(found.why())) {
-      context
-          .events()
-          .record(
-              EventKind.REPLICA_DAMAGED,
-              Optional.of(context.self()),
-              Optional.of(chunk),
-              core.report().accepted(),
-              Map.of("why", found.why()));
+      context.record(
+          EventKind.REPLICA_DAMAGED, chunk, core.report().accepted(), Map.of("why", found.why()));
     }
   }
 
   private void note(ReplicaAction.Note note, long now) {
-    context
-        .events()
-        .record(
-            note.kind(),
-            Optional.of(context.self()),
-            Optional.of(chunk),
-            note.version(),
-            Map.of("agoNanos", String.valueOf(now - note.atNanos())));
+    context.record(
+        note.kind(),
+        chunk,
+        note.version(),
+        Map.of("agoNanos", String.valueOf(now - note.atNanos())));
   }
 
   /**

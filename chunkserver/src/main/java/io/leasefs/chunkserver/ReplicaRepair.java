@@ -11,7 +11,6 @@ import io.leasefs.common.model.EventKind;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,14 +65,11 @@ final class ReplicaRepair {
           done.accept(renewed);
           if (renewed) {
             loop.volume().corrupt().remove(stored.handle());
-            context
-                .events()
-                .record(
-                    EventKind.REPLICA_MENDED,
-                    Optional.of(context.self()),
-                    Optional.of(stored.handle()),
-                    0,
-                    Map.of("blocks", repaired.toString()));
+            context.record(
+                EventKind.REPLICA_MENDED,
+                stored.handle(),
+                0,
+                Map.of("blocks", repaired.toString()));
             if (stored.isPartial()) {
               table.stripe(stored.handle()).execute(() -> markComplete(loop));
             }
@@ -108,11 +104,7 @@ final class ReplicaRepair {
 
   /** Restarts the replicas that were stopped when their disk went out of service. Any thread. */
   void resumeAll(ChunkStore volume) {
-    for (ReplicaLoop loop : table.all()) {
-      if (loop.volume() == volume) {
-        loop.between(() -> resumeAfterOutage(loop));
-      }
-    }
+    table.on(volume).forEach(loop -> loop.between(() -> resumeAfterOutage(loop)));
   }
 
   /** Restarts one replica that a disk error has stopped, if it is intact. On its executor. */
@@ -122,10 +114,7 @@ final class ReplicaRepair {
     }
     StoredChunk stored = loop.stored();
     if (stored == null) {
-      table.unload(loop);
-      Optional.ofNullable(table.report(loop.handle()))
-          .map(HeartbeatUpdate.Changed::new)
-          .ifPresent(context.news());
+      table.unloadAndReport(loop);
     } else if (stored.queue().isReadyToReopen()) {
       reopen(stored, "its disk is back in service");
     } else if (stored.queue().isFailed() && !stored.queue().waitsForSpace()) {

@@ -2,7 +2,6 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.replica.ReplicaImage;
-import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.store.directory.DiskErrors;
@@ -15,9 +14,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,17 +37,13 @@ final class ReplicaRetirer {
   private final ReplicaTable table;
   private final ReplicaRepair repair;
 
-  private final Consumer<HeartbeatUpdate> updates;
-
   // Guarded by this.
   private final Set<ReplicaLoop> waiting = new LinkedHashSet<>();
   private final Set<ReplicaLoop> running = new HashSet<>();
 
-  ReplicaRetirer(ReplicaTable table, ReplicaRepair repair, Consumer<HeartbeatUpdate> updates) {
+  ReplicaRetirer(ReplicaTable table, ReplicaRepair repair) {
     this.table = table;
     this.repair = repair;
-
-    this.updates = updates;
   }
 
   /** Looks for candidates among the replicas in memory. To be called about every second. */
@@ -124,18 +117,11 @@ final class ReplicaRetirer {
     if (atRest && stored == null) {
       table.unload(loop);
     } else if (!loop.isClosed() && isUnavailable(loop)) {
-      unloadAndReport(loop);
+      table.unloadAndReport(loop);
     } else if (!loop.isClosed() && isDueForReread(loop)) {
       reread(loop);
     }
     done(loop);
-  }
-
-  private void unloadAndReport(ReplicaLoop loop) {
-    table.unload(loop);
-    Optional.ofNullable(table.report(loop.handle()))
-        .map(HeartbeatUpdate.Changed::new)
-        .ifPresent(updates);
   }
 
   /**
@@ -158,7 +144,7 @@ final class ReplicaRetirer {
       if (bad.isEmpty()) {
         logger.info("replica resumed chunk={} why=\"it can be read again\"", loop.handle());
         loop.volume().corrupt().remove(loop.handle());
-        unloadAndReport(loop);
+        table.unloadAndReport(loop);
       } else {
         table.unload(loop);
         table.corruptionFound(sealed, "blocks " + bad + " do not match");

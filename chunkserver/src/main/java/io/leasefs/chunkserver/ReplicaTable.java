@@ -130,6 +130,11 @@ final class ReplicaTable {
     return Collections.unmodifiableCollection(loops.values());
   }
 
+  /** Those of one disk. */
+  List<ReplicaLoop> on(ChunkStore volume) {
+    return loops.values().stream().filter(loop -> loop.volume() == volume).toList();
+  }
+
   /** The replica if it is in memory. Thread-safe. */
   @Nullable ReplicaLoop loaded(ChunkHandle chunk) {
     return loops.get(chunk);
@@ -405,6 +410,15 @@ final class ReplicaTable {
     loop.close();
   }
 
+  /** Also tells the master what the pack store has in its place. */
+  void unloadAndReport(ReplicaLoop loop) {
+    unload(loop);
+    ReplicaReport report = report(loop.handle());
+    if (report != null) {
+      context.news().accept(new HeartbeatUpdate.Changed(report));
+    }
+  }
+
   /** Replaces a replica by its copy on another disk; false if it has changed or is in use. */
   boolean completeMove(SealedReplica original, ChunkStore target, PackEntry copy) {
     ChunkHandle chunk = original.handle();
@@ -433,16 +447,14 @@ final class ReplicaTable {
 
   /** Unloads the replicas of a failed disk that was removed. Thread-safe. */
   void unloadAll(ChunkStore volume) {
-    for (ReplicaLoop loop : all()) {
-      if (loop.volume() == volume) {
-        loop.between(() -> {
-          if (!loop.isClosed()) {
-            loop.step(new ReplicaEvent.DiskFailed("the disk was removed"));
-            unload(loop);
-            context.news().accept(new HeartbeatUpdate.Gone(loop.handle(), loop.report().replica()));
-          }
-        });
-      }
+    for (ReplicaLoop loop : on(volume)) {
+      loop.between(() -> {
+        if (!loop.isClosed()) {
+          loop.step(new ReplicaEvent.DiskFailed("the disk was removed"));
+          unload(loop);
+          context.news().accept(new HeartbeatUpdate.Gone(loop.handle(), loop.report().replica()));
+        }
+      });
     }
   }
 

@@ -226,11 +226,7 @@ final class VolumeMonitor {
   }
 
   private void notifyReplicas(ReplicaEvent event) {
-    for (ReplicaLoop loop : table.all()) {
-      if (loop.volume() == volume) {
-        loop.post(event);
-      }
-    }
+    table.on(volume).forEach(loop -> loop.post(event));
   }
 
   private void corruptionFound(ReplicaContent content, Scrubber.Finding finding) {

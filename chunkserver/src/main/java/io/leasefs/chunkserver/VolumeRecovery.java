@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -108,14 +107,6 @@ final class VolumeRecovery {
   }
 
   private static CompletableFuture<Void> run(Executor executor, DiskCall step) {
-    return CompletableFuture.runAsync(
-        () -> {
-          try {
-            step.run();
-          } catch (IOException e) {
-            throw new CompletionException(e);
-          }
-        },
-        executor);
+    return CompletableFuture.runAsync(DiskCall.asStage(step), executor);
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.chunkserver.erasure.StripeDecoder;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.store.SharedDamageSearch;
 import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.chunkserver.store.directory.DiskCall;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
@@ -143,11 +144,6 @@ public final class BlockRepairer {
     beginNext();
   }
 
-  /** A step of a repair, which may block on the disk. */
-  private interface Step {
-    void run() throws IOException;
-  }
-
   /** One repair. Its steps run in sequence, each as a separate task. */
   private final class Repair {
     private final RepairCommand command;
@@ -175,7 +171,7 @@ public final class BlockRepairer {
               .orElse(null);
     }
 
-    private void step(Step step) {
+    private void step(DiskCall step) {
       disk.execute(() -> {
         try {
           step.run();

@@ -9,7 +9,6 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -40,33 +39,15 @@ public final class FaultyClients {
       Consumer<NamedAnswer> answers,
       Consumer<String> broken,
       Function<Consumer<NamedAnswer>, FrameStream> open) {
-    Frames frames = new Frames(answers, broken);
-    frames.stream = open.apply(frames::answer);
+    Frames frames = new Frames(broken);
+    frames.opened(open.apply(answer -> frames.link.send(0, () -> answers.accept(answer))));
     return frames;
   }
 
-  private final class Frames implements FrameStream {
-    private final Consumer<NamedAnswer> answers;
-    private final FaultyStream link;
-    private volatile @Nullable FrameStream stream;
-
-    Frames(Consumer<NamedAnswer> answers, Consumer<String> broken) {
-      this.answers = answers;
-      this.link =
-          network.link(
-              () -> Faults.CLIENTS,
-              why -> {
-                stream().close();
-                broken.accept(why);
-              });
-    }
-
-    private FrameStream stream() {
-      return Objects.requireNonNull(stream, "used before it was opened");
-    }
-
-    void answer(NamedAnswer answer) {
-      link.send(0, () -> answers.accept(answer));
+  private final class Frames extends AcceptedStream<FrameStream> implements FrameStream {
+    Frames(Consumer<String> broken) {
+      super(network, broken);
+      party = Faults.CLIENTS;
     }
 
     @Override
@@ -75,23 +56,6 @@ public final class FaultyClients {
           frame.payload().remaining(),
           () -> stream().send(frame),
           () -> payloads.accept(frame.payload()));
-    }
-
-    @Override
-    public boolean isReady() {
-      return !link.in().isFull() && stream().isReady();
-    }
-
-    @Override
-    public void onReady(Runnable task) {
-      link.in().onDrained(task);
-      stream().onReady(task);
-    }
-
-    @Override
-    public void close() {
-      boolean _ = link.end();
-      stream().close();
     }
   }
 

@@ -15,25 +15,22 @@ import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.DirectReads;
-import io.leasefs.common.api.DiskChange;
+import io.leasefs.common.api.ForwardingChunkApi;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.ProbeAnswer;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkPosition;
 import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Injects partitions and delays into the connections to and from other chunkservers. */
 public final class FaultyPeers implements PeerConnector {
@@ -68,8 +65,9 @@ public final class FaultyPeers implements PeerConnector {
    */
   public PeerStream accepted(
       Consumer<PeerMessage> answers, Consumer<String> broken, Acceptor accept) {
-    Inbound inbound = new Inbound(answers, broken);
-    inbound.stream = accept.accept(inbound::answer, broken);
+    Inbound inbound = new Inbound(broken);
+    inbound.opened(
+        accept.accept(answer -> inbound.link.send(0, () -> answers.accept(answer)), broken));
     return inbound;
   }
 
@@ -78,34 +76,14 @@ public final class FaultyPeers implements PeerConnector {
     PeerStream accept(Consumer<PeerMessage> answers, Consumer<String> broken);
   }
 
-  private final class Inbound implements PeerStream {
-    private final Consumer<PeerMessage> answers;
-    private final FaultyStream link;
-    private volatile String from = "";
-    private volatile @Nullable PeerStream stream;
-
-    Inbound(Consumer<PeerMessage> answers, Consumer<String> broken) {
-      this.answers = answers;
-      this.link =
-          network.link(
-              () -> from,
-              why -> {
-                close();
-                broken.accept(why);
-              });
-    }
-
-    void answer(PeerMessage message) {
-      link.send(0, () -> answers.accept(message));
-    }
-
-    private PeerStream stream() {
-      return Objects.requireNonNull(stream, "used before it was accepted");
+  private final class Inbound extends AcceptedStream<PeerStream> implements PeerStream {
+    Inbound(Consumer<String> broken) {
+      super(network, broken);
     }
 
     @Override
     public void introduce(ServerId sender, Map<ServerId, ServerAddress> listening) {
-      from = sender.name();
+      party = sender.name();
       link.receive(0, () -> stream().introduce(sender, listening));
     }
 
@@ -115,32 +93,21 @@ public final class FaultyPeers implements PeerConnector {
       link.receive(
           payload.remaining(), () -> stream().send(message), () -> payloads.accept(payload));
     }
-
-    @Override
-    public boolean isReady() {
-      return !link.in().isFull() && stream().isReady();
-    }
-
-    @Override
-    public void onReady(Runnable task) {
-      link.in().onDrained(task);
-      stream().onReady(task);
-    }
-
-    @Override
-    public void close() {
-      boolean _ = link.end();
-      stream().close();
-    }
   }
 
-  private final class FaultyPeer implements ChunkApi {
+  /** The faults leave out the requests of operators, which a peer never makes. */
+  private final class FaultyPeer implements ForwardingChunkApi {
     private final ChunkApi peer;
     private final String name;
 
     FaultyPeer(ChunkApi peer, String name) {
       this.peer = peer;
       this.name = name;
+    }
+
+    @Override
+    public ChunkApi server() {
+      return peer;
     }
 
     @Override
@@ -229,16 +196,6 @@ public final class FaultyPeers implements PeerConnector {
     }
 
     @Override
-    public CompletableFuture<Void> scrub(DiskId disk) {
-      return network.call(name, () -> peer.scrub(disk));
-    }
-
-    @Override
-    public CompletableFuture<Void> changeDisk(DiskChange change, String disk) {
-      return network.call(name, () -> peer.changeDisk(change, disk));
-    }
-
-    @Override
     public CompletableFuture<Void> sync(
         ChunkHandle chunk, long version, Optional<ChunkSeal> seal, ChunkPosition follows) {
       return network.call(name, () -> peer.sync(chunk, version, seal, follows));
@@ -253,16 +210,6 @@ public final class FaultyPeers implements PeerConnector {
     @Override
     public CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
       return peer.inspect(chunk, verify);
-    }
-
-    @Override
-    public CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
-      return peer.events(after, limit);
-    }
-
-    @Override
-    public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
-      return peer.fault(command, arguments);
     }
   }
 }

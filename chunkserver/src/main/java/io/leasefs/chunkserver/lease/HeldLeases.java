@@ -323,12 +323,6 @@ public final class HeldLeases {
     return permitEnd;
   }
 
-  /** Whether this lease is held and valid. */
-  public boolean valid(ChunkHandle chunk, long version, long now) {
-    Holding holding = held.get(chunk);
-    return holding != null && holding.grant.version() == version && holding.validAt(now);
-  }
-
   /**
    * Whether a lease of the same version is held with a different token or configuration, which must
    * never happen.
@@ -343,11 +337,7 @@ public final class HeldLeases {
 
   /** All held leases, ordered by chunk. */
   public List<HeldLease> heldInFull() {
-    List<HeldLease> leases = new ArrayList<>(held.size());
-    for (Holding holding : held.values()) {
-      leases.add(holding.name());
-    }
-    return leases;
+    return held.values().stream().map(Holding::name).toList();
   }
 
   /** The number of held leases, valid or not. */
@@ -381,8 +371,6 @@ public final class HeldLeases {
         throw new IllegalStateException("an ended lease is still held: " + holding.grant);
       }
     }
-    if (sum != digest) {
-      throw new IllegalStateException("digest " + digest + " is not " + sum);
-    }
+    checkState(sum == digest, "digest %s is not %s", digest, sum);
   }
 }

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.pack;
 import static io.leasefs.chunkserver.pack.PackCodec.ENTRY_BYTES;
 
 import io.leasefs.chunkserver.pack.PackCodec.Slot;
+import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.TransientDiskException;
@@ -156,7 +157,7 @@ final class Pack {
       if (slot < indexed) {
         if (slot % RUN_SLOTS == 0) {
           run.clear().limit((int) Math.min(indexed - slot, RUN_SLOTS) * ENTRY_BYTES);
-          readFully(index, run, (long) slot * ENTRY_BYTES);
+          Journal.readFully(index, (long) slot * ENTRY_BYTES, run);
         }
         found =
             PackCodec.decode(run.slice(slot % RUN_SLOTS * ENTRY_BYTES, ENTRY_BYTES), number, slot);
@@ -344,18 +345,7 @@ final class Pack {
   }
 
   void read(ByteBuffer target, long position) throws IOException {
-    readFully(data, target, position);
-  }
-
-  private static void readFully(DiskFile file, ByteBuffer target, long position)
-      throws IOException {
-    for (long at = position; target.hasRemaining(); ) {
-      int count = file.read(target, at);
-      if (count < 0) {
-        throw new EOFException(file + " ends before byte " + at);
-      }
-      at += count;
-    }
+    Journal.readFully(data, position, target);
   }
 
   void close() throws IOException {

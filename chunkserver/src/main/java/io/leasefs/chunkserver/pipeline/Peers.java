@@ -75,9 +75,6 @@ public final class Peers {
   /** The peers for which a broken stream has been logged. */
   private final Set<ServerId> silent = new HashSet<>();
 
-  /** Guarded by this. */
-  private boolean closed;
-
   /**
    * Creates the set of streams, initially empty.
    *
@@ -209,7 +206,7 @@ public final class Peers {
       }
       KnownAddress known = directory.get(to);
       Retry retry = unreachableUntil.get(to);
-      if (closed || known == null || (retry != null && !retry.isDue(known, clock.nanos()))) {
+      if (known == null || (retry != null && !retry.isDue(known, clock.nanos()))) {
         return null;
       }
       replaced = stream;
@@ -217,7 +214,7 @@ public final class Peers {
       outbound.put(to, stream);
     }
     if (replaced != null) {
-      replaced.end(ChunkApi.PeerStream::abort);
+      replaced.abort();
       executor.execute(() -> inbox.broken(to, "its address has changed"));
     }
     return stream;
@@ -253,7 +250,7 @@ public final class Peers {
       outbound.keySet().removeAll(idle.keySet());
     }
     for (Outbound stream : idle.values()) {
-      stream.end(ChunkApi.PeerStream::abort);
+      stream.abort();
       Outbound fresh = crowded ? null : streamTo(stream.to);
       if (fresh != null) {
         var _ = fresh.lane(Lanes.CONTROL);
@@ -264,17 +261,6 @@ public final class Peers {
   /** Returns the peers' rates since the last call that returned any. */
   public List<PeerRate> rates() {
     return meter.report(clock.nanos());
-  }
-
-  /** Closes the outbound streams and prevents new ones. */
-  public void close() {
-    Map<ServerId, Outbound> streams;
-    synchronized (this) {
-      closed = true;
-      streams = new TreeMap<>(outbound);
-      outbound.clear();
-    }
-    streams.values().forEach(stream -> stream.end(ChunkApi.PeerStream::close));
   }
 
   private void brokenOutbound(Outbound stream, String why, long retryNanos) {
@@ -294,7 +280,7 @@ public final class Peers {
     logger
         .atLevel(again ? Level.DEBUG : Level.INFO)
         .log("stream to peer broken peer={} address={} why=\"{}\"", stream.to, stream.address, why);
-    stream.end(ChunkApi.PeerStream::abort);
+    stream.abort();
     executor.execute(() -> inbox.broken(stream.to, why));
   }
 
@@ -352,7 +338,7 @@ public final class Peers {
       if (!lane.connecting.getAndSet(true)) {
         lane.connected(server.peer(this::answered, this::laneBroken));
         if (ended) {
-          lane.end(ChunkApi.PeerStream::abort);
+          lane.abort();
         }
       }
       return lane;
@@ -380,11 +366,11 @@ public final class Peers {
       inbox.message(to, answer);
     }
 
-    void end(Consumer<ChunkApi.PeerStream> how) {
+    void abort() {
       ended = true;
       meter.broken(to);
       watch.close();
-      open.values().forEach(lane -> lane.end(how));
+      open.values().forEach(Lane::abort);
     }
   }
 
@@ -456,11 +442,11 @@ public final class Peers {
       }
     }
 
-    void end(Consumer<ChunkApi.PeerStream> how) {
+    void abort() {
       outlet.close();
       ChunkApi.PeerStream open = stream;
       if (open != null) {
-        how.accept(open);
+        open.abort();
       }
     }
   }

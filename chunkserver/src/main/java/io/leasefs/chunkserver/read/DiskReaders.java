@@ -12,8 +12,8 @@ import java.util.concurrent.Executor;
 public final class DiskReaders {
   private static final int MIN_THREADS = 4;
 
-  private final Map<ChunkStore, BoundedExecutor> ordered = new MapMaker().weakKeys().makeMap();
-  private final Map<ChunkStore, BoundedExecutor> executors = new MapMaker().weakKeys().makeMap();
+  private final Map<ChunkStore, Executor> ordered = new MapMaker().weakKeys().makeMap();
+  private final Map<ChunkStore, Executor> executors = new MapMaker().weakKeys().makeMap();
   private final int threadsPerDisk;
 
   /** A disk that is added later gets as many threads as each of these. */
@@ -22,13 +22,29 @@ public final class DiskReaders {
   }
 
   public Executor of(ChunkStore volume) {
-    return executors.computeIfAbsent(
-        volume, _ -> new BoundedExecutor(volume.threads(), threadsPerDisk));
+    return executors.computeIfAbsent(volume, _ -> bounded(volume.threads(), threadsPerDisk));
   }
 
   /** Runs one task at a time, so that adjacent requests reach the disk in their order. */
   public Executor inOrder(ChunkStore volume) {
-    return ordered.computeIfAbsent(volume, _ -> new BoundedExecutor(volume.threads(), 1));
+    return ordered.computeIfAbsent(volume, _ -> bounded(volume.threads(), 1));
+  }
+
+  /**
+   * Limits how many tasks run on a pool at once; the others wait in FIFO order. The queue holds at
+   * most one task per open read, and the server limits those.
+   */
+  private static Executor bounded(Executor pool, int limit) {
+    Slots slots = new Slots(limit, Integer.MAX_VALUE);
+    return task -> slots.acquire(() -> pool.execute(() -> runInSlot(task, slots)));
+  }
+
+  private static void runInSlot(Runnable task, Slots slots) {
+    try {
+      task.run();
+    } finally {
+      slots.release();
+    }
   }
 
   /** Replaces a report of corruption if the whole disk has failed, as the data may be intact. */

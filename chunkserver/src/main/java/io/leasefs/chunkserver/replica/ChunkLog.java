@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
 import static io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import static io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import static java.util.Objects.requireNonNull;
@@ -166,9 +167,11 @@ final class ChunkLog {
 
   /** Appends the mutation with the next serial. */
   void append(Mutation mutation) {
-    if (mutation.serial() != lastSerial() + 1) {
-      throw new IllegalStateException("serial " + mutation.serial() + " after " + lastSerial());
-    }
+    checkState(
+        mutation.serial() == lastSerial() + 1,
+        "serial %s after %s",
+        mutation.serial(),
+        lastSerial());
     if (size == ring.length) {
       grow();
     }
@@ -223,9 +226,7 @@ final class ChunkLog {
 
   /** Advances the commit point to this serial. */
   void commit(long serial) {
-    if (serial > lastSerial()) {
-      throw new IllegalStateException("commit of " + serial + " above " + lastSerial());
-    }
+    checkState(serial <= lastSerial(), "commit of %s above %s", serial, lastSerial());
     while (committedSerial < serial) {
       Mutation mutation = requireNonNull(ring[head]);
       ring[head] = null;
@@ -262,10 +263,8 @@ final class ChunkLog {
 
   /** Discards all mutations above this serial, which must not be below the commit point. */
   void cut(long serial) {
-    if (serial < committedSerial) {
-      throw new IllegalStateException(
-          "truncation to " + serial + " below committed " + committedSerial);
-    }
+    checkState(
+        serial >= committedSerial, "truncation to %s below committed %s", serial, committedSerial);
     SealPoint before = heldSeal;
     while (lastSerial() > serial) {
       size--;
@@ -408,9 +407,8 @@ final class ChunkLog {
   }
 
   void invariant() {
-    if (lastLength != lengthAt(lastSerial())) {
-      throw new IllegalStateException("length " + lastLength + " is not the last mutation's");
-    }
+    checkState(
+        lastLength == lengthAt(lastSerial()), "length %s is not the last mutation's", lastLength);
     for (int i = 1; i < history.size(); i++) {
       if (history.get(i).version() <= history.get(i - 1).version()
           || history.get(i).firstSerial() <= history.get(i - 1).firstSerial()) {

@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.replica;
 
+import static com.google.common.base.Preconditions.checkState;
 import static io.leasefs.chunkserver.replica.ReplicaImage.Result;
 import static io.leasefs.chunkserver.replica.ReplicaImage.Row;
 
@@ -11,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -283,12 +283,8 @@ final class DedupTable {
   void invariant(long lastSerial) {
     for (Map.Entry<Long, SessionRow> entry : rows.entrySet()) {
       SessionRow row = entry.getValue();
-      if (row.floor < row.committedFloor) {
-        throw new IllegalStateException("session " + entry.getKey() + ": floor decreased");
-      }
-      Iterator<Result> results = row.results.values().iterator();
-      while (results.hasNext()) {
-        Result result = results.next();
+      checkState(row.floor >= row.committedFloor, "session %s: floor decreased", entry.getKey());
+      for (Result result : row.results.values()) {
         if (result.serial() > lastSerial || result.sequence() < row.committedFloor) {
           throw new IllegalStateException(
               "session " + entry.getKey() + ": result out of range: " + result);

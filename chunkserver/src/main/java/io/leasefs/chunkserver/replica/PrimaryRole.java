@@ -162,7 +162,7 @@ final class PrimaryRole {
   private boolean answeredFromTable(long ticket, Frame frame) {
     DedupTable table = replica.log.table();
     boolean abort = frame.kind() == MutationKind.ABORT;
-    long sequence = abort ? frame.offset() : frame.sequence();
+    long sequence = FrameChecks.sequenceOf(frame);
     Result known = table.find(frame.session(), sequence);
     if (known == null) {
       return false;
@@ -183,7 +183,7 @@ final class PrimaryRole {
   private void order(long ticket, Frame frame) {
     ChunkLog log = replica.log;
     long floor = log.table().floor(frame.session());
-    long asked = frame.kind() == MutationKind.ABORT ? frame.offset() : frame.sequence();
+    long asked = FrameChecks.sequenceOf(frame);
     if (asked < floor) {
       answer(ticket, new FrameAnswer.Expired());
       return;
@@ -200,7 +200,7 @@ final class PrimaryRole {
       return;
     }
     if (sessionDead(frame.session())) {
-      append(internalMutation(MutationKind.DEAD, frame.session().value()));
+      append(internalMutation(MutationKind.DEAD, 0, frame.session().value(), EMPTY));
       replica.waiters.forNotApplied(ticket, log.lastSerial());
       settle();
       return;
@@ -250,7 +250,7 @@ final class PrimaryRole {
     if (grant.fixedLength() > 0 && !FrameChecks.keepsLength(frame, tail)) {
       // The chunk may not grow. Seal it, because an appender moves to the next chunk only after a
       // committed seal.
-      append(internalMutation(MutationKind.SEAL, 0));
+      append(sealMutation());
       waitForSeal(ticket, frame, log.lastSerial());
       return;
     }
@@ -261,7 +261,7 @@ final class PrimaryRole {
         // If the chunk or a disk is full, seal the chunk. That needs little space, and the writer
         // continues in a new chunk.
         if (length > replica.spec.capacityBytes() || nearlyFull()) {
-          append(internalMutation(MutationKind.SEAL, 0));
+          append(sealMutation());
           waitForSeal(ticket, frame, log.lastSerial());
           return;
         }
@@ -308,7 +308,7 @@ final class PrimaryRole {
             checksums,
             payload);
     append(frame.durability() == Durability.SYNCED ? mutation.asForced() : mutation);
-    long sequence = frame.kind() == MutationKind.ABORT ? frame.offset() : frame.sequence();
+    long sequence = FrameChecks.sequenceOf(frame);
     Result result = log.table().find(frame.session(), sequence);
     if (result != null) {
       replica.waiters.forResult(ticket, result);
@@ -323,39 +323,31 @@ final class PrimaryRole {
   private void trim() {
     long length = grant.fixedLength();
     if (length > 0 && replica.log.lastLength() > length) {
-      append(
-          new Mutation(
-              version(),
-              replica.log.lastSerial() + 1,
-              MutationKind.TRUNCATE,
-              length,
-              replica.spec.file(),
-              new SessionId(0),
-              0,
-              0,
-              length,
-              0,
-              Checksums.NONE,
-              EMPTY));
+      append(internalMutation(MutationKind.TRUNCATE, length, 0, EMPTY));
     }
   }
 
-  /** Creates a mutation that originates at the primary and has no session or payload. */
-  private Mutation internalMutation(MutationKind kind, long detail) {
+  private Mutation sealMutation() {
+    return internalMutation(MutationKind.SEAL, replica.log.lastLength(), 0, EMPTY);
+  }
+
+  /** Creates a mutation that originates at the primary and has no session. */
+  private Mutation internalMutation(
+      MutationKind kind, long offset, long detail, ByteBuffer payload) {
     ChunkLog log = replica.log;
     return new Mutation(
         version(),
         log.lastSerial() + 1,
         kind,
-        kind == MutationKind.SEAL ? log.lastLength() : 0,
+        offset,
         replica.spec.file(),
         new SessionId(0),
         0,
         0,
-        log.lastLength(),
+        kind == MutationKind.TRUNCATE ? offset : log.lastLength(),
         detail,
-        Checksums.NONE,
-        EMPTY);
+        Checksums.of(payload, Frame.PIECE),
+        payload);
   }
 
   private void append(Mutation mutation) {
@@ -378,7 +370,7 @@ final class PrimaryRole {
     replica.checkPromised(version());
     if (leads() && replica.log.seal() == null) {
       trim();
-      append(internalMutation(MutationKind.SEAL, 0));
+      append(sealMutation());
     } else if (replica.log.committedSeal() != null) {
       replica.emit(new ReplicaAction.ReportReplica(replica.report()));
     }
@@ -433,20 +425,7 @@ final class PrimaryRole {
       return;
     }
     ByteBuffer payload = DedupTable.encodeSessions(exceptions);
-    append(
-        new Mutation(
-            version(),
-            log.lastSerial() + 1,
-            MutationKind.FORGET,
-            watermark,
-            replica.spec.file(),
-            new SessionId(0),
-            0,
-            0,
-            log.lastLength(),
-            0,
-            Checksums.of(payload, Frame.PIECE),
-            payload));
+    append(internalMutation(MutationKind.FORGET, watermark, 0, payload));
   }
 
   // ---- the chain ---------------------------------------------------------------------------

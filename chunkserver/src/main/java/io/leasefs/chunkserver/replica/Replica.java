@@ -108,6 +108,13 @@ final class Replica {
     actions.add(new ReplicaAction.Send(to, message));
   }
 
+  /** Refuses to be recovered by this seed, which then reports the replica as a failed member. */
+  void refuseRecovery(ServerId seed, long version, boolean damaged) {
+    send(
+        seed,
+        new PeerMessage.ReconcileRefused(handle(), self.server(), version, promised, damaged));
+  }
+
   void note(EventKind kind, long version, long atNanos) {
     actions.add(new ReplicaAction.Note(kind, version, atNanos));
   }
@@ -123,9 +130,7 @@ final class Replica {
   }
 
   void setPromised(long version) {
-    if (version <= promised) {
-      throw new IllegalStateException("promise " + version + " after " + promised);
-    }
+    checkState(version > promised, "promise %s after %s", version, promised);
     promised = version;
   }
 

@@ -609,14 +609,7 @@ public final class ReplicaCore {
       return;
     }
     if (version < replica.promised() || !replica.healthy()) {
-      replica.send(
-          from,
-          new PeerMessage.ReconcileRefused(
-              replica.handle(),
-              replica.self.server(),
-              version,
-              replica.promised(),
-              !replica.healthy()));
+      replica.refuseRecovery(from, version, !replica.healthy());
       return;
     }
     if (seed != null || primary != null || secondary != null) {
@@ -645,14 +638,7 @@ public final class ReplicaCore {
       target.recovery(from, recovery.mutation(), () -> started(recovery.version(), from));
     } else if (replica.promised() == recovery.version() && !replica.actsIn(recovery.version())) {
       // A disk error has ended this recovery. No stream broke, so the seed would go on waiting.
-      replica.send(
-          from,
-          new PeerMessage.ReconcileRefused(
-              replica.handle(),
-              replica.self.server(),
-              recovery.version(),
-              replica.promised(),
-              /* damaged= */ true));
+      replica.refuseRecovery(from, recovery.version(), /* damaged= */ true);
     }
   }
 
@@ -944,8 +930,6 @@ public final class ReplicaCore {
   }
 
   private void check(boolean holds, String message) {
-    if (!holds) {
-      throw new IllegalStateException(replica.handle() + " at " + replica.self + ": " + message);
-    }
+    checkState(holds, "%s at %s: %s", replica.handle(), replica.self, message);
   }
 }

@@ -149,8 +149,21 @@ public record ReplicaImage(
 
   /** The state of a newly created replica: empty and at version 1. */
   public static ReplicaImage initial(ChunkSpec spec, Member self, Certainty certainty) {
+    return committed(spec, self, 1, certainty, emptySnapshot());
+  }
+
+  /** The state of a member that has no records after this snapshot. */
+  public static ReplicaImage committed(
+      ChunkSpec spec, Member self, long promised, Certainty certainty, Snapshot snapshot) {
     return new ReplicaImage(
-        spec, self, 1, /* learner= */ false, certainty, emptySnapshot(), 0, List.of());
+        spec,
+        self,
+        promised,
+        /* learner= */ false,
+        certainty,
+        snapshot,
+        snapshot.serial(),
+        List.of());
   }
 
   /** The snapshot of a newly created chunk. */

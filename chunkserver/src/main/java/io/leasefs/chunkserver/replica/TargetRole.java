@@ -57,14 +57,7 @@ final class TargetRole {
       return;
     }
     if (common < log.committedSerial()) {
-      replica.send(
-          seed,
-          new PeerMessage.ReconcileRefused(
-              replica.handle(),
-              replica.self.server(),
-              version,
-              replica.promised(),
-              /* damaged= */ true));
+      replica.refuseRecovery(seed, version, /* damaged= */ true);
       return;
     }
     ready = false;

@@ -19,18 +19,11 @@ public final class KeyReceiver extends ForwardingClusterApi {
 
   @Override
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
-    CompletableFuture<Registration.Response> result = new CompletableFuture<>();
-    var _ =
-        super.register(request)
-            .whenComplete((response, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-              } else {
-                verifier.accept(response.tokenKeys());
-                result.complete(response);
-              }
-            });
-    return result;
+    return super.register(request)
+        .thenApply(response -> {
+          verifier.accept(response.tokenKeys());
+          return response;
+        });
   }
 
   @Override

@@ -131,12 +131,10 @@ public final class MasterSession {
     return core.permitEndNanos();
   }
 
-  /** The leases that are valid now. Call on the session's executor, or while that is idle. */
-  public List<Heartbeat.HeldLease> validLeases() {
-    return core.validLeases(clock.nanos());
-  }
-
-  /** Like {@link #validLeases}, but as if the clock showed a time {@code nanos} earlier. */
+  /**
+   * The leases that would be valid if the clock showed a time {@code nanos} earlier. Call on the
+   * session's executor, or while that is idle.
+   */
   public List<Heartbeat.HeldLease> leasesValidAgo(long nanos) {
     return core.validLeases(clock.nanos() - nanos);
   }
@@ -380,11 +378,8 @@ public final class MasterSession {
   }
 
   private void renewed(SessionAction.Renewed renewed) {
-    events.record(
+    record(
         EventKind.HOLDER_RENEWED,
-        Optional.of(self),
-        Optional.empty(),
-        0,
         Map.of(
             "leftNanos",
             String.valueOf(renewed.leftNanos()),
@@ -419,12 +414,11 @@ public final class MasterSession {
 
   private void pauseSeen(long forNanos) {
     logger.warn("pause seen millis={}", forNanos / 1_000_000);
-    events.record(
-        EventKind.PAUSE_SEEN,
-        Optional.of(self),
-        Optional.empty(),
-        0,
-        Map.of("pauseNanos", String.valueOf(forNanos)));
+    record(EventKind.PAUSE_SEEN, Map.of("pauseNanos", String.valueOf(forNanos)));
+  }
+
+  private void record(EventKind kind, Map<String, String> fields) {
+    events.record(kind, Optional.of(self), Optional.empty(), 0, fields);
   }
 
   private void warn(String message) {

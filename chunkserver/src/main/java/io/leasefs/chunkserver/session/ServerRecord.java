@@ -3,7 +3,6 @@ package io.leasefs.chunkserver.session;
 import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.Disk;
-import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
@@ -124,13 +123,7 @@ public final class ServerRecord {
    * cluster id.
    */
   private String read(Disk disk) throws IOException {
-    String text;
-    try (DiskFile file = disk.open(NAME, /* create= */ false)) {
-      ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), 4096));
-      while (bytes.hasRemaining() && file.read(bytes, bytes.position()) > 0) {}
-      text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
-    }
-    Matcher matcher = FORM.matcher(text);
+    Matcher matcher = FORM.matcher(WholeFile.readText(disk, NAME, 4096));
     if (!matcher.matches() || !matcher.group(5).equals(crc(matcher.group(1)))) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT, "the file '" + NAME + "' in the data directory is corrupt");

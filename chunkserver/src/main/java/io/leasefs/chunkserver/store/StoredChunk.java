@@ -14,8 +14,6 @@ import io.leasefs.chunkserver.store.directory.DiskErrors;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.common.api.ChunkApi.ReadPart;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 import java.io.IOException;
@@ -81,11 +79,7 @@ public final class StoredChunk implements ReplicaContent {
     try {
       return file.content().read(offset, maxBytes, limit, buffers);
     } catch (CorruptBlockException e) {
-      throw new LeaseFsException(
-          ErrorCode.CORRUPT,
-          "chunk " + handle() + " is corrupt on this server: " + DiskErrors.describe(e),
-          null,
-          e);
+      throw DiskErrors.corrupt(handle(), e);
     }
   }
 

@@ -4,9 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.ImmutableMap;
 import io.leasefs.chunkserver.store.directory.WholeFile;
-import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.common.edge.Disk;
-import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.DiskId;
 import java.io.IOException;
 import java.util.Collection;
@@ -59,10 +57,7 @@ record AbsentDisks(long incarnation, long revision, ImmutableMap<DiskId, Long> l
     if (!disk.exists(FILE)) {
       return NONE;
     }
-    String text;
-    try (DiskFile file = disk.open(FILE, /* create= */ false)) {
-      text = UTF_8.decode(Journal.read(file, 0, (int) Math.min(file.size(), MAX_BYTES))).toString();
-    }
+    String text = WholeFile.readText(disk, FILE, MAX_BYTES);
     Matcher header = HEADER.matcher(text);
     if (!header.lookingAt()) {
       return NONE;

@@ -253,7 +253,7 @@ public final class VolumeSet implements IncarnationStore {
   }
 
   /** A volume other than this one that has, or is creating, a replica of the chunk. */
-  public @Nullable ChunkStore otherHolder(ChunkStore volume, ChunkHandle chunk) {
+  public @Nullable ChunkStore otherHolder(@Nullable ChunkStore volume, ChunkHandle chunk) {
     for (ChunkStore other : volumes) {
       if (other != volume && other.contains(chunk)) {
         return other;
@@ -366,12 +366,7 @@ public final class VolumeSet implements IncarnationStore {
 
   /** The volume that has, or is creating, a replica of the chunk. */
   public @Nullable ChunkStore holding(ChunkHandle chunk) {
-    for (ChunkStore volume : volumes) {
-      if (volume.contains(chunk)) {
-        return volume;
-      }
-    }
-    return null;
+    return otherHolder(null, chunk);
   }
 
   /** Returns the volume with this id, or throws NOT_FOUND. */

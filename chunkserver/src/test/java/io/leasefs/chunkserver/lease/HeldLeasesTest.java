@@ -98,9 +98,9 @@ class HeldLeasesTest {
     answer(1, grant(CHUNK, 1));
     long end = 60 * SECOND - TERMS.guardNanos();
     assertThat(leases.endNanos()).isEqualTo(end);
-    assertThat(leases.valid(CHUNK, 1, end - 1)).isTrue();
-    assertThat(leases.valid(CHUNK, 1, end)).isFalse();
-    assertThat(leases.valid(CHUNK, 2, end - 1)).isFalse();
+    assertThat(isValid(leases, 1, end - 1)).isTrue();
+    assertThat(isValid(leases, 1, end)).isFalse();
+    assertThat(isValid(leases, 2, end - 1)).isFalse();
   }
 
   @Test
@@ -307,7 +307,7 @@ class HeldLeasesTest {
         }
         assertThat(some.endNanos()).as("seed %d", seed).isEqualTo(bound);
         long probe = now + random.nextLong(12 * SECOND);
-        assertThat(some.valid(CHUNK, 1, probe) && probe >= bound).as("seed %d", seed).isFalse();
+        assertThat(isValid(some, 1, probe) && probe >= bound).as("seed %d", seed).isFalse();
         some.invariant();
       }
     }
@@ -322,5 +322,10 @@ class HeldLeasesTest {
     }
     assertThat(answer(1, grant(CHUNK, 1)).granted()).isEmpty();
     assertThat(answer(1, grant(CHUNK, 2)).granted()).hasSize(1);
+  }
+
+  private static boolean isValid(HeldLeases holder, long version, long now) {
+    return holder.allValid(now).stream()
+        .anyMatch(lease -> lease.chunk().equals(CHUNK) && lease.version() == version);
   }
 }

@@ -297,23 +297,20 @@ public final class ChunkFile {
             ? position + JournalCodec.size(new Mutated(mutation, place, 0, fragments))
             : Pending.IN_PLACE;
     pending.add(Pending.of(mutation, fragments, payloadAt));
-    positions.add(position);
-    lastSerial = mutation.serial();
-    tailLength = mutation.chunkLength();
-    if (mutation.kind() == MutationKind.TRUNCATE) {
-      truncatedSinceCheckpoint = true;
-    }
+    advance(mutation, position);
   }
 
   /** Notes the position of a replayed record whose effect is already in the data file. */
   void trackApplied(Mutation mutation, long position) {
+    maxCommittedLength = Math.max(maxCommittedLength, mutation.chunkLength());
+    advance(mutation, position);
+  }
+
+  private void advance(Mutation mutation, long position) {
     positions.add(position);
     lastSerial = mutation.serial();
     tailLength = mutation.chunkLength();
-    maxCommittedLength = Math.max(maxCommittedLength, mutation.chunkLength());
-    if (mutation.kind() == MutationKind.TRUNCATE) {
-      truncatedSinceCheckpoint = true;
-    }
+    truncatedSinceCheckpoint |= mutation.kind() == MutationKind.TRUNCATE;
   }
 
   void promise(long version, Appender appender) throws IOException {
@@ -646,15 +643,7 @@ public final class ChunkFile {
       moved.add(at);
       long payloadAt =
           entry.place() == Place.JOURNAL ? at + JournalCodec.size(entry) : Pending.IN_PLACE;
-      stay.add(
-          new Pending(
-              record.serial(),
-              record.kind(),
-              record.offset(),
-              record.length(),
-              record.chunkLength(),
-              record.fragments(),
-              payloadAt));
+      stay.add(Pending.of(entry.mutation(), record.fragments(), payloadAt));
     }
     return moved;
   }

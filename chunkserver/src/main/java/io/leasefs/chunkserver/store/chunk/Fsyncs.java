@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store.chunk;
 
+import io.leasefs.chunkserver.store.directory.DiskCall;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.server.disk.ForceQueue;
 import java.io.IOException;
@@ -66,7 +67,7 @@ final class Fsyncs {
   }
 
   /** Returns whether a stream must wait for the disk's flushes. If so, {@code next} runs later. */
-  boolean awaitsFlush(QueueState.Step next) {
+  boolean awaitsFlush(DiskCall next) {
     return writeBack.holds(() ->
         mailbox.execute(() -> {
           if (state.isRunning()) {
@@ -76,11 +77,11 @@ final class Fsyncs {
   }
 
   /** Starts an fsync; {@code next} runs on the queue's executor unless the queue has halted. */
-  void force(DiskFile which, QueueState.Step next) {
+  void force(DiskFile which, DiskCall next) {
     force(which, next, () -> {});
   }
 
-  private void force(DiskFile which, QueueState.Step next, Runnable ifHalted) {
+  private void force(DiskFile which, DiskCall next, Runnable ifHalted) {
     running.incrementAndGet();
     // Recording a failure takes further fsyncs, for which no other callback should wait.
     forces.force(
@@ -90,7 +91,7 @@ final class Fsyncs {
                 .execute(() -> finished(failure, next, ifHalted)));
   }
 
-  private void finished(@Nullable IOException failure, QueueState.Step next, Runnable ifHalted) {
+  private void finished(@Nullable IOException failure, DiskCall next, Runnable ifHalted) {
     running.decrementAndGet();
     closeRetired();
     if (failure != null) {

@@ -1,6 +1,7 @@
 package io.leasefs.chunkserver.store.chunk;
 
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.store.directory.DiskCall;
 import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;
@@ -25,11 +26,6 @@ final class QueueState {
     /** Halted on purpose, with everything durable, so that the replica can be opened again. */
     RENEWED,
     FAILED
-  }
-
-  /** A disk operation. */
-  interface Step {
-    void run() throws IOException;
   }
 
   private final ChunkHandle chunk;
@@ -83,7 +79,7 @@ final class QueueState {
     phase = Phase.RENEWED;
   }
 
-  void runOrFail(Step step) {
+  void runOrFail(DiskCall step) {
     try {
       step.run();
     } catch (IOException | RuntimeException e) {

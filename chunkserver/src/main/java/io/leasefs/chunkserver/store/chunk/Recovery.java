@@ -31,6 +31,7 @@ import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Loops;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -510,15 +511,7 @@ public final class Recovery {
   }
 
   private boolean endsSealed() {
-    boolean sealed = snapshot.seal().isPresent();
-    for (Entry entry : tail) {
-      if (entry.mutation().seals()) {
-        sealed = true;
-      } else if (entry.mutation().reopens()) {
-        sealed = false;
-      }
-    }
-    return sealed;
+    return image(standing).endsInSeal();
   }
 
   private long tailLength() {
@@ -628,10 +621,7 @@ public final class Recovery {
   }
 
   private ReplicaImage image(Standing newStanding) {
-    List<Mutation> mutations = new ArrayList<>(tail.size());
-    for (Entry entry : tail) {
-      mutations.add(entry.mutation());
-    }
+
     return new ReplicaImage(
         requireHeader().spec(),
         requireHeader().self(),
@@ -640,7 +630,7 @@ public final class Recovery {
         newStanding.certainty(),
         snapshot,
         Math.min(Math.max(committed, snapshot.serial()), lastSerial()),
-        mutations);
+        Loops.map(tail, Entry::mutation));
   }
 
   /** Opens the replica as damaged, without changing its files. */

@@ -23,8 +23,6 @@ import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.edge.DiskFile;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -104,15 +102,7 @@ public final class SealedReplica implements ReplicaContent {
   }
 
   private ReplicaImage image(Certainty certainty, Snapshot snapshot) {
-    return new ReplicaImage(
-        summary.spec(),
-        self,
-        summary.promised(),
-        /* learner= */ false,
-        certainty,
-        snapshot,
-        snapshot.serial(),
-        List.of());
+    return ReplicaImage.committed(summary.spec(), self, summary.promised(), certainty, snapshot);
   }
 
   /** An image built from the index entry alone, for a replica whose state cannot be read. */
@@ -146,11 +136,7 @@ public final class SealedReplica implements ReplicaContent {
       if (isMovedOrDeleted()) {
         throw e;
       }
-      throw new LeaseFsException(
-          ErrorCode.CORRUPT,
-          "chunk " + handle() + " is corrupt on this server: " + DiskErrors.describe(e),
-          null,
-          e);
+      throw DiskErrors.corrupt(handle(), e);
     }
   }
 

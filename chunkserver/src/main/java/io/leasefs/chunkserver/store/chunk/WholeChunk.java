@@ -49,15 +49,7 @@ public record WholeChunk(
   public PackRecord toRecord(Member self) {
     Checksums blocks = Checksums.of(content, BlockTable.BLOCK);
     return SealedReplica.toRecord(
-        new ReplicaImage(
-            spec,
-            self,
-            promised,
-            /* learner= */ false,
-            Certainty.CERTAIN,
-            snapshot,
-            snapshot.serial(),
-            List.of()),
+        ReplicaImage.committed(spec, self, promised, Certainty.CERTAIN, snapshot),
         Fragments.of(0, content, blocks),
         content);
   }

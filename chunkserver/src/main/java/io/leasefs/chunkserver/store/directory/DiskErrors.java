@@ -3,9 +3,12 @@ package io.leasefs.chunkserver.store.directory;
 import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.server.disk.Errno;
 import java.io.EOFException;
+import java.io.IOException;
 
 /** Describes a failed disk call to a client, without the server's paths or Java's class names. */
 public final class DiskErrors {
@@ -26,6 +29,12 @@ public final class DiskErrors {
       case TransientDiskException _ -> "the server lacks a resource or a permission; see its log";
       default -> "the server cannot use its disk; see its log";
     };
+  }
+
+  /** The failure of a read that has met corruption. */
+  public static LeaseFsException corrupt(ChunkHandle chunk, IOException cause) {
+    String message = "chunk " + chunk + " is corrupt on this server: " + describe(cause);
+    return new LeaseFsException(ErrorCode.CORRUPT, message, null, cause);
   }
 
   /** The disk's own message behind a failed read, with file and block, for the server's log. */

@@ -2,17 +2,14 @@ package io.leasefs.chunkserver.store.directory;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.Disk;
-import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Lineage;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -70,13 +67,9 @@ public record DiskState(
    * @throws LeaseFsException CORRUPT if the file cannot be parsed
    */
   public static Optional<DiskState> read(Disk disk) throws IOException {
-    if (!disk.exists(NAME)) {
-      return Optional.empty();
-    }
-    try (DiskFile file = disk.open(NAME, /* create= */ false)) {
-      ByteBuffer bytes = Journal.read(file, 0, (int) file.size());
-      return Optional.of(parse(StandardCharsets.UTF_8.decode(bytes).toString()));
-    }
+    return disk.exists(NAME)
+        ? Optional.of(parse(WholeFile.readText(disk, NAME, Integer.MAX_VALUE)))
+        : Optional.empty();
   }
 
   /** Durably replaces the file. */

@@ -1,5 +1,8 @@
 package io.leasefs.chunkserver.store.directory;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.chunkserver.store.journal.Journal;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.DiskFullException;
@@ -19,6 +22,13 @@ public final class WholeFile {
   private static final int SPARE_BYTES = 64 << 10;
 
   private WholeFile() {}
+
+  /** Reads a text file, or as much of its start as the limit allows. */
+  public static String readText(Disk disk, String name, int maxBytes) throws IOException {
+    try (DiskFile file = disk.open(name, /* create= */ false)) {
+      return UTF_8.decode(Journal.read(file, 0, (int) Math.min(file.size(), maxBytes))).toString();
+    }
+  }
 
   /**
    * Durably replaces a file.

@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver.store.journal;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.common.checksum.Crc32c;
 import java.util.Arrays;
 
@@ -30,9 +32,7 @@ public final class BlockTable {
 
   /** Takes ownership of the array. */
   public BlockTable(long length, int[] crcs) {
-    if (crcs.length != blocks(length)) {
-      throw new IllegalArgumentException(crcs.length + " checksums for " + length + " bytes");
-    }
+    checkArgument(crcs.length == blocks(length), "%s checksums for %s bytes", crcs.length, length);
     this.length = length;
     this.crcs = crcs;
   }
@@ -60,9 +60,7 @@ public final class BlockTable {
   }
 
   public int crc(int block) {
-    if (block >= blocks()) {
-      throw new IllegalArgumentException("block " + block + " of " + blocks());
-    }
+    checkArgument(block < blocks(), "block %s of %s", block, blocks());
     return crcs[block];
   }
 
@@ -82,16 +80,12 @@ public final class BlockTable {
       length += part;
       at += part;
     }
-    if (at != payloadLength) {
-      throw new IllegalArgumentException(fragments.length + " fragments for " + payloadLength);
-    }
+    checkArgument(at == payloadLength, "%s fragments for %s", fragments.length, payloadLength);
   }
 
   /** Sets a block's checksum; the length must already be right. */
   public void set(int block, int crc) {
-    if (block >= blocks()) {
-      throw new IllegalArgumentException("block " + block + " of " + blocks());
-    }
+    checkArgument(block < blocks(), "block %s of %s", block, blocks());
     crcs[block] = crc;
   }
 

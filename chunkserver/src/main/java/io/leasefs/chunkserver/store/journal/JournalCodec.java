@@ -13,6 +13,7 @@ import io.leasefs.chunkserver.store.journal.JournalRecord.Standing;
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkOrigin;
@@ -183,22 +184,13 @@ public final class JournalCodec {
         newest = newest == null || mark.sequence() > newest.sequence() ? mark : newest;
       }
     }
-    if (newest == null && isZero(sectors)) {
+    if (newest == null && Zeros.areAll(sectors)) {
       return Watermark.NONE; // A power cut before the first fsync leaves both sectors empty.
     }
     if (newest == null) {
       throw new IOException("both watermarks are corrupt");
     }
     return newest;
-  }
-
-  private static boolean isZero(ByteBuffer bytes) {
-    for (int at = 0; at < bytes.limit(); at++) {
-      if (bytes.get(at) != 0) {
-        return false;
-      }
-    }
-    return true;
   }
 
   private static ByteBuffer withChecksum(ByteBuffer sector) {

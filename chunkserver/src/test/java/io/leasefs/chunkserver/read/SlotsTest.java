@@ -1,4 +1,4 @@
-package io.leasefs.chunkserver;
+package io.leasefs.chunkserver.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
