@@ -9,17 +9,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Measures an operation that several threads repeat. */
 public final class Meter {
   /** Does not measure the servers' heap. */
-  public static final Meter LOCAL = new Meter(null);
+  public static final Meter LOCAL = new Meter(() -> -1);
 
   private static final double TICKS_PER_SECOND = 100;
 
-  private final @Nullable ServerMeters servers;
+  /** The bytes that all chunkservers have allocated since they started, or -1. */
+  private final LongSupplier serverHeapBytes;
 
   /** One thread's share: it opens what it needs and calls {@link Loop#repeat} once. */
   interface Work {
@@ -34,13 +35,20 @@ public final class Meter {
     void run(int number) throws IOException;
   }
 
-  private Meter(@Nullable ServerMeters servers) {
-    this.servers = servers;
+  private Meter(LongSupplier serverHeapBytes) {
+    this.serverHeapBytes = serverHeapBytes;
   }
 
   /** Returns a meter that also measures the heap that the chunkservers allocate. */
   public static Meter of(MiniCluster cluster) {
-    return new Meter(new ServerMeters(cluster));
+    MetricsClient metrics = new MetricsClient();
+    return new Meter(() -> {
+      try {
+        return metrics.sum(cluster, "leasefs_heap_allocated_bytes_total");
+      } catch (IOException e) {
+        return -1;
+      }
+    });
   }
 
   /**
@@ -54,7 +62,7 @@ public final class Meter {
     long[][] latencies = new long[threads][each];
 
     ThreadMXBean jvm = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    long serversBefore = serverHeapBytes();
+    long serversBefore = serverHeapBytes.getAsLong();
     Duration compilersBefore = CompilerTime.LOCAL.ofMachine();
     long heapBefore = jvm.getTotalThreadAllocatedBytes();
     double cpuBefore = busySeconds();
@@ -78,7 +86,7 @@ public final class Meter {
         nanos,
         cpuBefore < 0 ? -1 : Math.max(0, busy - compiling),
         heap,
-        serversBefore < 0 ? -1 : serverHeapBytes() - serversBefore,
+        serversBefore < 0 ? -1 : serverHeapBytes.getAsLong() - serversBefore,
         copies,
         ImmutableLongArray.copyOf(Arrays.stream(latencies).flatMapToLong(Arrays::stream).sorted()));
   }
@@ -88,15 +96,6 @@ public final class Meter {
       long start = System.nanoTime();
       step.run(i);
       latencies[i] = System.nanoTime() - start;
-    }
-  }
-
-  /** Returns the bytes that all chunkservers have allocated since they started, or -1. */
-  private long serverHeapBytes() throws InterruptedException {
-    try {
-      return servers == null ? -1 : (long) servers.sum("leasefs_heap_allocated_bytes_total");
-    } catch (IOException e) {
-      return -1;
     }
   }
 

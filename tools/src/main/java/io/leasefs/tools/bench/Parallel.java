@@ -12,7 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
-/** Runs numbered tasks on a pool of threads. */
+/** Runs tasks on several threads. */
 public final class Parallel {
   public interface Task<T> {
     T run(int number) throws IOException;
@@ -25,7 +25,18 @@ public final class Parallel {
       throws IOException, InterruptedException {
     List<Callable<T>> tasks =
         IntStream.range(0, count).<Callable<T>>mapToObj(i -> () -> task.run(i)).toList();
-    try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
+    return all(Executors.newFixedThreadPool(threads), tasks);
+  }
+
+  /** Starts all tasks at once and waits for all. Returns and throws as {@link #run} does. */
+  public static <T> List<T> together(List<Callable<T>> tasks)
+      throws IOException, InterruptedException {
+    return all(Executors.newVirtualThreadPerTaskExecutor(), tasks);
+  }
+
+  private static <T> List<T> all(ExecutorService pool, List<Callable<T>> tasks)
+      throws IOException, InterruptedException {
+    try (pool) {
       List<T> results = new ArrayList<>();
       for (Future<T> result : pool.invokeAll(tasks)) {
         results.add(result.get());

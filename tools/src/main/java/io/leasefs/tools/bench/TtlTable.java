@@ -84,17 +84,17 @@ public final class TtlTable {
   private double[] renewals(long ttlNanos) throws IOException, InterruptedException {
     long window = Math.max(LEAST_WINDOW_NANOS, ttlNanos);
     try (MiniCluster cluster =
-        MiniCluster.start(
-            MiniConfig.inNewFolder(
-                "leasefs-bench-", false, NODES, MiniConfig.leaseTtl(ttlNanos), List.of()))) {
-      ServerMeters meters = new ServerMeters(cluster);
+            MiniCluster.start(
+                MiniConfig.inNewFolder(
+                    "leasefs-bench-", false, NODES, MiniConfig.leaseTtl(ttlNanos), List.of()));
+        MetricsClient meters = new MetricsClient()) {
       progress.accept("counting renewals for " + DurationText.approximate(window));
-      double renewals = -meters.sum("leasefs_heartbeats_answered_total");
-      double bytes = -meters.sum("leasefs_heartbeat_bytes_total");
+      double renewals = -meters.sum(cluster, "leasefs_heartbeats_answered_total");
+      double bytes = -meters.sum(cluster, "leasefs_heartbeat_bytes_total");
       long begun = System.nanoTime();
       TimeUnit.NANOSECONDS.sleep(window);
-      renewals += meters.sum("leasefs_heartbeats_answered_total");
-      bytes += meters.sum("leasefs_heartbeat_bytes_total");
+      renewals += meters.sum(cluster, "leasefs_heartbeats_answered_total");
+      bytes += meters.sum(cluster, "leasefs_heartbeat_bytes_total");
       double seconds = (System.nanoTime() - begun) / 1e9;
       return new double[] {renewals / NODES / seconds, bytes / NODES / seconds};
     }

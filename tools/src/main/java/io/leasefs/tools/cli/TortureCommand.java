@@ -10,12 +10,10 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.testkit.Hosts;
 import io.leasefs.tools.torture.MixReport;
-import io.leasefs.tools.torture.ResourceLevels;
 import io.leasefs.tools.torture.ScratchDisk;
 import io.leasefs.tools.torture.run.HistoryCheck;
 import io.leasefs.tools.torture.run.Torture;
 import io.leasefs.tools.torture.run.TortureVerdict;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -210,25 +208,10 @@ public final class TortureCommand extends BaseCommand {
         "faults", v.faults(),
         "operations", v.mix().operations(),
         "operationsInterrupted", v.mix().interrupted(),
-        "resources", json(v.mix().resources()),
+        "resources", v.mix().resources(),
         "trends", v.mix().trends().map(TrendOutput::json).orElse(null),
         "differing", v.differing(),
         "failures", v.failures());
-  }
-
-  private static Map<String, Object> json(Map<String, ResourceLevels> resources) {
-    Map<String, Object> servers = new LinkedHashMap<>();
-    resources.forEach((server, levels) ->
-        servers.put(
-            server,
-            Json.object(
-                "residentMibBefore", levels.residentMibBefore(),
-                "residentMibAfter", levels.residentMibAfter(),
-                "uploadGrowthMib", levels.uploadGrowthMib(),
-                "payloadBuffers", levels.payloadBuffers(),
-                "descriptorsBefore", levels.descriptorsBefore(),
-                "descriptorsAfter", levels.descriptorsAfter())));
-    return servers;
   }
 
   private static String text(MixReport mix) {

@@ -21,11 +21,7 @@ final class TrendOutput {
 
   private static Map<String, Object> json(Map<Resource, Trend> trends) {
     Map<String, Object> resources = new LinkedHashMap<>();
-    trends.forEach((resource, trend) ->
-        resources.put(
-            resource.key(),
-            Json.object(
-                "samples", trend.samples(), "medians", trend.medians(), "peak", trend.peak())));
+    trends.forEach((resource, trend) -> resources.put(resource.key(), trend));
     return resources;
   }
 

@@ -119,10 +119,8 @@ public final class Demo {
   }
 
   private Evidence run() throws IOException, InterruptedException {
-    try {
+    try (client) {
       return runWith(LeaseTerms.ofTtl(client.greeting().leaseTtlNanos()));
-    } finally {
-      client.close();
     }
   }
 

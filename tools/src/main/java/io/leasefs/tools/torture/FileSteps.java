@@ -16,6 +16,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.bench.Parallel;
 import io.leasefs.tools.torture.FileInterface.Handle;
 import io.leasefs.tools.torture.Operation.IfExists;
 import io.leasefs.tools.torture.Workload.Step;
@@ -168,12 +169,14 @@ final class FileSteps {
   }
 
   /** The records may be in either order, so the file is deleted to make the model certain. */
-  private void appendWithRival(CheckedDirectory directory) throws InterruptedException {
+  private void appendWithRival(CheckedDirectory directory)
+      throws IOException, InterruptedException {
     String name = anyFile(directory);
     try (Handle first = files.open(directory.path(name), APPEND);
         Handle second = rival.open(directory.path(name), APPEND)) {
       directory.record(
-          Race.run(List.of(append(directory, name, first), append(directory, name, second))));
+          Parallel.together(
+              List.of(append(directory, name, first), append(directory, name, second))));
     }
     directory.verify();
     directory.delete(name, true);

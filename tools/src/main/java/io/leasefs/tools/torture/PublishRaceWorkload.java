@@ -5,7 +5,9 @@ import static io.leasefs.tools.torture.CheckedDirectory.MIB;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.tools.bench.Parallel;
 import io.leasefs.tools.torture.Operation.IfExists;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
 
@@ -32,14 +34,14 @@ final class PublishRaceWorkload implements Workload {
         new Step("replace-race", this::replaceIfUnchanged));
   }
 
-  private void createIfAbsent(CheckedDirectory directory) throws InterruptedException {
+  private void createIfAbsent(CheckedDirectory directory) throws IOException, InterruptedException {
     String name = directory.newName();
     Operation.Put one =
         new Operation.Put(name, directory.randomContent(SMALL_BYTES), IfExists.FAIL);
     Operation.Put two = new Operation.Put(name, anyContent(directory), IfExists.FAIL);
     String source = directory.newFile(SMALL_BYTES);
     directory.record(
-        Race.run(
+        Parallel.together(
             List.of(
                 () -> directory.sendPut(directory.client(), one),
                 () -> directory.sendPut(second, two),
@@ -47,7 +49,8 @@ final class PublishRaceWorkload implements Workload {
   }
 
   /** Each candidate has an attribute that the old file lacks, so the model tells them apart. */
-  private void replaceIfUnchanged(CheckedDirectory directory) throws InterruptedException {
+  private void replaceIfUnchanged(CheckedDirectory directory)
+      throws IOException, InterruptedException {
     String name = directory.newFile(SMALL_BYTES);
     Xattrs tag = Xattrs.NONE.with("user.replaced", new byte[] {1});
     String source = directory.newFile(SMALL_BYTES);
@@ -63,7 +66,7 @@ final class PublishRaceWorkload implements Workload {
         new Operation.IfUnchanged(
             name, directory.content(name), new Operation.Rename(source, name, IfExists.DELETE));
     directory.record(
-        Race.run(
+        Parallel.together(
             List.of(
                 put(directory, directory.client(), name, anyContent(directory), options),
                 put(directory, second, name, directory.randomContent(SMALL_BYTES), options),

@@ -7,6 +7,8 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.LockRange.Mode;
+import io.leasefs.tools.bench.Parallel;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
@@ -32,13 +34,13 @@ final class RangeLockWorkload implements Workload {
   }
 
   /** Uses a new name, because the ranges of an interrupted step last until its sessions expire. */
-  private void compete(CheckedDirectory directory) throws InterruptedException {
+  private void compete(CheckedDirectory directory) throws IOException, InterruptedException {
     String name = directory.path(directory.newName());
     try (RangeLocks first = directory.client().locks().openRanges(LockOptions.DEFAULT);
         RangeLocks second = rival.locks().openRanges(LockOptions.DEFAULT)) {
       Contest contest = new Contest(name, first, second);
       List<Boolean> granted =
-          Race.run(
+          Parallel.together(
               List.of(
                   () -> first.trySet(name, range(Mode.EXCLUSIVE, 0, 19)).isEmpty(),
                   () -> second.trySet(name, range(Mode.EXCLUSIVE, 10, 29)).isEmpty()));

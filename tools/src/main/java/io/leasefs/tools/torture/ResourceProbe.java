@@ -7,6 +7,7 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.bench.MetricsClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,6 +1,7 @@
 package io.leasefs.tools.torture;
 
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.bench.MetricsClient;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.bench.MetricsClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ public final class WorkloadMix implements AutoCloseable {
   private static final String RESTORE = "backup-restore";
   private static final String POWER_CUT = "power-cut";
   private static final Duration POLL = Duration.ofSeconds(3);
+  private static final Duration METRICS_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(2);
   private static final Duration STOP_LIMIT = Duration.ofMinutes(3);
   private static final Duration HEALTH_LIMIT = Duration.ofSeconds(90);
@@ -70,7 +72,7 @@ public final class WorkloadMix implements AutoCloseable {
     this.tally = new Tally(log);
     this.clients = new Clients(cluster);
     this.frontends = new Frontends(cluster, clients.config(Frontends.USER));
-    this.metrics = new MetricsClient(cluster.clientConfig().credentials());
+    this.metrics = new MetricsClient(cluster.clientConfig().credentials(), METRICS_TIMEOUT);
     this.upgrade = new Upgrade(clients);
     this.mirror = new MirrorWorkload(clients, upgrade, frontends, root);
   }

@@ -1,7 +1,7 @@
 package io.leasefs.tools.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
 
 import io.leasefs.tools.demo.Verdict;
 import io.leasefs.tools.evidence.Failures;
@@ -13,8 +13,8 @@ class TtlTableTest {
       """
       # TYPE leasefs_heartbeats_answered_total counter
       leasefs_heartbeats_answered_total{role="chunkserver"} 12.0
-      leasefs_heartbeats_answered_total{role="other"} 3.5
-      leasefs_heartbeats_answered_total_more 99.0
+      leasefs_heartbeats_answered_total{role="other"} 3.0
+      leasefs_heartbeats_answered_total_more{role="chunkserver"} 99.0
       up 1
       """;
 
@@ -25,10 +25,10 @@ class TtlTableTest {
 
   @Test
   void valuesOfOneMeterAreAddedWhateverTheirLabels() {
-    assertThat(ServerMeters.value(PAGE, "leasefs_heartbeats_answered_total")).isEqualTo(15.5);
-    assertThat(ServerMeters.value(PAGE, "up")).isEqualTo(1);
-    assertThatThrownBy(() -> ServerMeters.value(PAGE, "leasefs_heartbeats"))
-        .hasMessageContaining("no meter named leasefs_heartbeats");
+    assertThat(MetricsClient.parse(PAGE))
+        .containsOnly(
+            entry("leasefs_heartbeats_answered_total", 15L),
+            entry("leasefs_heartbeats_answered_total_more", 99L));
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.leasefs.tools.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.json.JsonText;
 import io.leasefs.tools.torture.Resource;
 import io.leasefs.tools.torture.Trend;
 import io.leasefs.tools.torture.TrendReport;
@@ -18,8 +19,11 @@ class TrendOutputTest {
 
     assertThat(TrendOutput.text(report).replaceAll(" +", " "))
         .contains("s3 live heap (MiB) 8 1.0 2.0 3.0 4.5 6.0", "too short to judge");
-    Map<String, Object> heap = Map.of("samples", 8, "medians", medians, "peak", 6.0);
-    assertThat(TrendOutput.json(report))
-        .isEqualTo(Map.of("judged", false, "processes", Map.of("s3", Map.of("heapMib", heap))));
+    assertThat(JsonText.line(TrendOutput.json(report)))
+        .isEqualTo(
+            """
+            {"judged":false,"processes":{"s3":{"heapMib":\
+            {"samples":8,"medians":[1.0,2.0,3.0,4.5],"peak":6.0}}}}\
+            """);
   }
 }

@@ -54,17 +54,20 @@ final class InMemoryGroup {
   private final Timeline time;
   private final int size;
   private final Consumer<ClusterEvent> events;
+  private final Consumer<Operation> onApplied;
   private final ReplicatedState state = new ReplicatedState();
   private final List<Node> nodes = new ArrayList<>();
-  private Consumer<Operation> onApplied = _ -> {};
+
   private int leader;
   private long term;
   private long index;
 
-  InMemoryGroup(Timeline time, int size, Consumer<ClusterEvent> events) {
+  InMemoryGroup(
+      Timeline time, int size, Consumer<ClusterEvent> events, Consumer<Operation> onApplied) {
     this.time = time;
     this.size = size;
     this.events = events;
+    this.onApplied = onApplied;
     for (int i = 0; i < size; i++) {
       nodes.add(new Node(i));
     }
@@ -73,10 +76,6 @@ final class InMemoryGroup {
 
   ReplicatedState state() {
     return state;
-  }
-
-  void onApplied(Consumer<Operation> listener) {
-    onApplied = listener;
   }
 
   long term() {

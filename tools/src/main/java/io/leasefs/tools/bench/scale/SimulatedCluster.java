@@ -61,8 +61,7 @@ final class SimulatedCluster {
   /** Starts an empty cluster. The servers start over one second, which spreads their heartbeats. */
   SimulatedCluster(int masters, int serverCount, TaskMeter meter) {
     time = new Timeline(meter);
-    group = new InMemoryGroup(time, masters, this::recorded);
-    group.onApplied(this::applied);
+    group = new InMemoryGroup(time, masters, this::recorded, this::applied);
     network = new InMemoryNetwork(time, group);
     servers = new SyntheticServers(time::nanos, time, group.addresses());
     operator = newClient();
