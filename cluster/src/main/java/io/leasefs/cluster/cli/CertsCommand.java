@@ -5,7 +5,6 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import com.google.common.collect.Comparators;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
@@ -53,12 +52,17 @@ public final class CertsCommand extends CommandGroup {
         description = "Directory of the CA. Default: certs.")
     private String directory = "certs";
 
-    abstract void runIn(Path directory);
+    abstract int runIn(Path directory);
 
     @Override
     protected final int run() {
-      runIn(localPath(directory));
-      return ExitCode.DONE;
+      return runIn(localPath(directory));
+    }
+
+    final int printCa(String outcome, Path directory, Instant expiry) {
+      return done(
+          Json.object("ca", directory.resolve("ca.crt").toString(), "expires", expiry.toString()),
+          Printable.of(outcome + " in " + directory + ", valid until " + expiry));
     }
   }
 
@@ -75,13 +79,8 @@ public final class CertsCommand extends CommandGroup {
           """)
   static final class Init extends InDirectory {
     @Override
-    void runIn(Path directory) {
-      Instant expiry = CertificateAuthority.create(directory).expiry();
-      out()
-          .answer(
-              Json.object(
-                  "ca", directory.resolve("ca.crt").toString(), "expires", expiry.toString()),
-              Printable.of("created a CA in " + directory + ", valid until " + expiry));
+    int runIn(Path directory) {
+      return printCa("created a CA", directory, CertificateAuthority.create(directory).expiry());
     }
   }
 
@@ -134,7 +133,7 @@ public final class CertsCommand extends CommandGroup {
     private boolean force;
 
     @Override
-    void runIn(Path directory) {
+    int runIn(Path directory) {
       Identity identity = new Identity(name, Role.parse(role), groups);
       List<String> names = hostsOf(identity);
       Instant wanted = inDays(days);
@@ -150,27 +149,26 @@ public final class CertsCommand extends CommandGroup {
       Instant expiry = limited(wanted, authority, directory);
       authority.issue(
           identity, names, Instant.now().minus(CertificateAuthority.BACKDATING), expiry, into);
-      out()
-          .answer(
-              Json.object(
-                  "name",
-                  name,
-                  "role",
-                  role,
-                  "groups",
-                  identity.groups(),
-                  "hosts",
-                  names,
-                  "expires",
-                  expiry.toString(),
-                  "cert",
-                  files.cert().toString(),
-                  "key",
-                  files.key().toString(),
-                  "ca",
-                  files.ca().toString()),
-              "issued a certificate for %s, valid until %s%nuse it with %s"
-                  .formatted(identity, expiry, Printable.of(String.join(" ", files.flags()))));
+      return done(
+          Json.object(
+              "name",
+              name,
+              "role",
+              role,
+              "groups",
+              identity.groups(),
+              "hosts",
+              names,
+              "expires",
+              expiry.toString(),
+              "cert",
+              files.cert().toString(),
+              "key",
+              files.key().toString(),
+              "ca",
+              files.ca().toString()),
+          "issued a certificate for %s, valid until %s%nuse it with %s"
+              .formatted(identity, expiry, Printable.of(String.join(" ", files.flags()))));
     }
 
     private List<String> hostsOf(Identity identity) {
@@ -210,20 +208,19 @@ public final class CertsCommand extends CommandGroup {
     private int days = 365;
 
     @Override
-    void runIn(Path directory) {
+    int runIn(Path directory) {
       CertificateAuthority authority = CertificateAuthority.open(directory);
       Instant expiry = limited(inDays(days), authority, directory);
       Identity identity = authority.renew(localPath(file), expiry);
-      out()
-          .answer(
-              Json.object(
-                  "name",
-                  identity.name(),
-                  "cert",
-                  localPath(file).toString(),
-                  "expires",
-                  expiry.toString()),
-              "renewed the certificate of " + identity + ", valid until " + expiry);
+      return done(
+          Json.object(
+              "name",
+              identity.name(),
+              "cert",
+              localPath(file).toString(),
+              "expires",
+              expiry.toString()),
+          "renewed the certificate of " + identity + ", valid until " + expiry);
     }
   }
 
@@ -243,14 +240,10 @@ public final class CertsCommand extends CommandGroup {
     private int days = 3650;
 
     @Override
-    void runIn(Path directory) {
+    int runIn(Path directory) {
       Instant expiry = inDays(days);
       CertificateAuthority.open(directory).renewSelf(expiry);
-      out()
-          .answer(
-              Json.object(
-                  "ca", directory.resolve("ca.crt").toString(), "expires", expiry.toString()),
-              Printable.of("renewed the CA in " + directory + ", valid until " + expiry));
+      return printCa("renewed the CA", directory, expiry);
     }
   }
 
@@ -273,17 +266,16 @@ public final class CertsCommand extends CommandGroup {
     private String target = "";
 
     @Override
-    void runIn(Path directory) {
+    int runIn(Path directory) {
       Path file = localPath(target).resolve("ca.crt");
       if (Files.exists(file.resolveSibling("ca.key"))) {
         throw invalid(
             target + " is the directory of a CA", "name a server's or a user's directory");
       }
       int count = CertificateAuthority.open(directory).addTo(file);
-      out()
-          .answer(
-              Json.object("ca", file.toString(), "trusted", count),
-              Printable.of("trusted CAs in " + file + ": " + count));
+      return done(
+          Json.object("ca", file.toString(), "trusted", count),
+          Printable.of("trusted CAs in " + file + ": " + count));
     }
   }
 

@@ -3,7 +3,6 @@ package io.leasefs.cluster.cli;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -63,8 +62,7 @@ final class MiniRestartCommand extends BaseCommand {
       throw new LeaseFsException(
           ErrorCode.UNREACHABLE, why, "see its log in " + directory + "/log");
     }
-    out().answer(Json.object("server", server, "running", true), server + " was restarted");
-    return ExitCode.DONE;
+    return done(Json.object("server", server, "running", true), server + " was restarted");
   }
 
   private String answer(RestartRequests requests, Path directory) throws Exception {

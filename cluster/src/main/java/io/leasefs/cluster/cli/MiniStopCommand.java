@@ -3,7 +3,6 @@ package io.leasefs.cluster.cli;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -53,12 +52,10 @@ final class MiniStopCommand extends BaseCommand {
     waiting("the mini-cluster to stop")
         .until(() -> !mini.isAlive() || mini.info().command().isEmpty());
     boolean kept = Files.exists(directory);
-    out()
-        .answer(
-            Json.object("stopped", true, "folder", directory.toString(), "kept", kept),
-            kept
-                ? "stopped; the data is kept in " + directory
-                : "stopped; the temporary data was removed");
-    return ExitCode.DONE;
+    return done(
+        Json.object("stopped", true, "folder", directory.toString(), "kept", kept),
+        kept
+            ? "stopped; the data is kept in " + directory
+            : "stopped; the temporary data was removed");
   }
 }

@@ -5,6 +5,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cluster.init.Inventory.Host;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -100,8 +100,7 @@ final class ClusterDirectory {
     if (Files.exists(inventoryFile) && !CertificateAuthority.existsIn(ca)) {
       throw invalid(ca + " contains no CA", "restore it; the cluster would not trust a new one");
     }
-    Files.createDirectories(
-        root, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    PrivateDirectories.create(root);
     return new ClusterCertificates(ca, renewal, warnings);
   }
 

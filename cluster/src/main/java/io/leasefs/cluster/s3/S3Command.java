@@ -35,6 +35,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code leasefs s3}. */
@@ -58,89 +59,50 @@ final class S3Command extends BaseCommand {
       description = "Read settings from this file, as the other servers do.")
   private @Nullable String file;
 
-  @Option(
-      names = "--listen",
-      paramLabel = "HOST:PORT",
-      description = "Address of the S3 endpoint. Default: 127.0.0.1:9000.")
-  private @Nullable String listen;
-
-  @Option(
-      names = "--admin",
-      paramLabel = "HOST:PORT",
-      description = "Address of /live, /health and /metrics. Default: a free loopback port.")
-  private @Nullable String admin;
-
-  @Option(
-      names = "--admin-hosts",
-      paramLabel = "NAME,...",
-      description = "More DNS names of the admin port.")
-  private @Nullable String adminHosts;
-
-  @Option(
-      names = "--keys",
-      paramLabel = "FILE",
-      description = "Lines of ACCESS_KEY[:RIGHTS] SECRET_KEY, and an identity in secure mode.")
-  private @Nullable String keys;
-
-  @Option(
-      names = "--https-cert",
-      paramLabel = "FILE",
-      description = "Serve HTTPS with this PEM certificate chain.")
-  private @Nullable String certificate;
-
-  @Option(
-      names = "--https-key",
-      paramLabel = "FILE",
-      description = "The private key of --https-cert.")
-  private @Nullable String privateKey;
-
-  @Option(
-      names = "--insecure",
-      description = "Allow plain HTTP beyond loopback, for the endpoint and the admin port.")
-  private @Nullable Boolean insecure;
-
-  @Option(
-      names = "--domain",
-      paramLabel = "NAME",
-      description = "Also accept requests for the host BUCKET.NAME.")
-  private @Nullable String domain;
-
-  @Option(
-      names = "--upload-expiry",
-      paramLabel = "DURATION",
-      description = "Delete multipart uploads that are idle this long. Default: 24h.")
-  private @Nullable String uploadExpiry;
-
-  @Option(names = "--skip-trash", description = "Delete replaced and deleted objects permanently.")
-  private @Nullable Boolean skipTrash;
-
-  @Option(
-      names = "--allow-anonymous",
-      description = "Serve the unsigned requests that a bucket's policy allows.")
-  private @Nullable Boolean allowAnonymous;
-
-  @Option(
-      names = "--private-buckets",
-      description = "Give new buckets mode 700. On by default; with =false they get 755.")
-  private @Nullable Boolean privateBuckets;
-
-  @Option(
-      names = "--encrypted-disks",
-      description =
-          "Declare that the cluster's disks are encrypted, and accept requests for AES256.")
-  private @Nullable Boolean encryptedDisks;
-
-  @Option(
-      names = "--trusted-proxies",
-      paramLabel = "CIDR,...",
-      description = "Accept X-Forwarded-For and X-Forwarded-Proto from these addresses.")
-  private @Nullable String trustedProxies;
-
-  @Option(
-      names = "--lifecycle-day",
-      paramLabel = "DURATION",
-      description = "For tests: expire objects as if a day were this long. Default: 24h.")
-  private @Nullable String lifecycleDay;
+  @Mixin
+  private SettingOptions serving =
+      new SettingOptions()
+          .value(
+              GatewayKeys.LISTEN,
+              "HOST:PORT",
+              "Address of the S3 endpoint. Default: 127.0.0.1:9000.")
+          .value(
+              ServerKeys.ADMIN,
+              "HOST:PORT",
+              "Address of /live, /health and /metrics. Default: a free loopback port.")
+          .value(ServerKeys.ADMIN_HOSTS, "NAME,...", "More DNS names of the admin port.")
+          .value(
+              GatewayKeys.KEYS,
+              "FILE",
+              "Lines of ACCESS_KEY[:RIGHTS] SECRET_KEY, and an identity in secure mode.")
+          .value(GatewayKeys.HTTPS_CERT, "FILE", "Serve HTTPS with this PEM certificate chain.")
+          .value(GatewayKeys.HTTPS_KEY, "FILE", "The private key of --https-cert.")
+          .onOff(
+              PlaintextListeners.INSECURE,
+              "Allow plain HTTP beyond loopback, for the endpoint and the admin port.")
+          .value(GatewayKeys.DOMAIN, "NAME", "Also accept requests for the host BUCKET.NAME.")
+          .value(
+              GatewayKeys.UPLOAD_EXPIRY,
+              "DURATION",
+              "Delete multipart uploads that are idle this long. Default: 24h.")
+          .onOff(GatewayKeys.SKIP_TRASH, "Delete replaced and deleted objects permanently.")
+          .onOff(
+              GatewayKeys.ALLOW_ANONYMOUS,
+              "Serve the unsigned requests that a bucket's policy allows.")
+          .onOff(
+              GatewayKeys.PRIVATE_BUCKETS,
+              "Give new buckets mode 700. On by default; with =false they get 755.")
+          .onOff(
+              GatewayKeys.ENCRYPTED_DISKS,
+              "Declare that the cluster's disks are encrypted, and accept requests for AES256.")
+          .value(
+              GatewayKeys.TRUSTED_PROXIES,
+              "CIDR,...",
+              "Accept X-Forwarded-For and X-Forwarded-Proto from these addresses.")
+          .value(
+              GatewayKeys.LIFECYCLE_DAY,
+              "DURATION",
+              "For tests: expire objects as if a day were this long. Default: 24h.");
 
   @Option(
       names = "--adopt",
@@ -156,14 +118,11 @@ final class S3Command extends BaseCommand {
       description = "The access key for adopted settings whose signature cannot be checked.")
   private @Nullable String adoptAs;
 
-  @Option(names = "--log-file", paramLabel = "FILE", description = "Log to this rotated file.")
-  private @Nullable String logFile;
-
-  @Option(
-      names = "--log-level",
-      paramLabel = "LEVEL",
-      description = "From error to trace. Default: info.")
-  private @Nullable String logLevel;
+  @Mixin
+  private SettingOptions logging =
+      new SettingOptions()
+          .value(ServerKeys.LOG_FILE, "FILE", "Log to this rotated file.")
+          .value(ServerKeys.LOG_LEVEL, "LEVEL", "From error to trace. Default: info.");
 
   private final Supplier<Config> configured = Suppliers.memoize(this::read);
 
@@ -263,34 +222,13 @@ final class S3Command extends BaseCommand {
     if (file != null) {
       flags.add(ConfigReader.FILE_FLAG + "=" + localPath(file));
     }
-    add(flags, GatewayKeys.LISTEN, listen);
-    add(flags, GatewayKeys.KEYS, keys);
-    add(flags, GatewayKeys.HTTPS_CERT, certificate);
-    add(flags, GatewayKeys.HTTPS_KEY, privateKey);
-    add(flags, GatewayKeys.DOMAIN, domain);
-    add(flags, GatewayKeys.UPLOAD_EXPIRY, uploadExpiry);
-    add(flags, GatewayKeys.SKIP_TRASH, skipTrash);
-    add(flags, GatewayKeys.ALLOW_ANONYMOUS, allowAnonymous);
-    add(flags, GatewayKeys.PRIVATE_BUCKETS, privateBuckets);
-    add(flags, GatewayKeys.ENCRYPTED_DISKS, encryptedDisks);
-    add(flags, GatewayKeys.TRUSTED_PROXIES, trustedProxies);
-    add(flags, GatewayKeys.LIFECYCLE_DAY, lifecycleDay);
-    add(flags, ServerKeys.ADMIN, admin);
-    add(flags, ServerKeys.ADMIN_HOSTS, adminHosts);
-    add(flags, PlaintextListeners.INSECURE, insecure);
-    add(flags, ServerKeys.LOG_FILE, logFile);
-    add(flags, ServerKeys.LOG_LEVEL, logLevel);
+    flags.addAll(serving.flags());
+    flags.addAll(logging.flags());
     // As for every command, an empty variable is unset, and LEASEFS_CONFIG names the contexts.
     Map<String, String> environment = new HashMap<>(streams().environment());
     environment.values().removeIf(String::isEmpty);
     environment.remove(ConfigReader.FILE_VARIABLE);
     return new ConfigReader(GatewayKeys.all()).read(flags, environment);
-  }
-
-  private static void add(List<String> flags, ConfigKey<?> key, @Nullable Object value) {
-    if (value != null) {
-      flags.add(key.flag() + "=" + value);
-    }
   }
 
   private GatewayConfig gatewayConfig(Config config) {
