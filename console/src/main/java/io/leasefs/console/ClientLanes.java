@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.function.UnaryOperator;
 
 /** The timeline's rows for delegations, locks and cache sessions, from events. Not thread-safe. */
 final class ClientLanes {
@@ -36,7 +37,15 @@ final class ClientLanes {
       long from,
       Optional<Long> recalled,
       Optional<Long> to,
-      boolean expired) {}
+      boolean expired) {
+    Bar recalledAt(long millis) {
+      return new Bar(holder, client, from, Optional.of(millis), to, expired);
+    }
+
+    Bar endedAt(long millis, boolean ranOut) {
+      return new Bar(holder, client, from, recalled, Optional.of(millis), ranOut);
+    }
+  }
 
   /** {@code name} is that of a directory, a lock or a caching client. */
   record Row(Kind kind, String name, List<Bar> bars) {
@@ -53,11 +62,6 @@ final class ClientLanes {
     }
   }
 
-  private enum Ending {
-    GIVEN_UP,
-    EXPIRED
-  }
-
   /** Several clients may have one name, so a cache has a row for each session. */
   private record Key(Kind kind, String id) {}
 
@@ -65,20 +69,22 @@ final class ClientLanes {
   private final SequencedMap<Key, Row> rows = new LinkedHashMap<>();
 
   void add(ClusterEvent event) {
+    long now = event.wallMillis();
+    UnaryOperator<Bar> givenUp = bar -> bar.endedAt(now, /* ranOut= */ false);
+    UnaryOperator<Bar> expired = bar -> bar.endedAt(now, /* ranOut= */ true);
     switch (event.kind()) {
       case DELEGATION_GRANTED -> begin(Kind.DELEGATION, event);
-      case DELEGATION_RECALLED -> recall(event);
-      case DELEGATION_RETURNED -> end(key(Kind.DELEGATION, event), event, Ending.GIVEN_UP);
-      case DELEGATION_EXPIRED -> end(key(Kind.DELEGATION, event), event, Ending.EXPIRED);
+      case DELEGATION_RECALLED -> change(key(Kind.DELEGATION, event), bar -> bar.recalledAt(now));
+      case DELEGATION_RETURNED -> change(key(Kind.DELEGATION, event), givenUp);
+      case DELEGATION_EXPIRED -> change(key(Kind.DELEGATION, event), expired);
       case LOCK_GRANTED -> begin(Kind.LOCK, event);
-      case LOCK_RELEASED -> end(key(Kind.LOCK, event), event, Ending.GIVEN_UP);
-      case LOCK_EXPIRED -> end(key(Kind.LOCK, event), event, Ending.EXPIRED);
+      case LOCK_RELEASED -> change(key(Kind.LOCK, event), givenUp);
+      case LOCK_EXPIRED -> change(key(Kind.LOCK, event), expired);
       case CACHE_SESSION_OPENED -> begin(Kind.CACHE, event);
-      case CACHE_SESSION_CLOSED -> end(key(Kind.CACHE, event), event, Ending.GIVEN_UP);
-      case CACHE_SESSION_EXPIRED -> end(key(Kind.CACHE, event), event, Ending.EXPIRED);
+      case CACHE_SESSION_CLOSED -> change(key(Kind.CACHE, event), givenUp);
+      case CACHE_SESSION_EXPIRED -> change(key(Kind.CACHE, event), expired);
       // A new leader records no end for an earlier grant.
-      case MASTER_READY ->
-          List.copyOf(rows.keySet()).forEach(key -> end(key, event, Ending.GIVEN_UP));
+      case MASTER_READY -> List.copyOf(rows.keySet()).forEach(key -> change(key, givenUp));
       default -> {}
     }
   }
@@ -126,38 +132,12 @@ final class ClientLanes {
     }
   }
 
-  private void recall(ClusterEvent event) {
-    Key key = key(Kind.DELEGATION, event);
-    Optional<Long> now = Optional.of(event.wallMillis());
-    open(key)
-        .ifPresent(bar ->
-            set(
-                key,
-                new Bar(
-                    bar.holder(), bar.client(), bar.from(), now, bar.to(), /* expired= */ false)));
-  }
-
-  private void end(Key key, ClusterEvent event, Ending ending) {
-    boolean expired = ending == Ending.EXPIRED;
-    Optional<Long> now = Optional.of(event.wallMillis());
-    open(key)
-        .ifPresent(bar ->
-            set(
-                key,
-                new Bar(bar.holder(), bar.client(), bar.from(), bar.recalled(), now, expired)));
-  }
-
-  private Optional<Bar> open(Key key) {
-    return Optional.ofNullable(rows.get(key))
-        .map(row -> row.bars().getLast())
-        .filter(bar -> bar.to().isEmpty());
-  }
-
-  private void set(Key key, Bar last) {
-    Row row = rows.remove(key);
-    if (row != null) {
-      row.bars().set(row.bars().size() - 1, last);
-      rows.put(key, row);
+  /** Changes the last bar of a row, unless it has ended. */
+  private void change(Key key, UnaryOperator<Bar> change) {
+    Row row = rows.get(key);
+    if (row != null && row.bars().getLast().to().isEmpty()) {
+      row.bars().add(change.apply(row.bars().removeLast()));
+      rows.putLast(key, row);
     }
   }
 

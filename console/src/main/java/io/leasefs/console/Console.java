@@ -25,7 +25,7 @@ public final class Console implements MasterPlugin {
   public AutoCloseable install(AdminServer server, Host host) {
     Leader leader = new Leader(host, server.tls());
     Recorder recorder = new Recorder(host, leader);
-    History history = new History(leader, host.wallMillis(), host.replicaBytes(), host.usage());
+    History history = new History(host, leader);
     FailoverActions actions = new FailoverActions(host, leader);
     Overview overview = new Overview(host, leader, recorder, actions, history);
     UserClients clients = new UserClients(leader::connect, System::nanoTime);

@@ -4,16 +4,14 @@ import static io.leasefs.console.Leader.await;
 
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
-import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
 import io.leasefs.server.admin.AdminRequest;
+import io.leasefs.server.admin.MasterPlugin.Host;
 import io.leasefs.server.threads.TimerThread;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,21 +29,16 @@ final class History implements AutoCloseable {
   record View(long now, long stepMillis, List<Samples.Point> points) {}
 
   private final Leader leader;
-  private final LongSupplier wallMillis;
-  private final LongSupplier replicaBytes;
-  private final Supplier<Usage> usage;
+  private final Host host;
   private final Samples samples = new Samples();
   private final TimerThread timer = new TimerThread("console-history");
   private volatile long intervalMillis = MIN_INTERVAL_MILLIS;
   private long watchedMillis; // guarded by this
   private boolean running; // guarded by this
 
-  History(
-      Leader leader, LongSupplier wallMillis, LongSupplier replicaBytes, Supplier<Usage> usage) {
-    this.usage = usage;
-    this.replicaBytes = replicaBytes;
+  History(Host host, Leader leader) {
+    this.host = host;
     this.leader = leader;
-    this.wallMillis = wallMillis;
   }
 
   /** Parameter: {@code seconds} of history. */
@@ -66,7 +59,7 @@ final class History implements AutoCloseable {
   }
 
   private synchronized long watch() {
-    watchedMillis = wallMillis.getAsLong();
+    watchedMillis = host.wallMillis().getAsLong();
     if (!running) {
       running = true;
       var _ = timer.after(0, this::run);
@@ -85,7 +78,7 @@ final class History implements AutoCloseable {
   }
 
   private synchronized void scheduleNext() {
-    running = wallMillis.getAsLong() - watchedMillis < Samples.KEPT_MILLIS;
+    running = host.wallMillis().getAsLong() - watchedMillis < Samples.KEPT_MILLIS;
     if (running) {
       var _ = timer.after(intervalMillis * 1_000_000, this::run);
     }
@@ -94,7 +87,7 @@ final class History implements AutoCloseable {
   private void sample() {
     String cluster = await(leader.admin().status()).clusterId();
     List<NodeStatus> nodes = await(leader.admin().nodes());
-    long now = wallMillis.getAsLong();
+    long now = host.wallMillis().getAsLong();
     List<CompletableFuture<Samples.Reading>> readings =
         nodes.stream()
             .filter(node -> node.state() == NodeState.LIVE)
@@ -102,8 +95,8 @@ final class History implements AutoCloseable {
             .toList();
     samples.add(
         now,
-        usage.get(),
-        replicaBytes.getAsLong(),
+        host.usage().get(),
+        host.replicaBytes().getAsLong(),
         readings.stream().map(CompletableFuture::join).toList());
     intervalMillis =
         Math.clamp(nodes.size() * MILLIS_PER_SERVER, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS);

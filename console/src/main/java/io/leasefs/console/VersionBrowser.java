@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Lists and restores the versions of a path, as the caller. */
 record VersionBrowser(ConsoleAccess access, UserClients clients) {
@@ -68,13 +69,7 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
 
   /** Tells what {@link #restore} would do with the same parameters. */
   Outcome preview(AdminRequest request) {
-    access.require(ConsoleAccess.WRITE);
-    return clients.call(
-        request,
-        client -> {
-          RestorePlan plan = plan(client, request);
-          return outcome(client, request, plan, plan.problems());
-        });
+    return carryOut(request, RestorePlan::problems);
   }
 
   /**
@@ -82,18 +77,31 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
    * else undoes its last removal. With a {@code target}, it puts a copy there.
    */
   Outcome restore(AdminRequest request) {
+    return carryOut(request, RestorePlan::apply);
+  }
+
+  private Outcome carryOut(
+      AdminRequest request, Function<RestorePlan, List<RestorePlan.Problem>> action) {
     access.require(ConsoleAccess.WRITE);
     return clients.call(
         request,
         client -> {
-          RestorePlan plan = plan(client, request);
-          return outcome(client, request, plan, plan.apply());
+          String path = request.required("path");
+          String target = request.parameter("target").orElse(path);
+          RestorePlan plan = plan(client, request, path, target);
+          List<RestorePlan.Problem> problems = action.apply(plan);
+          long replaced = plan.count(Action.REPLACE);
+          return new Outcome(
+              plan.count(Action.CREATE) + plan.count(Action.ADJUST) + replaced,
+              plan.count(Action.REMOVE) + replaced,
+              problems.stream().limit(MAX_PROBLEMS).toList(),
+              problems.size(),
+              client.versions().isVersioned(target));
         });
   }
 
-  private static RestorePlan plan(LeaseFs client, AdminRequest request) {
-    String path = request.required("path");
-    String target = request.parameter("target").orElse(path);
+  private static RestorePlan plan(
+      LeaseFs client, AdminRequest request, String path, String target) {
     requireSmall(client, FilePath.parse(path));
     Optional<String> id = request.parameter("id");
     if (id.isPresent()) {
@@ -166,18 +174,5 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
         .listOld(bucket, prefix, "", "", Optional.empty(), MAX_ENTRIES + 1)
         .versions()
         .size();
-  }
-
-  private static Outcome outcome(
-      LeaseFs client, AdminRequest request, RestorePlan plan, List<RestorePlan.Problem> problems) {
-    long replaced = plan.count(Action.REPLACE);
-    return new Outcome(
-        plan.count(Action.CREATE) + plan.count(Action.ADJUST) + replaced,
-        plan.count(Action.REMOVE) + replaced,
-        problems.stream().limit(MAX_PROBLEMS).toList(),
-        problems.size(),
-        client
-            .versions()
-            .isVersioned(request.parameter("target").orElse(request.required("path"))));
   }
 }
