@@ -126,8 +126,7 @@ public final class Cli {
     String command = where.replaceFirst("^leasefs ?", "");
     if (wantsJson(arguments)) {
       String hint = usage.similar() ? "did you mean: " + usage.hint() : usage.hint();
-      new ErrorReport(invalid(usage.message(), hint), command)
-          .print(streams.err(), /* json= */ true);
+      ErrorReport.print(invalid(usage.message(), hint), command, streams.err(), /* json= */ true);
       return ExitCode.USAGE;
     }
     streams
@@ -171,7 +170,7 @@ public final class Cli {
       streams.err().print(Printable.stackTrace(error));
     }
     LeaseFsException told = ErrorReport.explain(error);
-    new ErrorReport(told, command).print(streams.err(), json);
+    ErrorReport.print(told, command, streams.err(), json);
     return told.code().exitCode();
   }
 }

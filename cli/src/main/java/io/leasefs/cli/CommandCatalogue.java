@@ -162,7 +162,7 @@ public final class CommandCatalogue {
       tree.addSubcommand("help", help);
       tree.getHelpSectionMap().put(SECTION_KEY_COMMAND_LIST, _ -> overview(tree));
       tree.getCommandSpec().usageMessage().sectionKeys(List.of(SECTION_KEY_COMMAND_LIST));
-      tree.getCommandSpec().usageMessage().exitCodeList(ExitCodeHelp.all());
+      tree.getCommandSpec().usageMessage().exitCodeList(ExitCodeHelp.MEANINGS);
     }
     HelpOption.addTo(tree.getCommandSpec());
     return tree;

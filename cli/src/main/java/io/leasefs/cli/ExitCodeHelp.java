@@ -1,13 +1,32 @@
 package io.leasefs.cli;
 
-import io.leasefs.cli.command.ExitCode;
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Maps;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /** Chooses the exit codes that a command's help lists. */
 final class ExitCodeHelp {
+  /** Every code with its meaning. */
+  static final ImmutableMap<String, String> MEANINGS =
+      ImmutableMap.<String, String>builder()
+          .put("0", "success")
+          .put("1", "failed, or failed for some of several paths")
+          .put("2", "invalid usage or configuration")
+          .put("3", "not found")
+          .put("4", "exists already, not empty, is or is not a directory")
+          .put("5", "not permitted")
+          .put("6", "cluster unreachable or timed out: safe to retry")
+          .put("7", "data is corrupt or lost")
+          .put("8", "lock lost, or fenced by a writer with a newer token")
+          .put("9", "no space, quota exceeded or too few servers")
+          .put("10", "a test or check was negative")
+          .put("130", "interrupted")
+          .put("141", "pipe closed")
+          .put("143", "terminated")
+          .buildOrThrow();
+
   /** The codes that only some commands have. */
   private static final String SPECIFIC = "3 4 7 8 9 10";
 
@@ -43,29 +62,18 @@ final class ExitCodeHelp {
 
   private ExitCodeHelp() {}
 
-  /** Every code with its meaning. */
-  static Map<String, String> all() {
-    Map<String, String> meanings = new LinkedHashMap<>();
-    for (String line : ExitCode.LIST) {
-      meanings.put(line.substring(0, line.indexOf(':')), line.substring(line.indexOf(':') + 1));
-    }
-    return meanings;
-  }
-
   /** The codes of a command such as "lease ls", without those that every command has. */
   static Map<String, String> of(String command) {
     String parent = command.replaceFirst(" .*", "");
     String codes =
         CODES_BY_COMMAND.getOrDefault(command, CODES_BY_COMMAND.getOrDefault(parent, SPECIFIC));
-    Map<String, String> meanings = all();
-    meanings.keySet().retainAll(List.of(codes.split(" ", -1)));
-    return meanings;
+    return Maps.filterKeys(MEANINGS, List.of(codes.split(" ", -1))::contains);
   }
 
   /** The page of {@code help exit-codes}. */
   static String page() {
     StringBuilder page = new StringBuilder("Exit codes:\n");
-    all().forEach((code, meaning) -> page.append("  %-5s %s\n".formatted(code, meaning)));
+    MEANINGS.forEach((code, meaning) -> page.append("  %-5s %s\n".formatted(code, meaning)));
     return page
         + """
 

@@ -26,20 +26,15 @@ final class HelpPage {
     List<String> footer = reflow(usage.footer());
     usage.footer(footer.toArray(String[]::new));
     usage.footerHeading(footer.isEmpty() || footer.getFirst().isEmpty() ? "" : "%n");
-    usage
-        .sectionMap()
-        .put(UsageMessageSpec.SECTION_KEY_SYNOPSIS, help -> synopsis(help.commandSpec()));
-    usage
-        .sectionMap()
-        .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, help -> ownOptions(help) + shared());
-    usage
-        .sectionMap()
-        .put(
-            UsageMessageSpec.SECTION_KEY_PARAMETER_LIST,
-            help -> help.parameterList(layout(help), help.parameterLabelRenderer()));
-    usage
-        .sectionMap()
-        .put(UsageMessageSpec.SECTION_KEY_EXIT_CODE_LIST, help -> exitCodes(help.commandSpec()));
+    usage.synopsisHeading("");
+    var sections = usage.sectionMap();
+    sections.put(UsageMessageSpec.SECTION_KEY_SYNOPSIS, help -> synopsis(help.commandSpec()));
+    sections.put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, help -> ownOptions(help) + shared());
+    sections.put(
+        UsageMessageSpec.SECTION_KEY_PARAMETER_LIST,
+        help -> help.parameterList(layout(help), help.parameterLabelRenderer()));
+    sections.put(
+        UsageMessageSpec.SECTION_KEY_EXIT_CODE_LIST, help -> exitCodes(help.commandSpec()));
     usage.commandListHeading("%nCommands:%n");
   }
 
@@ -76,7 +71,7 @@ final class HelpPage {
   }
 
   private static String synopsis(CommandSpec spec) {
-    List<String> words = new ArrayList<>();
+    List<String> words = new ArrayList<>(List.of("Usage: " + spec.qualifiedName()));
     for (OptionSpec option : own(spec)) {
       if (option.group() != null || option.usageHelp()) {
         continue;
@@ -97,22 +92,7 @@ final class HelpPage {
     if (!spec.subcommands().isEmpty()) {
       words.add("COMMAND");
     }
-    StringBuilder text = new StringBuilder();
-    String line = spec.qualifiedName();
-    int used = "Usage: ".length() + line.length();
-    text.append(line);
-    for (String word : words) {
-      if (used + 1 + word.length() > WIDTH) {
-        text.append(System.lineSeparator()).append(INDENT);
-        used = INDENT.length();
-      } else {
-        text.append(' ');
-        used++;
-      }
-      text.append(word);
-      used += word.length();
-    }
-    return text.append(System.lineSeparator()).toString();
+    return String.join("\n", wrap(words, WIDTH, INDENT)) + "\n";
   }
 
   private static String label(picocli.CommandLine.Model.ArgSpec argument) {
@@ -123,7 +103,7 @@ final class HelpPage {
   /** Paragraphs are filled to the width; a comment that makes an example too long goes above it. */
   static List<String> reflow(String[] footer) {
     List<String> lines = new ArrayList<>();
-    StringBuilder paragraph = new StringBuilder();
+    List<String> paragraph = new ArrayList<>();
     boolean examples = false;
     for (String line : String.join("\n", footer).lines().toList()) {
       examples |= line.equals(EXAMPLES);
@@ -143,25 +123,30 @@ final class HelpPage {
         if (line.startsWith("Exit ")) {
           fill(paragraph, lines);
         }
-        paragraph.append(paragraph.length() == 0 ? "" : " ").append(line);
+        paragraph.addAll(List.of(line.split(" ", -1)));
       }
     }
     fill(paragraph, lines);
     return lines;
   }
 
-  private static void fill(StringBuilder paragraph, List<String> lines) {
-    StringBuilder line = new StringBuilder();
-    for (String word : paragraph.toString().split(" ", -1)) {
-      if (line.length() > 0 && line.length() + 1 + word.length() >= WIDTH) {
-        lines.add(line.toString());
-        line.setLength(0);
+  private static void fill(List<String> paragraph, List<String> lines) {
+    lines.addAll(wrap(paragraph, WIDTH - 1, ""));
+    paragraph.clear();
+  }
+
+  /** Puts as many words on each line as fit, and indents all lines but the first. */
+  private static List<String> wrap(List<String> words, int width, String indent) {
+    List<String> lines = new ArrayList<>();
+    for (String word : words) {
+      if (lines.isEmpty()) {
+        lines.add(word);
+      } else if (lines.getLast().length() + 1 + word.length() > width) {
+        lines.add(indent + word);
+      } else {
+        lines.add(lines.removeLast() + " " + word);
       }
-      line.append(line.length() == 0 ? "" : " ").append(word);
     }
-    if (line.length() > 0) {
-      lines.add(line.toString());
-    }
-    paragraph.setLength(0);
+    return lines;
   }
 }

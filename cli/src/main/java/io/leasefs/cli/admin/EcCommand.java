@@ -5,8 +5,8 @@ import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.namespace.FileCount;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.Table;
 import io.leasefs.common.api.Erasure;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.model.ErasurePolicy;
@@ -174,17 +174,13 @@ final class EcCommand extends CommandGroup {
   static final class Ls extends BaseCommand {
     @Override
     protected int run() {
-      Listing listing = out().listing("SCHEME", ">AFTER", "PATH");
-      for (Erasure.DirectoryPolicy one : await(client().admin().erasurePolicies())) {
-        String path = one.directory().text();
-        listing.add(
-            path,
-            json(one.directory(), one.policy()),
-            one.policy().scheme().toString(),
-            DurationText.printMillis(one.policy().afterMillis()),
-            path);
-      }
-      listing.finish();
+      new Table<>(
+              await(client().admin().erasurePolicies()), one -> json(one.directory(), one.policy()))
+          .named(one -> one.directory().text())
+          .column("SCHEME", one -> one.policy().scheme())
+          .column(">AFTER", one -> DurationText.printMillis(one.policy().afterMillis()))
+          .column("PATH", one -> one.directory().text())
+          .print(out());
       return ExitCode.DONE;
     }
   }

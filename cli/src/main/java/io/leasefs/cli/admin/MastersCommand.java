@@ -6,7 +6,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Table;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MastersApi.MasterState;
@@ -119,33 +119,17 @@ final class MastersCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      Listing listing =
-          out()
-              .listing(
-                  "NAME",
-                  "STATE",
-                  "ADDRESS",
-                  "RAFT",
-                  "+ADMIN",
-                  ">TERM",
-                  ">APPLIED",
-                  ">LAG",
-                  "+VERSION");
-      for (MasterStatus master : await(client().admin().masters().list())) {
-        listing.add(
-            master.id().name(),
-            json(master),
-            master.id().name(),
-            state(master),
-            master.address().map(Object::toString).orElse("-"),
-            master.raftAddress().port() == 0 ? "-" : master.raftAddress().toString(),
-            master.adminAddress().map(Object::toString).orElse("-"),
-            Long.toString(master.term()),
-            master.appliedIndex() < 0 ? "-" : Long.toString(master.appliedIndex()),
-            lag(master).map(Object::toString).orElse("-"),
-            ReleaseFields.text(master.release()));
-      }
-      listing.finish();
+      new Table<>(await(client().admin().masters().list()), MastersCommand::json)
+          .column("NAME", master -> master.id().name())
+          .column("STATE", MastersCommand::state)
+          .column("ADDRESS", MasterStatus::address)
+          .column("RAFT", master -> master.raftAddress().port() == 0 ? "-" : master.raftAddress())
+          .column("+ADMIN", MasterStatus::adminAddress)
+          .column(">TERM", MasterStatus::term)
+          .column(">APPLIED", master -> master.appliedIndex() < 0 ? "-" : master.appliedIndex())
+          .column(">LAG", MastersCommand::lag)
+          .column("+VERSION", master -> ReleaseFields.text(master.release()))
+          .print(out());
       return ExitCode.DONE;
     }
   }

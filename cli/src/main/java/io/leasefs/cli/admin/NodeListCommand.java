@@ -2,9 +2,8 @@ package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.output.Listing;
-import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.Table;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.NodeSearch;
@@ -58,7 +57,7 @@ final class NodeListCommand extends BaseCommand {
   protected int run() {
     List<NodeStatus> all = await(client().admin().nodes());
     List<NodeStatus> shown = all.stream().filter(this::isSelected).toList();
-    boolean table = out().format() == OutputFormat.TABLE || out().format() == OutputFormat.WIDE;
+    boolean table = out().isTable();
     if (table && all.size() > FEW_NODES) {
       note(summary(all));
       shown = NodeSearch.problemsFirst(shown);
@@ -67,37 +66,24 @@ final class NodeListCommand extends BaseCommand {
       note(noMatch());
       return ExitCode.DONE;
     }
-    Listing listing =
-        out()
-            .listing(
-                "NODE",
-                "STATE",
-                "ADDRESS",
-                "RACK",
-                ">LEASES",
-                ">REPLICAS",
-                ">FREE",
-                ">LAST SEEN",
-                "VERSION",
-                "+SESSION",
-                "+INCARNATION");
-    for (NodeStatus node : shown) {
-      listing.add(
-          node.server().name(),
-          NodeCommand.json(node),
-          node.server().name(),
-          state(node),
-          node.address().toString(),
-          node.rack(),
-          Long.toString(node.leases()),
-          Long.toString(node.replicas()),
-          node.totalBytes() == 0 ? "-" : Quantities.human(node.freeBytes()),
-          node.silentNanos() < 0 ? "never" : DurationText.approximate(node.silentNanos()) + " ago",
-          ReleaseFields.text(node.release()),
-          node.session().toString(),
-          Long.toString(node.incarnation()));
-    }
-    listing.finish();
+    new Table<>(shown, NodeCommand::json)
+        .column("NODE", node -> node.server().name())
+        .column("STATE", NodeListCommand::state)
+        .column("ADDRESS", NodeStatus::address)
+        .column("RACK", NodeStatus::rack)
+        .column(">LEASES", NodeStatus::leases)
+        .column(">REPLICAS", NodeStatus::replicas)
+        .column(">FREE", node -> node.totalBytes() == 0 ? "-" : Quantities.human(node.freeBytes()))
+        .column(
+            ">LAST SEEN",
+            node ->
+                node.silentNanos() < 0
+                    ? "never"
+                    : DurationText.approximate(node.silentNanos()) + " ago")
+        .column("VERSION", node -> ReleaseFields.text(node.release()))
+        .column("+SESSION", NodeStatus::session)
+        .column("+INCARNATION", NodeStatus::incarnation)
+        .print(out());
     return ExitCode.DONE;
   }
 

@@ -7,6 +7,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.text.Printable;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -31,12 +32,13 @@ final class OkToStopCommand extends BaseCommand {
 
   @Mixin private NodeSelection selection = new NodeSelection();
 
-  private Optional<String> obstacle = Optional.empty();
-
   @Override
   protected int run() {
     List<ServerId> nodes = selection.resolve(this);
-    boolean ok = wait ? waiting("the check to pass").within(() -> check(nodes)) : check(nodes);
+    Supplier<Optional<String>> check = () -> await(client().admin().checkStop(nodes));
+    Optional<String> obstacle =
+        wait ? waiting("the check to pass").poll(check, Optional::isEmpty) : check.get();
+    boolean ok = obstacle.isEmpty();
     if (ok) {
       RemainingNodes.withoutNodes(await(client().admin().nodes()), nodes)
           .warning()
@@ -49,10 +51,5 @@ final class OkToStopCommand extends BaseCommand {
             String.join(", ", names)
                 + obstacle.map(text -> " cannot stop: " + Printable.of(text)).orElse(" can stop"));
     return ok ? ExitCode.DONE : ExitCode.CHECK_FAILED;
-  }
-
-  private boolean check(List<ServerId> nodes) {
-    obstacle = await(client().admin().checkStop(nodes));
-    return obstacle.isEmpty();
   }
 }

@@ -5,9 +5,9 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.Table;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.api.Rebalance.Action;
 import io.leasefs.common.api.Rebalance.Report;
@@ -125,40 +125,34 @@ final class RebalanceCommand extends BaseCommand {
   private void print(Report report) {
     if (out().isJson()) {
       out()
-          .answer(
-              Json.object(
-                  "state",
-                  report.state().name().toLowerCase(Locale.ROOT),
-                  "dryRun",
-                  report.dryRun(),
-                  "movedReplicas",
-                  report.movedReplicas(),
-                  "movedBytes",
-                  report.movedBytes(),
-                  "remainingBytes",
-                  report.remainingBytes(),
-                  "servers",
-                  report.servers().stream().map(RebalanceCommand::json).toList()),
-              "");
+          .jsonAnswer(
+              "state",
+              report.state().name().toLowerCase(Locale.ROOT),
+              "dryRun",
+              report.dryRun(),
+              "movedReplicas",
+              report.movedReplicas(),
+              "movedBytes",
+              report.movedBytes(),
+              "remainingBytes",
+              report.remainingBytes(),
+              "servers",
+              report.servers().stream().map(RebalanceCommand::json).toList());
       return;
     }
-    Listing listing = out().listing("NODE", "RACK", "BEFORE", "AFTER", "SHARE", "DEVIATION");
-    for (Rebalance.ServerBalance server : report.servers()) {
-      listing.add(
-          server.server().name(),
-          json(server),
-          server.server().name(),
-          server.rack(),
-          Quantities.human(server.initialBytes()),
-          Quantities.human(server.bytes()),
-          Quantities.human(server.shareBytes()),
-          String.format(
-              Locale.ROOT,
-              "%+.1f%%",
-              100.0 * (server.bytes() - server.shareBytes()) / Math.max(1, server.shareBytes())));
-    }
-    listing.finish();
+    new Table<>(report.servers(), RebalanceCommand::json)
+        .column("NODE", server -> server.server().name())
+        .column("RACK", Rebalance.ServerBalance::rack)
+        .column("BEFORE", server -> Quantities.human(server.initialBytes()))
+        .column("AFTER", server -> Quantities.human(server.bytes()))
+        .column("SHARE", server -> Quantities.human(server.shareBytes()))
+        .column("DEVIATION", server -> String.format(Locale.ROOT, "%+.1f%%", deviation(server)))
+        .print(out());
     out().line(outcome(report));
+  }
+
+  private static double deviation(Rebalance.ServerBalance server) {
+    return 100.0 * (server.bytes() - server.shareBytes()) / Math.max(1, server.shareBytes());
   }
 
   private static Map<String, Object> json(Rebalance.ServerBalance server) {

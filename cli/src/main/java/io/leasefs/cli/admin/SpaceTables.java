@@ -5,6 +5,7 @@ import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.SizeOption;
+import io.leasefs.cli.output.Table;
 import io.leasefs.client.space.SpaceReport;
 import io.leasefs.client.space.SpaceReport.Row;
 import io.leasefs.proto.v1.FreedBytesProto;
@@ -33,34 +34,17 @@ record SpaceTables(Output out, SizeOption sizes) {
   }
 
   private void printShares(String title, List<Row> rows) {
-    Listing listing =
-        out.listing(
-            ">FILES",
-            ">SNAPSHOTS",
-            ">TRASH",
-            ">OPEN",
-            ">RM-FILES",
-            ">RM-SNAPSHOTS",
-            ">RM-TRASH",
-            ">RM-ALL",
-            title);
-    for (Row row : rows) {
-      StoredBytesProto stored = row.share().getStored();
-      FreedBytesProto freed = row.share().getFreed();
-      listing.add(
-          row.name(),
-          Map.of(),
-          size(stored.getFiles()),
-          size(stored.getSnapshots()),
-          size(stored.getTrash()),
-          size(stored.getOpen()),
-          size(freed.getFiles()),
-          size(freed.getSnapshots()),
-          size(freed.getTrash()),
-          size(freed.getAll()),
-          row.name());
-    }
-    listing.finish();
+    new Table<>(rows, _ -> Map.of())
+        .column(">FILES", row -> size(row.share().getStored().getFiles()))
+        .column(">SNAPSHOTS", row -> size(row.share().getStored().getSnapshots()))
+        .column(">TRASH", row -> size(row.share().getStored().getTrash()))
+        .column(">OPEN", row -> size(row.share().getStored().getOpen()))
+        .column(">RM-FILES", row -> size(row.share().getFreed().getFiles()))
+        .column(">RM-SNAPSHOTS", row -> size(row.share().getFreed().getSnapshots()))
+        .column(">RM-TRASH", row -> size(row.share().getFreed().getTrash()))
+        .column(">RM-ALL", row -> size(row.share().getFreed().getAll()))
+        .column(title, Row::name)
+        .print(out);
   }
 
   private void printDisks(StoredBytesProto stored, SpaceReport.Disks disks) {

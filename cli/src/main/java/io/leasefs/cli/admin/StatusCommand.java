@@ -18,7 +18,6 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -62,7 +61,7 @@ final class StatusCommand extends BaseCommand {
       ClusterStatus status = await(client().admin().status());
       List<MasterStatus> masters = await(client().admin().masters().list());
       ClusterHealth health = SchedulePaths.addTo(ClusterHealth.of(status, masters), client());
-      Map<String, Object> json = new LinkedHashMap<>(json(status, health.state().text()));
+      Map<String, Object> json = json(status, health.state().text());
       json.put("problems", health.problems().stream().map(StatusCommand::json).toList());
       json.put("electionsLastHour", health.electionsLastHour());
       json.put("masters", masters.stream().map(MastersCommand::json).toList());
@@ -322,7 +321,14 @@ final class StatusCommand extends BaseCommand {
     if (verbose() || out().format() == OutputFormat.WIDE) {
       lines.add("raft     term " + s.term() + ", log index " + s.logIndex());
     }
-    return String.join("\n", lines) + quarantined(s.quarantined()) + problems(health);
+    if (s.quarantined() > 0) {
+      lines.add(
+          "quarantine "
+              + Quantities.count(s.quarantined(), "replica", "replicas")
+              + " unknown to the master: see 'leasefs quarantine ls'");
+    }
+    lines.addAll(ProblemLines.of(health.problems()));
+    return String.join("\n", lines);
   }
 
   private static List<String> slowNodes(ClusterStatus status) {
@@ -355,21 +361,6 @@ final class StatusCommand extends BaseCommand {
         .distinct()
         .forEach(kind -> causes.add(kind.summary()));
     return causes.toString();
-  }
-
-  private static String quarantined(long replicas) {
-    return replicas == 0
-        ? ""
-        : System.lineSeparator()
-            + "quarantine "
-            + Quantities.count(replicas, "replica", "replicas")
-            + " unknown to the master: see 'leasefs quarantine ls'";
-  }
-
-  private static String problems(ClusterHealth health) {
-    StringBuilder text = new StringBuilder();
-    ProblemLines.of(health.problems()).forEach(line -> text.append('\n').append(line));
-    return text.toString();
   }
 
   private static String reassignment(ClusterEvent event) {

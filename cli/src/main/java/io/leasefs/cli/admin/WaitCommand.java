@@ -4,14 +4,12 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.ClusterHealth;
-import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import java.util.List;
+import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -36,43 +34,24 @@ final class WaitCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    check(/* ask= */ false); // rejects an invalid condition before waiting
-    boolean reached = waiting(what).within(() -> check(/* ask= */ true));
-    if (out().isJson()) {
-      out().answer(Json.object("for", what, "reached", reached), "");
-    }
+    boolean reached = waiting(what).within(parseCondition());
+    out().jsonAnswer("for", what, "reached", reached);
     if (!reached) {
       note("leasefs: wait: '" + what + "' was not reached in time: " + now);
     }
     return reached ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 
-  private boolean check(boolean ask) {
+  /** Rejects an invalid condition before any waiting. */
+  private BooleanSupplier parseCondition() {
     String key = what.contains("=") ? what.substring(0, what.indexOf('=')) : what;
     String value = what.substring(Math.min(what.length(), key.length() + 1));
     return switch (key) {
-      case "leader" -> ask && reachable();
-      case "healthy" -> {
-        if (!ask || !reachable()) {
-          yield false;
-        }
-        ClusterStatus status = status();
-        List<MasterStatus> masters = await(client().admin().masters().list());
-        ClusterHealth health = ClusterHealth.of(status, masters);
-        now = "it is " + health.state().text() + StatusCommand.causes(health);
-        if (status.underReplicated() + status.damaged() + status.unavailable() > 0) {
-          now += "; 'leasefs fsck' names the files";
-        }
-        yield health.state() == ClusterHealth.State.HEALTHY;
-      }
+      case "leader" -> this::reachable;
+      case "healthy" -> () -> reachable() && isHealthy();
       case "nodes" -> {
         int wanted = number(value);
-        if (!ask || !reachable()) {
-          yield false;
-        }
-        int live = status().nodesLive();
-        now = Quantities.count(live, "node is", "nodes are") + " live";
-        yield live >= wanted;
+        yield () -> reachable() && liveNodes() >= wanted;
       }
       case "chunk" -> {
         int colon = value.lastIndexOf(':');
@@ -81,16 +60,32 @@ final class WaitCommand extends BaseCommand {
         }
         int wanted = number(value.substring(colon + 1));
         ChunkHandle chunk = ChunkHandle.parse(value.substring(0, colon));
-        if (!ask) {
-          yield false;
-        }
-        int members =
-            await(client().admin().chunk(chunk)).layout().configuration().members().size();
-        now = "it has " + Quantities.count(members, "replica", "replicas");
-        yield members >= wanted;
+        yield () -> members(chunk) >= wanted;
       }
       default -> throw unknown();
     };
+  }
+
+  private boolean isHealthy() {
+    ClusterStatus status = status();
+    ClusterHealth health = ClusterHealth.of(status, await(client().admin().masters().list()));
+    now = "it is " + health.state().text() + StatusCommand.causes(health);
+    if (status.underReplicated() + status.damaged() + status.unavailable() > 0) {
+      now += "; 'leasefs fsck' names the files";
+    }
+    return health.state() == ClusterHealth.State.HEALTHY;
+  }
+
+  private int liveNodes() {
+    int live = status().nodesLive();
+    now = Quantities.count(live, "node is", "nodes are") + " live";
+    return live;
+  }
+
+  private int members(ChunkHandle chunk) {
+    int members = await(client().admin().chunk(chunk)).layout().configuration().members().size();
+    now = "it has " + Quantities.count(members, "replica", "replicas");
+    return members;
   }
 
   private ClusterStatus status() {

@@ -1,7 +1,6 @@
 package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.security.Identity;
 import picocli.CommandLine.Command;
@@ -19,23 +18,15 @@ final class WhoamiCommand extends BaseCommand {
   protected int run() {
     Identity me = await(client().admin().identities().whoAmI()).orElse(null);
     if (me == null) {
-      out()
-          .answer(Json.object("authenticated", false), "anonymous (this cluster does not use TLS)");
-    } else {
-      String groups = me.groups().isEmpty() ? "" : " groups=" + String.join(",", me.groups());
-      out()
-          .answer(
-              Json.object(
-                  "authenticated",
-                  true,
-                  "name",
-                  me.name(),
-                  "role",
-                  me.role().toString(),
-                  "groups",
-                  me.groups()),
-              me.name() + " role=" + me.role() + groups);
+      return done(Json.object("authenticated", false), "anonymous (this cluster does not use TLS)");
     }
-    return ExitCode.DONE;
+    String groups = me.groups().isEmpty() ? "" : " groups=" + String.join(",", me.groups());
+    return done(
+        Json.object(
+            "authenticated", true,
+            "name", me.name(),
+            "role", me.role().toString(),
+            "groups", me.groups()),
+        me.name() + " role=" + me.role() + groups);
   }
 }

@@ -6,7 +6,6 @@ import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
-import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
@@ -19,7 +18,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -77,7 +75,7 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
                   text,
                   Long.toString(length),
                   path.text());
-              if (!out().isJson() && out().format() != OutputFormat.NAME) {
+              if (out().isTable()) {
                 inspected.forEach(replica -> listing.add("", Map.of(), replica.cells()));
               }
             });
@@ -87,16 +85,11 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
 
   /** Waits for the seal of a closed file's last chunk, which follows shortly after the close. */
   private FileLayout settled(FilePath path) {
-    FileLayout[] layout = {client().layout(path.text())};
-    if (!isSealed(layout[0]) && client().stat(path.text()).openWriters() == 0) {
-      var _ =
-          waiting(path + " to be sealed")
-              .within(() -> {
-                layout[0] = client().layout(path.text());
-                return isSealed(layout[0]);
-              });
-    }
-    return layout[0];
+    FileLayout layout = client().layout(path.text());
+    return isSealed(layout) || client().stat(path.text()).openWriters() > 0
+        ? layout
+        : waiting(path + " to be sealed")
+            .poll(() -> client().layout(path.text()), ChecksumCommand::isSealed);
   }
 
   private static boolean isSealed(FileLayout layout) {
@@ -133,12 +126,15 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
 
   private Map<String, Object> json(
       FilePath path, String crc, long length, List<Replica> inspected) {
-    Map<String, Object> object =
-        new LinkedHashMap<>(Json.object("path", path.text(), "crc32c", crc, "lengthBytes", length));
-    if (replicas) {
-      object.put("replicas", inspected.stream().map(Replica::json).toList());
-    }
-    return object;
+    return Json.object(
+        "path",
+        path.text(),
+        "crc32c",
+        crc,
+        "lengthBytes",
+        length,
+        "replicas",
+        replicas ? inspected.stream().map(Replica::json).toList() : null);
   }
 
   private List<Replica> read(FilePath path, ChunkLayout chunk, ChunkSeal seal) {

@@ -23,7 +23,6 @@ import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -208,7 +207,7 @@ final class ChunkCommand extends CommandGroup {
     @Override
     protected int run() {
       ChunkStatus status = await(client().admin().chunk(ChunkNames.one(client(), chunk)));
-      Map<String, Object> first = new LinkedHashMap<>(json(status));
+      Map<String, Object> first = json(status);
       first.remove("replicas");
       StringBuilder text = new StringBuilder(HumanValues.lines(first));
       for (KnownReplica replica : status.replicas()) {

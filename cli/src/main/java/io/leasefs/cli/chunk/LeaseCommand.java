@@ -8,9 +8,8 @@ import io.leasefs.cli.command.EventPages;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
-import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.Table;
 import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
 import io.leasefs.common.api.ClientLease;
@@ -25,7 +24,6 @@ import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -112,19 +110,16 @@ final class LeaseCommand extends CommandGroup {
     @Override
     protected int run() {
       long limit = expiring == null ? Long.MAX_VALUE : Quantities.parseDuration(expiring);
-      Predicate<ClientLease> shown = lease -> lease.remainingNanos() <= limit;
-      ClientLease.Kind[] kinds = ClientLease.Kind.values();
       if (clients && node != null) {
         throw invalid("--clients and --node exclude each other", "use one of them");
       }
       if (clients) {
-        ClientLeaseRows.print(
-            out(), ClientLeaseRows.fetch(this, kinds).stream().filter(shown).toList());
+        ClientLeaseRows.print(out(), ofClients(limit));
         return ExitCode.DONE;
       }
       listChunks(limit);
-      if (node == null && !out().isJson() && out().format() != OutputFormat.NAME) {
-        List<ClientLease> held = ClientLeaseRows.fetch(this, kinds).stream().filter(shown).toList();
+      if (node == null && out().isTable()) {
+        List<ClientLease> held = ofClients(limit);
         if (!held.isEmpty()) {
           out().line("");
           ClientLeaseRows.print(out(), held);
@@ -133,25 +128,26 @@ final class LeaseCommand extends CommandGroup {
       return ExitCode.DONE;
     }
 
+    private List<ClientLease> ofClients(long limit) {
+      return ClientLeaseRows.fetch(this, ClientLease.Kind.values()).stream()
+          .filter(lease -> lease.remainingNanos() <= limit)
+          .toList();
+    }
+
     private void listChunks(long limit) {
-      Listing listing =
-          out().listing("CHUNK", ">VERSION", "PRIMARY", ">LEFT", "PATH", "+TOKEN", "+SESSION");
-      Optional<ServerId> holder = Optional.ofNullable(node).map(ServerId::new);
-      for (LeaseStatus lease : await(client().admin().leases(holder))) {
-        if (lease.grantorLeftNanos() <= limit) {
-          listing.add(
-              lease.chunk().toString(),
-              json(lease),
-              lease.chunk().toString(),
-              Long.toString(lease.version()),
-              lease.holder().name() + (lease.revoked() ? " (revoked)" : ""),
-              DurationText.approximate(Math.max(0, lease.grantorLeftNanos())),
-              lease.path().map(p -> p.text() + "#" + lease.index()).orElse("-"),
-              Long.toString(lease.token()),
-              lease.session().toString());
-        }
-      }
-      listing.finish();
+      List<LeaseStatus> leases =
+          await(client().admin().leases(Optional.ofNullable(node).map(ServerId::new)));
+      new Table<>(
+              leases.stream().filter(lease -> lease.grantorLeftNanos() <= limit),
+              LeaseCommand::json)
+          .column("CHUNK", LeaseStatus::chunk)
+          .column(">VERSION", LeaseStatus::version)
+          .column("PRIMARY", lease -> lease.holder().name() + (lease.revoked() ? " (revoked)" : ""))
+          .column(">LEFT", lease -> DurationText.approximate(Math.max(0, lease.grantorLeftNanos())))
+          .column("PATH", lease -> lease.path().map(path -> path.text() + "#" + lease.index()))
+          .column("+TOKEN", LeaseStatus::token)
+          .column("+SESSION", LeaseStatus::session)
+          .print(out());
     }
   }
 
@@ -267,17 +263,12 @@ final class LeaseCommand extends CommandGroup {
             leasefs lease timeline /events#0 --width 60
           """)
   static final class Timeline extends BaseCommand {
-    @Option(
-        names = "--since",
-        paramLabel = "AGO",
-        defaultValue = "10m",
-        description = "How far back. Default: 10m.")
+    @Option(names = "--since", paramLabel = "AGO", description = "How far back. Default: 10m.")
     private String since = "10m";
 
     @Option(
         names = "--width",
         paramLabel = "N",
-        defaultValue = "64",
         description = "Columns of the picture. Default: 64.")
     private int width = 64;
 
@@ -303,7 +294,7 @@ final class LeaseCommand extends CommandGroup {
       }
 
       LeaseTimeline timeline =
-          LeaseTimeline.of(handles, all, System.currentTimeMillis(), sinceMillis);
+          new LeaseTimeline(handles, all, System.currentTimeMillis(), sinceMillis);
       return done(timeline.json(), timeline.draw(Math.max(20, width)));
     }
   }

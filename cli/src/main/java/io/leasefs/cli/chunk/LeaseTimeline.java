@@ -23,22 +23,9 @@ import java.util.Set;
 final class LeaseTimeline {
   private final List<ChunkHandle> chunks;
   private final List<Tenure> tenures;
-  private final List<ClusterEvent> marks;
+  private final List<ClusterEvent> marks = new ArrayList<>();
   private final long fromMillis;
   private final long nowMillis;
-
-  private LeaseTimeline(
-      List<ChunkHandle> chunks,
-      List<Tenure> tenures,
-      List<ClusterEvent> marks,
-      long fromMillis,
-      long nowMillis) {
-    this.chunks = chunks;
-    this.tenures = tenures;
-    this.marks = marks;
-    this.fromMillis = fromMillis;
-    this.nowMillis = nowMillis;
-  }
 
   /**
    * Builds the timeline of these chunks.
@@ -46,12 +33,13 @@ final class LeaseTimeline {
    * @param chunks in the file's order
    * @param events in order; those of other chunks are ignored
    */
-  static LeaseTimeline of(
+  LeaseTimeline(
       List<ChunkHandle> chunks, List<ClusterEvent> events, long nowMillis, long sinceMillis) {
+    this.chunks = chunks;
+    this.nowMillis = nowMillis;
     Set<ChunkHandle> wanted = new HashSet<>(chunks);
     Set<ServerId> holders = new HashSet<>();
     LeaseHistory history = new LeaseHistory();
-    List<ClusterEvent> marks = new ArrayList<>();
     for (ClusterEvent event : events) {
       if (event.chunk().isPresent() && !wanted.contains(event.chunk().get())) {
         continue;
@@ -64,14 +52,13 @@ final class LeaseTimeline {
         marks.add(event);
       }
     }
-    List<Tenure> tenures =
+    tenures =
         chunks.stream()
             .flatMap(chunk -> history.tenures(chunk).stream())
             .filter(t -> t.endMillis().orElse(nowMillis) >= nowMillis - sinceMillis)
             .toList();
     long first = tenures.stream().mapToLong(Tenure::fromMillis).min().orElse(nowMillis);
-    return new LeaseTimeline(
-        chunks, tenures, marks, Math.max(first, nowMillis - sinceMillis), nowMillis);
+    fromMillis = Math.max(first, nowMillis - sinceMillis);
   }
 
   private static boolean concerns(ClusterEvent event, Set<ServerId> holders) {

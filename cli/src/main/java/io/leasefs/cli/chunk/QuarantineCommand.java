@@ -6,9 +6,9 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.output.SizeOption;
+import io.leasefs.cli.output.Table;
 import io.leasefs.common.api.AdminApi.CopyName;
 import io.leasefs.common.api.AdminApi.QuarantinedCopy;
 import io.leasefs.common.config.DurationText;
@@ -87,24 +87,20 @@ final class QuarantineCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      Listing listing =
-          out()
-              .listing(
-                  "NODE", "CHUNK", "FILE", "STATE", ">VERSION", ">SIZE", "REASON", ">DELETED IN");
-      for (QuarantinedCopy replica : all(this)) {
-        listing.add(
-            replica.name().chunk() + " " + replica.name().server(),
-            json(replica),
-            replica.name().server().name(),
-            replica.name().chunk().toString(),
-            replica.file().toString(),
-            replica.state().name().toLowerCase(Locale.ROOT),
-            Long.toString(replica.version()),
-            sizes.format(replica.lengthBytes()),
-            replica.reason().name().toLowerCase(Locale.ROOT),
-            replica.leftNanos() < 0 ? "never" : DurationText.approximate(replica.leftNanos()));
-      }
-      listing.finish();
+      new Table<>(all(this), QuarantineCommand::json)
+          .named(replica -> replica.name().chunk() + " " + replica.name().server())
+          .column("NODE", replica -> replica.name().server().name())
+          .column("CHUNK", replica -> replica.name().chunk())
+          .column("FILE", QuarantinedCopy::file)
+          .column("STATE", replica -> replica.state().name().toLowerCase(Locale.ROOT))
+          .column(">VERSION", QuarantinedCopy::version)
+          .column(">SIZE", replica -> sizes.format(replica.lengthBytes()))
+          .column("REASON", replica -> replica.reason().name().toLowerCase(Locale.ROOT))
+          .column(
+              ">DELETED IN",
+              replica ->
+                  replica.leftNanos() < 0 ? "never" : DurationText.approximate(replica.leftNanos()))
+          .print(out());
       return ExitCode.DONE;
     }
   }

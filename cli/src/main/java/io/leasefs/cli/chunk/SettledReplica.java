@@ -2,6 +2,7 @@ package io.leasefs.cli.chunk;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Waiting;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -19,21 +20,15 @@ final class SettledReplica {
 
   static ReplicaStatus read(BaseCommand command, ChunkLayout chunk, Location location) {
     ChunkHandle handle = chunk.handle();
-    long wanted = chunk.seal().isPresent() ? chunk.seal().get().lengthBytes() : 0;
-    ReplicaStatus[] found = new ReplicaStatus[1];
-    var _ =
-        new Waiting("the replica of " + handle + " at " + location.member().server(), LIMIT_NANOS)
-            .within(() -> {
-              found[0] =
-                  command.await(
-                      command
-                          .client()
-                          .chunkServer(location.address())
-                          .inspect(handle, /* verify= */ true));
-              return found[0].report().lengthBytes() >= wanted
-                  && found[0].report().committedSerial()
-                      >= chunk.seal().map(ChunkSeal::serial).orElse(0L);
-            });
-    return found[0];
+    long length = chunk.seal().map(ChunkSeal::lengthBytes).orElse(0L);
+    long serial = chunk.seal().map(ChunkSeal::serial).orElse(0L);
+    ChunkApi server = command.client().chunkServer(location.address());
+    return new Waiting(
+            "the replica of " + handle + " at " + location.member().server(), LIMIT_NANOS)
+        .poll(
+            () -> command.await(server.inspect(handle, /* verify= */ true)),
+            found ->
+                found.report().lengthBytes() >= length
+                    && found.report().committedSerial() >= serial);
   }
 }

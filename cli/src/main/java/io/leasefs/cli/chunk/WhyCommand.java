@@ -219,12 +219,7 @@ final class WhyCommand extends BaseCommand {
     if (lock.legalHold()
         || lock.retention().filter(one -> one.until().isAfter(Instant.now())).isPresent()) {
       String what = "object lock forbids changing it: " + VersionFields.cell(lock);
-      listing.add(
-          chunk,
-          Json.object("chunk", null, "what", what, "holder", null, "untilNanos", null),
-          chunk + ":",
-          what,
-          "");
+      listing.add(chunk, Json.object("what", what), chunk + ":", what, "");
     }
   }
 
@@ -244,15 +239,7 @@ final class WhyCommand extends BaseCommand {
                     .orElse(count(holder, holder.revoked())));
     listing.add(
         chunk,
-        Json.object(
-            "chunk",
-            null,
-            "what",
-            what,
-            "holder",
-            holder.name(),
-            "untilNanos",
-            holder.remainingNanos()),
+        Json.object("what", what, "holder", holder.name(), "untilNanos", holder.remainingNanos()),
         chunk + ":",
         what,
         "(expires in " + DurationText.approximate(holder.remainingNanos()) + ")");

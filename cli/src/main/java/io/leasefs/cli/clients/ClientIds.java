@@ -10,9 +10,10 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.proto.v1.ClientStatusProto;
 import io.leasefs.proto.v1.ListClientsRequest;
 import io.leasefs.proto.v1.ListClientsResponse;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Finds clients by the first digits of their ids. */
 public final class ClientIds {
@@ -33,10 +34,9 @@ public final class ClientIds {
     if (prefix.length() == ClientKey.DIGITS) {
       return first;
     }
-    List<ClientKey> found = new ArrayList<>();
-    forEach(command, prefix, /* all= */ false, status -> found.add(Clients.key(status)));
+    List<ClientKey> found = list(command, prefix, /* all= */ false).map(Clients::key).toList();
     if (found.isEmpty()) {
-      forEach(command, prefix, /* all= */ true, status -> found.add(Clients.key(status)));
+      found = list(command, prefix, /* all= */ true).map(Clients::key).toList();
     }
     if (found.isEmpty()) {
       throw new LeaseFsException(
@@ -51,16 +51,17 @@ public final class ClientIds {
     return found.getFirst();
   }
 
-  /** Visits the clients of all pages; see {@link ListClientsRequest}. */
-  public static void forEach(
-      BaseCommand command, String prefix, boolean all, Consumer<ClientStatusProto> visitor) {
-    ListClientsRequest.Builder query =
-        ListClientsRequest.newBuilder().setPrefix(prefix).setAll(all);
-    ListClientsResponse page;
-    do {
-      page = command.await(command.client().admin().listClients(query.build()));
-      page.getClientsList().forEach(visitor);
-      query.setFrom(page.getNext());
-    } while (page.hasNext());
+  /** The clients of all pages; see {@link ListClientsRequest}. */
+  static Stream<ClientStatusProto> list(BaseCommand command, String prefix, boolean all) {
+    var query = ListClientsRequest.newBuilder().setPrefix(prefix).setAll(all);
+    Function<ListClientsRequest.Builder, ListClientsResponse> ask =
+        request -> command.await(command.client().admin().listClients(request.build()));
+    return Stream.iterate(
+            Optional.of(ask.apply(query)),
+            Optional::isPresent,
+            page ->
+                page.filter(ListClientsResponse::hasNext)
+                    .map(last -> ask.apply(query.setFrom(last.getNext()))))
+        .flatMap(page -> page.orElseThrow().getClientsList().stream());
   }
 }

@@ -2,11 +2,10 @@ package io.leasefs.cli.clients;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Table;
 import io.leasefs.common.api.Clients;
-import io.leasefs.proto.v1.ClientDescriptionProto;
 import io.leasefs.proto.v1.ClientStatusProto;
-import java.util.stream.Stream;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -32,52 +31,28 @@ final class ClientListCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    Listing listing =
-        out()
-            .listing(
-                "ID",
-                "STATE",
-                "IDENTITY",
-                "ADDRESS",
-                ">FILES",
-                ">LOCKS",
-                ">DELEGATIONS",
-                "+>CACHED",
-                "HOST*",
-                ">PID*",
-                "USER*",
-                "RELEASE*",
-                ">AGE*",
-                "PROGRAM*");
-    ClientIds.forEach(
-        this,
-        "",
-        all,
-        status ->
-            listing.add(Clients.key(status).toString(), ClientText.json(status), cells(status)));
-    listing.finish();
+    new Table<>(ClientIds.list(this, "", all), ClientText::json)
+        .column("ID", Clients::key)
+        .column("STATE", client -> ClientText.word(client.getState()))
+        .column("IDENTITY", client -> cell(client.getIdentity()))
+        .column("ADDRESS", client -> cell(client.getAddress()))
+        .column(">FILES", ClientStatusProto::getOpenFiles)
+        .column(">LOCKS", ClientStatusProto::getLocks)
+        .column(">DELEGATIONS", ClientStatusProto::getDelegations)
+        .column("+>CACHED", ClientStatusProto::getCacheLeases)
+        .column("HOST*", client -> cell(client.getDescription().getHost()))
+        .column(
+            ">PID*",
+            client -> Optional.of(client.getDescription().getPid()).filter(pid -> pid != 0))
+        .column("USER*", client -> cell(client.getDescription().getUser()))
+        .column("RELEASE*", client -> cell(client.getDescription().getRelease()))
+        .column(">AGE*", client -> cell(ClientText.age(client)))
+        .column("PROGRAM*", client -> cell(ClientText.program(client)))
+        .print(out());
     return ExitCode.DONE;
   }
 
-  private static String[] cells(ClientStatusProto status) {
-    ClientDescriptionProto said = status.getDescription();
-    return Stream.of(
-            Clients.key(status),
-            ClientText.word(status.getState()),
-            status.getIdentity(),
-            status.getAddress(),
-            status.getOpenFiles(),
-            status.getLocks(),
-            status.getDelegations(),
-            status.getCacheLeases(),
-            said.getHost(),
-            said.getPid() == 0 ? "" : said.getPid(),
-            said.getUser(),
-            said.getRelease(),
-            ClientText.age(status),
-            ClientText.program(status))
-        .map(String::valueOf)
-        .map(cell -> cell.isEmpty() ? "-" : cell)
-        .toArray(String[]::new);
+  private static String cell(String text) {
+    return text.isEmpty() ? "-" : text;
   }
 }

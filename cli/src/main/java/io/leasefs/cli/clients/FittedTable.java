@@ -2,6 +2,7 @@ package io.leasefs.cli.clients;
 
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
+import io.leasefs.cli.output.Table;
 import io.leasefs.common.text.Printable;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -81,17 +82,11 @@ final class FittedTable {
   }
 
   void print(Output out) {
-    Listing listing =
-        out.listing(columns.stream().map(column -> column.header).toArray(String[]::new));
-    for (List<String> row : rows) {
-      listing.add(
-          row.getFirst(),
-          Map.of(),
-          columns.stream()
-              .map(column -> shortened(row.get(column.index), column.width))
-              .toArray(String[]::new));
+    Table<List<String>> table = new Table<>(rows, _ -> Map.of()).named(List::getFirst);
+    for (Column column : columns) {
+      table.column(column.header, row -> shortened(row.get(column.index), column.width));
     }
-    listing.finish();
+    table.print(out);
   }
 
   /** Keeps more of the end, which tells paths apart. The listing escapes the result. */

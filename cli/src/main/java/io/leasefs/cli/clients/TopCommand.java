@@ -80,7 +80,7 @@ final class TopCommand extends BaseCommand {
       throw usageError("--once and --watch exclude each other");
     }
     GetActivityRequest query = query();
-    if (streams().outIsTerminal() && isTable() && !once) {
+    if (streams().outIsTerminal() && out().isTable() && !once) {
       showUntilQuit(query);
       return ExitCode.DONE;
     }
@@ -126,10 +126,6 @@ final class TopCommand extends BaseCommand {
     return query.build();
   }
 
-  private boolean isTable() {
-    return out().format() == OutputFormat.TABLE || out().format() == OutputFormat.WIDE;
-  }
-
   private Set<ActivityTables.Table> tables() {
     return by == null ? EnumSet.allOf(ActivityTables.Table.class) : EnumSet.of(by);
   }
@@ -144,7 +140,7 @@ final class TopCommand extends BaseCommand {
   private void print(GetActivityResponse sample) {
     if (out().isJson()) {
       out().answer(ActivityJson.of(sample, tables()), "");
-    } else if (!isTable()) {
+    } else if (!out().isTable()) {
       new ActivityTables(out(), sample).print(by == null ? ActivityTables.Table.CLIENT : by);
     } else {
       out().bytes((text(sample, Integer.MAX_VALUE) + (watch ? "\n" : "")).getBytes(UTF_8));

@@ -379,7 +379,7 @@ public abstract class BaseCommand implements Callable<Integer> {
 
   /** Prints the error for one of several paths. */
   protected void report(LeaseFsException error) {
-    new ErrorReport(withMountHint(error), commandName()).print(streams().err(), out().isJson());
+    ErrorReport.print(withMountHint(error), commandName(), streams().err(), out().isJson());
   }
 
   /** Warns if more replicas are requested than there are live servers. */

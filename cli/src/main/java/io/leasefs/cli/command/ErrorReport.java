@@ -15,41 +15,32 @@ import org.jspecify.annotations.Nullable;
 
 /** Prints an error as one line with a hint, or as JSON. */
 public final class ErrorReport {
-  private final LeaseFsException error;
-  private final String command;
-
-  public ErrorReport(LeaseFsException error, String command) {
-    this.error = error;
-    this.command = command;
-  }
+  private ErrorReport() {}
 
   /** Converts any failure of a command to one with a message and an exit code. */
   public static LeaseFsException explain(Throwable thrown) {
     Throwable error = Causes.unwrap(thrown);
-    if (error instanceof LeaseFsException known) {
-      return known;
-    }
-    if (error instanceof UncheckedIOException && error.getCause() instanceof IOException local) {
-      return LocalFailure.of(local);
-    }
-    if (error instanceof IOException local) {
-      return LocalFailure.of(local);
-    }
-    if (error instanceof InvalidPathException invalid) {
-      return new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "'" + invalid.getInput().replace("\0", "\\0") + "' is not a valid local path",
-          "check the name",
-          error);
-    }
-    return new LeaseFsException(
-        ErrorCode.INTERNAL,
-        "internal error: " + error,
-        "run it again with --trace and report what it prints",
-        error);
+    return switch (error) {
+      case LeaseFsException known -> known;
+      case UncheckedIOException _ when error.getCause() instanceof IOException local ->
+          LocalFailure.of(local);
+      case IOException local -> LocalFailure.of(local);
+      case InvalidPathException invalid ->
+          new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT,
+              "'" + invalid.getInput().replace("\0", "\\0") + "' is not a valid local path",
+              "check the name",
+              error);
+      default ->
+          new LeaseFsException(
+              ErrorCode.INTERNAL,
+              "internal error: " + error,
+              "run it again with --trace and report what it prints",
+              error);
+    };
   }
 
-  public void print(PrintStream err, boolean json) {
+  public static void print(LeaseFsException error, String command, PrintStream err, boolean json) {
     ErrorCode code = error.code();
     if (json) {
       err.println(
@@ -62,7 +53,7 @@ public final class ErrorReport {
                       "command", command,
                       "path", ErrorSubjects.path(error).orElse(null),
                       "message", error.getMessage(),
-                      "hint", hint(),
+                      "hint", hint(error),
                       "requestId", error.requestId(),
                       "retryable", code.exitCode() == 6))));
       return;
@@ -71,14 +62,14 @@ public final class ErrorReport {
     String message = Printable.of(String.valueOf(error.getMessage()));
     String prefix = command + ": ";
     err.println("leasefs: " + (message.startsWith(prefix) ? message : prefix + message));
-    String hint = hint();
+    String hint = hint(error);
     if (hint != null) {
       err.println("hint: " + Printable.of(hint));
     }
   }
 
   /** Servers do not know the commands, so hints that name one are added here. */
-  private @Nullable String hint() {
+  private static @Nullable String hint(LeaseFsException error) {
     String usual = error.hint() == null ? usualHint(error.code()) : error.hint();
     return switch (error.reason()) {
       case NO_PARENT ->

@@ -1,5 +1,6 @@
 package io.leasefs.cli.command;
 
+import com.google.common.base.Throwables;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.config.DurationText;
@@ -81,12 +82,8 @@ final class MasterWait implements Patience {
   }
 
   private static boolean isUnknownHost(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof UnknownHostException) {
-        return true;
-      }
-    }
-    return false;
+    return Throwables.getCausalChain(failure).stream()
+        .anyMatch(UnknownHostException.class::isInstance);
   }
 
   private static String why(ServerAddress asked, LeaseFsException failure) {

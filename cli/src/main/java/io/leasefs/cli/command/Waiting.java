@@ -6,6 +6,7 @@ import io.leasefs.common.model.Backoff;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Polls with back-off until a condition holds or the time limit expires. */
@@ -57,9 +58,16 @@ public final class Waiting {
 
   /** Waits for the condition. Returns false if the time limit expires. */
   public boolean within(BooleanSupplier condition) {
-    for (int pauses = 0; !condition.getAsBoolean(); pauses++) {
-      if (limitNanos != 0 && clock.getAsLong() - progressNanos > limitNanos) {
-        return false;
+    return poll(condition::getAsBoolean, holds -> holds);
+  }
+
+  /** Reads a value until it is accepted or the time limit expires, and returns the last one. */
+  public <T> T poll(Supplier<T> read, Predicate<T> accepted) {
+    for (int pauses = 0; ; pauses++) {
+      T value = read.get();
+      if (accepted.test(value)
+          || (limitNanos != 0 && clock.getAsLong() - progressNanos > limitNanos)) {
+        return value;
       }
       try {
         TimeUnit.NANOSECONDS.sleep(PAUSES.pauseNanos(pauses));
@@ -68,6 +76,5 @@ public final class Waiting {
         throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while waiting for " + what);
       }
     }
-    return true;
   }
 }

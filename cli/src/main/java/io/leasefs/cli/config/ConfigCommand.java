@@ -5,7 +5,8 @@ import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.Settings;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Table;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -39,23 +40,18 @@ final class ConfigCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      Listing listing =
-          sources ? out().listing("KEY", "VALUE", "SOURCE") : out().listing("KEY", "VALUE");
-      for (String key : Settings.KEYS) {
-        Settings.Sourced value = settings().value(key);
-        if (sources) {
-          listing.add(
-              key,
-              Json.object("key", key, "value", value.text(), "source", value.source()),
-              key,
-              value.text(),
-              value.source());
-        } else {
-          listing.add(key, Json.object("key", key, "value", value.text()), key, value.text());
-        }
-      }
-      listing.finish();
+      new Table<>(Settings.KEYS, this::json)
+          .column("KEY", key -> key)
+          .column("VALUE", key -> settings().value(key).text())
+          .columnIf(sources, "SOURCE", key -> settings().value(key).source())
+          .print(out());
       return ExitCode.DONE;
+    }
+
+    private Map<String, Object> json(String key) {
+      Settings.Sourced value = settings().value(key);
+      return Json.object(
+          "key", key, "value", value.text(), "source", sources ? value.source() : null);
     }
   }
 }

@@ -260,12 +260,7 @@ final class ContextCommand extends CommandGroup {
     @Override
     protected int run() throws Exception {
       ContextFile file = settings().contexts();
-      if (!file.contexts().containsKey(name)) {
-        throw new LeaseFsException(
-            ErrorCode.NOT_FOUND,
-            "no context named '" + name + "'",
-            "see them with 'leasefs context ls'");
-      }
+      file.require(name);
       file.update(now -> now.without(name));
       out().jsonAnswer("removed", name);
       return ExitCode.DONE;

@@ -1,6 +1,5 @@
 package io.leasefs.cli.content;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.command.Umask;
@@ -12,7 +11,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,7 +28,7 @@ import picocli.CommandLine.Parameters;
           echo first | leasefs append --create - /web.log
           echo second > more.log && leasefs append more.log /web.log
         """)
-final class AppendCommand extends BaseCommand {
+final class AppendCommand extends InputCommand {
   /** The longest that data from a slow input stays unflushed. */
   private static final long FLUSH_GAP_NANOS = 100_000_000;
 
@@ -39,12 +37,6 @@ final class AppendCommand extends BaseCommand {
 
   @Mixin private FencingToken token = new FencingToken();
 
-  @Parameters(
-      index = "0",
-      paramLabel = "SRC",
-      description = "Local file, or '-' for standard input.")
-  private String source = "";
-
   @Parameters(index = "1", paramLabel = "DST", description = "File in the cluster.")
   private String target = "";
 
@@ -52,10 +44,9 @@ final class AppendCommand extends BaseCommand {
 
   @Override
   protected int run() throws IOException {
-    boolean piped = source.equals("-");
+
     try (InputStream in = openInput(source);
-        Progress progress =
-            progress("append " + target, piped ? -1 : Files.size(localPath(source)));
+        Progress progress = progress("append " + target, sourceBytes());
         FileWriter writer = open()) {
       opened = writer;
       InputStream flushing = new PausingInput(in, FLUSH_GAP_NANOS, writer::flush);
@@ -76,11 +67,6 @@ final class AppendCommand extends BaseCommand {
     fates.add(Fate.IN, opened.acknowledged());
     fates.add(Fate.UNKNOWN, opened.inDoubt());
     return fates.addTo(failure);
-  }
-
-  @Override
-  protected boolean handlesSignals() {
-    return true;
   }
 
   private FileWriter open() {

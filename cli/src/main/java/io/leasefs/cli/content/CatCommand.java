@@ -24,11 +24,7 @@ import picocli.CommandLine.Option;
           leasefs cat --offset 1 --length 3 /hello.txt
         """)
 final class CatCommand extends BaseCommand implements ReadOnlyCommand {
-  @Option(
-      names = "--offset",
-      paramLabel = "N",
-      defaultValue = "0",
-      description = "Start at this byte.")
+  @Option(names = "--offset", paramLabel = "N", description = "Start at this byte.")
   private String offset = "0";
 
   @Option(names = "--length", paramLabel = "N", description = "Print at most this many bytes.")
@@ -37,7 +33,6 @@ final class CatCommand extends BaseCommand implements ReadOnlyCommand {
   @Option(
       names = "--read",
       paramLabel = "MODE",
-      defaultValue = "DEFAULT",
       description = "Read consistency, one of: ${COMPLETION-CANDIDATES}.")
   private ReadMode mode = ReadMode.DEFAULT;
 
@@ -61,7 +56,7 @@ final class CatCommand extends BaseCommand implements ReadOnlyCommand {
         arguments.expand(this),
         path -> {
           try (FileReader reader = client().open(path.text(), mode)) {
-            Contents.copy(reader, from, most, out().stream(), _ -> {});
+            Contents.copy(reader, from, most, out().stream());
           }
           out().flush();
         });

@@ -25,9 +25,9 @@ final class HeadCommand extends ExcerptCommand {
   @Override
   void print(FilePath path, FileReader reader, Count count) throws IOException {
     if (count.sign().equals("-")) {
-      Contents.copy(reader, 0, startOfLast(reader, count), out().stream(), _ -> {});
+      Contents.copy(reader, 0, startOfLast(reader, count), out().stream());
     } else if (count.bytes()) {
-      Contents.copy(reader, 0, count.value(), out().stream(), _ -> {});
+      Contents.copy(reader, 0, count.value(), out().stream());
     } else {
       Contents.copyLines(reader, count.value(), out().stream());
     }

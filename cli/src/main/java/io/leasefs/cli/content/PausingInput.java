@@ -1,14 +1,14 @@
 package io.leasefs.cli.content;
 
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.locks.LockSupport;
 
 /** An input stream that runs a flush callback before it blocks for more data. Not thread-safe. */
-final class PausingInput extends InputStream {
+final class PausingInput extends FilterInputStream {
   private static final long POLL_NANOS = 50_000;
 
-  private final InputStream in;
   private final long gapNanos;
   private final Runnable finish;
   private long finishedNanos;
@@ -21,7 +21,7 @@ final class PausingInput extends InputStream {
    *     is often empty
    */
   PausingInput(InputStream in, long gapNanos, Runnable finish) {
-    this.in = in;
+    super(in);
     this.gapNanos = gapNanos;
     this.finish = finish;
     this.finishedNanos = System.nanoTime() - gapNanos;
@@ -39,16 +39,7 @@ final class PausingInput extends InputStream {
     return in.read(bytes, from, length);
   }
 
-  @Override
-  public int available() {
-    try {
-      return in.available();
-    } catch (IOException e) {
-      return 0; // A named pipe cannot tell; a real error shows in the next read.
-    }
-  }
-
-  private void beforeRead() {
+  private void beforeRead() throws IOException {
     for (long look = POLL_NANOS; unfinished && available() == 0; look *= 2) {
       long left = gapNanos - (System.nanoTime() - finishedNanos);
       if (left <= 0) {

@@ -1,6 +1,5 @@
 package io.leasefs.cli.content;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.command.Umask;
@@ -39,7 +38,7 @@ import picocli.CommandLine.Parameters;
           echo started | leasefs record --create - /events
           seq 3 | leasefs record --per-line - /events
         """)
-final class RecordCommand extends BaseCommand {
+final class RecordCommand extends InputCommand {
   private static final int MAX_PENDING = 64;
 
   @Option(names = "--per-line", description = "Append each line, with its newline, as a record.")
@@ -54,12 +53,6 @@ final class RecordCommand extends BaseCommand {
   private boolean sameChunk;
 
   @Mixin private FencingToken token = new FencingToken();
-
-  @Parameters(
-      index = "0",
-      paramLabel = "SRC",
-      description = "Local file, or '-' for standard input.")
-  private String source = "";
 
   @Parameters(index = "1", paramLabel = "DST", description = "File in the cluster.")
   private String target = "";
@@ -95,11 +88,6 @@ final class RecordCommand extends BaseCommand {
   @Override
   protected LeaseFsConfig clientConfig(LeaseFsConfig defaults) {
     return defaults.withWritesOn(!sameChunk);
-  }
-
-  @Override
-  protected boolean handlesSignals() {
-    return true;
   }
 
   private void send(InputStream in, RecordAppender appender) throws IOException {

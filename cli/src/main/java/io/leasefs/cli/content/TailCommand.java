@@ -71,7 +71,7 @@ final class TailCommand extends ExcerptCommand {
   @Override
   void print(FilePath path, FileReader reader, Count count) throws IOException {
     long start = startOfExcerpt(reader, count);
-    long printed = Contents.copy(reader, start, Long.MAX_VALUE, out().stream(), _ -> {});
+    long printed = Contents.copy(reader, start, Long.MAX_VALUE, out().stream());
     positions.add(new Position(path, reader.file(), start + printed));
   }
 
@@ -100,8 +100,7 @@ final class TailCommand extends ExcerptCommand {
       }
       if (length > position.offset) {
         printHeader(position.path);
-        position.offset +=
-            Contents.copy(reader, position.offset, Long.MAX_VALUE, out().stream(), _ -> {});
+        position.offset += Contents.copy(reader, position.offset, Long.MAX_VALUE, out().stream());
       }
     } catch (LeaseFsException e) {
       if (e.code() != ErrorCode.NOT_FOUND) {

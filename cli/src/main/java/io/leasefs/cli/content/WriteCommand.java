@@ -2,7 +2,6 @@ package io.leasefs.cli.content;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.command.LocalFailure;
@@ -15,7 +14,6 @@ import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,7 +31,7 @@ import picocli.CommandLine.Parameters;
           echo hello world | leasefs put -f - /greeting.txt
           echo there | leasefs write --offset 6 - /greeting.txt
         """)
-final class WriteCommand extends BaseCommand {
+final class WriteCommand extends InputCommand {
   @Option(
       names = "--offset",
       paramLabel = "N",
@@ -42,12 +40,6 @@ final class WriteCommand extends BaseCommand {
   private String offset = "";
 
   @Mixin private FencingToken token = new FencingToken();
-
-  @Parameters(
-      index = "0",
-      paramLabel = "SRC",
-      description = "Local file, or '-' for standard input.")
-  private String source = "";
 
   @Parameters(index = "1", paramLabel = "PATH", description = "File in the cluster.")
   private String target = "";
@@ -58,8 +50,7 @@ final class WriteCommand extends BaseCommand {
   protected int run() {
     long start = Quantities.parseSize(offset);
     try (InputStream in = openInput(source);
-        Progress progress =
-            progress("write " + target, source.equals("-") ? -1 : Files.size(localPath(source)))) {
+        Progress progress = progress("write " + target, sourceBytes())) {
       requireWithinFile(start);
       try (LeaseFsChannel channel = client().newByteChannel(target, token.value())) {
         copy(in, channel.position(start), progress);
@@ -106,10 +97,5 @@ final class WriteCommand extends BaseCommand {
                 + "; at least the first "
                 + written
                 + " bytes of the input were written");
-  }
-
-  @Override
-  protected boolean handlesSignals() {
-    return true;
   }
 }

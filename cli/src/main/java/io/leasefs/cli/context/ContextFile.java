@@ -119,14 +119,19 @@ public record ContextFile(
 
   /** Returns a copy with another context selected. */
   public ContextFile using(String name) {
+    require(name);
+    Optional<String> before = current.filter(name::equals).isPresent() ? previous : current;
+    return new ContextFile(path, Optional.of(name), before, contexts, settings);
+  }
+
+  /** Fails with NOT_FOUND unless a context has this name. */
+  public void require(String name) {
     if (!contexts.containsKey(name)) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND,
           "no context named '" + name + "'",
           "see them with 'leasefs context ls'");
     }
-    Optional<String> before = current.filter(name::equals).isPresent() ? previous : current;
-    return new ContextFile(path, Optional.of(name), before, contexts, settings);
   }
 
   /**

@@ -10,6 +10,7 @@ import com.google.gson.JsonParser;
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.config.PrivateDirectories;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Pem;
@@ -91,12 +92,11 @@ public record ExportedContext(List<String> masters, Optional<String> cluster, Op
       return new ContextFile.Context(masters, "", cluster, Optional.empty());
     }
     Path directory =
-        Files.createDirectories(
+        PrivateDirectories.create(
             contexts
                 .path()
                 .toAbsolutePath()
-                .resolveSibling(URLEncoder.encode(name, UTF_8) + ".tls"),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                .resolveSibling(URLEncoder.encode(name, UTF_8) + ".tls"));
     Path staging = Files.createTempDirectory(directory, "new");
     Credentials staged = Credentials.in(staging, FILE_NAME);
     List<Path> files = List.of(staged.ca(), staged.key(), staged.cert());

@@ -15,6 +15,7 @@ import io.leasefs.common.text.Printable;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -72,6 +73,16 @@ abstract class AcquiringCommand extends BaseCommand {
   final int holding(LockOptions options, Work work) throws Exception {
     Optional<FencedLock> lock = client().locks().tryAcquire(name, options, announceWait());
     return lock.isPresent() ? work.run(lock.get()) : notAcquired();
+  }
+
+  /** Acquires the lock, prints this text for its token, and holds the lock until it is lost. */
+  final int holdUntilLost(LockOptions options, LongFunction<String> text) throws Exception {
+    return holding(
+        options,
+        lock -> {
+          printAcquired(lock.token(), text.apply(lock.token()));
+          throw awaitLoss(lock);
+        });
   }
 
   /** Prints the current holder, and returns the time to wait. */

@@ -48,22 +48,14 @@ final class ElectCommand extends AcquiringCommand {
       throw invalid("--observe takes no VALUE", "campaign and observe in separate commands");
     }
     if (value != null) {
-      return campaign(options.withValue(value));
+      LockOptions campaign = options.withValue(value);
+      return holdUntilLost(campaign, token -> describe(campaign.value(), token));
     }
     if (observe) {
       return observe();
     }
     LockStatus leader = LockCommand.require(client().locks(), name);
     return done(LockCommand.json(leader), Printable.of(leader.value()));
-  }
-
-  private int campaign(LockOptions options) throws Exception {
-    return holding(
-        options,
-        lock -> {
-          printAcquired(lock.token(), describe(options.value(), lock.token()));
-          throw awaitLoss(lock);
-        });
   }
 
   private int observe() {

@@ -10,7 +10,6 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,7 +19,7 @@ import java.util.stream.Stream;
  * parent of every orphaned descendant. The job stays in the caller's process group and so keeps the
  * terminal. This class reaps all children of the JVM, which must start no others.
  */
-final class LinuxJob implements Job {
+final class LinuxJob extends Job {
   private static final int PR_SET_CHILD_SUBREAPER = 36;
   private static final int POSIX_SPAWN_SETSIGDEF = 4;
   private static final int POSIX_SPAWN_SETSIGMASK = 8;
@@ -30,8 +29,6 @@ final class LinuxJob implements Job {
       ProcessHandle.current().children().collect(Collectors.toSet());
 
   private final IgnoredSignals signals = new IgnoredSignals();
-  private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   LinuxJob(Invocation invocation) throws IOException {
     Libc.check("prctl", PR_SET_CHILD_SUBREAPER, 1);
@@ -40,17 +37,7 @@ final class LinuxJob implements Job {
   }
 
   @Override
-  public CompletableFuture<Integer> exitCode() {
-    return exitCode;
-  }
-
-  @Override
-  public CompletableFuture<Void> ended() {
-    return ended;
-  }
-
-  @Override
-  public List<ProcessHandle> processes() {
+  List<ProcessHandle> processes() {
     Set<ProcessHandle> excluded =
         unrelated.stream()
             .flatMap(process -> Stream.concat(Stream.of(process), process.descendants()))

@@ -5,8 +5,8 @@ import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.Table;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.Locks;
 import io.leasefs.common.api.LockApi.LockStatus;
@@ -79,12 +79,7 @@ final class LockCommand extends CommandGroup {
     @Override
     int run(LockOptions options) throws Exception {
       if (hold) {
-        return holding(
-            options,
-            lock -> {
-              printAcquired(lock.token(), Long.toString(lock.token()));
-              throw awaitLoss(lock);
-            });
+        return holdUntilLost(options, Long::toString);
       }
       OptionalLong token = client().locks().tryAcquireDetached(name, options, announceWait());
       if (token.isEmpty()) {
@@ -144,21 +139,14 @@ final class LockCommand extends CommandGroup {
   static final class Ls extends BaseCommand {
     @Override
     protected int run() {
-      Listing listing = out().listing("NAME", ">TOKEN", "OWNER", ">LEFT", ">WAITERS", "VALUE");
-      client()
-          .locks()
-          .list()
-          .forEach(lock ->
-              listing.add(
-                  lock.name(),
-                  json(lock),
-                  lock.name(),
-                  Long.toString(lock.token()),
-                  lock.owner(),
-                  DurationText.approximate(lock.remainingNanos()),
-                  Integer.toString(lock.waiters()),
-                  lock.value()));
-      listing.finish();
+      new Table<>(client().locks().list(), LockCommand::json)
+          .column("NAME", LockStatus::name)
+          .column(">TOKEN", LockStatus::token)
+          .column("OWNER", LockStatus::owner)
+          .column(">LEFT", lock -> DurationText.approximate(lock.remainingNanos()))
+          .column(">WAITERS", LockStatus::waiters)
+          .column("VALUE", LockStatus::value)
+          .print(out());
       return ExitCode.DONE;
     }
   }

@@ -98,13 +98,13 @@ final class LockRunCommand extends AcquiringCommand {
   }
 
   private int supervise(Job job, FencedLock lock) throws InterruptedException, ExecutionException {
-    awaitWhileHeld(job.exitCode(), lock);
-    int exitCode = job.exitCode().get();
+    awaitWhileHeld(job.exitCode, lock);
+    int exitCode = job.exitCode.get();
     if (!KEYBOARD_EXIT_CODES.contains(exitCode)) {
       if (streams().errIsTerminal() && !job.processes().isEmpty()) {
         note("leasefs: the command has ended; holding " + name + " until its descendants end");
       }
-      awaitWhileHeld(job.ended(), lock);
+      awaitWhileHeld(job.ended, lock);
     }
     return exitCode;
   }
@@ -119,7 +119,7 @@ final class LockRunCommand extends AcquiringCommand {
 
   /** Returns when the job has ended. Not interruptible. */
   private void stop(Job job, FencedLock lock, long graceNanos, long lossGraceNanos) {
-    if (job.ended().isDone()) {
+    if (job.ended.isDone()) {
       return;
     }
     job.processes().forEach(ProcessHandle::destroy);
@@ -127,12 +127,12 @@ final class LockRunCommand extends AcquiringCommand {
         lock.whenLost()
             .thenRunAsync(
                 () -> {}, CompletableFuture.delayedExecutor(lossGraceNanos, TimeUnit.NANOSECONDS));
-    CompletableFuture.anyOf(job.ended(), lossGraceOver)
+    CompletableFuture.anyOf(job.ended, lossGraceOver)
         .completeOnTimeout(false, graceNanos, TimeUnit.NANOSECONDS)
         .join();
-    boolean overran = !job.ended().isDone() && lock.isHeld();
+    boolean overran = !job.ended.isDone() && lock.isHeld();
     // A process can start another between being listed and being killed.
-    while (!job.ended().isDone()) {
+    while (!job.ended.isDone()) {
       job.processes().forEach(ProcessHandle::destroyForcibly);
       Uninterruptibles.sleepUninterruptibly(KILL_INTERVAL);
     }

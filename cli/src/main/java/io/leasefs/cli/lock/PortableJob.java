@@ -12,10 +12,8 @@ import java.util.stream.Stream;
  * A job for systems other than Linux, and for a JVM that the launcher did not start. It follows
  * parent links, so it misses a process whose parent ended before {@link #processes} was called.
  */
-final class PortableJob implements Job {
+final class PortableJob extends Job {
   private final Set<ProcessHandle> known = ConcurrentHashMap.newKeySet();
-  private final CompletableFuture<Integer> exitCode;
-  private final CompletableFuture<Void> ended;
 
   PortableJob(List<String> command, Path directory, long token) throws IOException {
     ProcessBuilder builder =
@@ -23,8 +21,12 @@ final class PortableJob implements Job {
     Invocation.prepareEnvironment(builder.environment(), token);
     Process process = builder.start();
     known.add(process.toHandle());
-    exitCode = process.onExit().thenApply(Process::exitValue);
-    ended = exitCode.thenCompose(_ -> knownProcessesEnded());
+    var _ =
+        process
+            .onExit()
+            .thenAccept(exited -> exitCode.complete(exited.exitValue()))
+            .thenCompose(_ -> knownProcessesEnded())
+            .thenAccept(ended::complete);
   }
 
   private CompletableFuture<Void> knownProcessesEnded() {
@@ -35,17 +37,7 @@ final class PortableJob implements Job {
   }
 
   @Override
-  public CompletableFuture<Integer> exitCode() {
-    return exitCode;
-  }
-
-  @Override
-  public CompletableFuture<Void> ended() {
-    return ended;
-  }
-
-  @Override
-  public List<ProcessHandle> processes() {
+  List<ProcessHandle> processes() {
     known.removeIf(process -> !process.isAlive());
     List<ProcessHandle> all =
         known.stream()

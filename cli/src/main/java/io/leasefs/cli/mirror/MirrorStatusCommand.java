@@ -2,8 +2,8 @@ package io.leasefs.cli.mirror;
 
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.Table;
 import io.leasefs.client.meta.RoutedMirrors;
 import io.leasefs.common.api.MirrorApi.Report;
 import io.leasefs.common.api.MirrorApi.Role;
@@ -55,29 +55,20 @@ final class MirrorStatusCommand extends SitesCommand {
     if (mirrors.isEmpty() && !site.directory().isRoot()) {
       throw site.notMirrored();
     }
-    Listing listing =
-        out()
-            .listing(
-                "PATH", "ROLE", "WRITABLE", ">ROUND", ">LAG", ">LEFT", "LEASE", "+PEER", "STATE");
-    mirrors.forEach(status -> add(listing, status));
-    listing.finish();
+    new Table<>(mirrors, MirrorStatusCommand::json)
+        .column("PATH", status -> status.state().directory().text())
+        .column("ROLE", status -> role(status.state()))
+        .column("WRITABLE", status -> status.writable() ? "yes" : "no")
+        .column(">ROUND", status -> status.state().lastRound().map(Round::number))
+        .column(">LAG", status -> DurationText.approximate(status.lagMillis() * 1_000_000))
+        .column(">LEFT", status -> status.report().map(Report::bytesLeft).map(Quantities::human))
+        .column("LEASE", MirrorStatusCommand::lease)
+        .column(
+            "+PEER",
+            status -> status.state().peer().clusterId() + ":" + status.state().peer().directory())
+        .column("STATE", MirrorStatusCommand::condition)
+        .print(out());
     return ExitCode.DONE;
-  }
-
-  private static void add(Listing listing, Status status) {
-    State state = status.state();
-    listing.add(
-        state.directory().text(),
-        json(status),
-        state.directory().text(),
-        role(state),
-        status.writable() ? "yes" : "no",
-        state.lastRound().map(round -> Long.toString(round.number())).orElse("-"),
-        DurationText.approximate(status.lagMillis() * 1_000_000),
-        status.report().map(report -> Quantities.human(report.bytesLeft())).orElse("-"),
-        lease(status),
-        state.peer().clusterId() + ":" + state.peer().directory(),
-        condition(status));
   }
 
   private static Map<String, Object> json(Status status) {

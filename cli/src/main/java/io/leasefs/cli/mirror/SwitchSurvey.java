@@ -1,6 +1,7 @@
 package io.leasefs.cli.mirror;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
 import io.leasefs.cli.mirror.SwitchReport.Kind;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 
 /** Compares what two clusters have set up for a mirrored directory. It only reads. */
@@ -256,24 +258,12 @@ final class SwitchSurvey {
     }
     NavigableSet<String> revokedHere = revoked(from);
     NavigableSet<String> revokedThere = revoked(to);
-    for (String user : revokedHere) {
-      if (!revokedThere.contains(user)) {
-        report.differs(Kind.USER, user, "is revoked at the source, but not at " + to.site());
-      }
-    }
+    reportUsers(Sets.difference(revokedHere, revokedThere), "is revoked at the source, but not");
     owners.removeAll(revokedHere);
-    for (String user : owners) {
-      if (revokedThere.contains(user)) {
-        report.differs(Kind.USER, user, "owns files, but is revoked at " + to.site());
-      }
-    }
+    reportUsers(Sets.intersection(owners, revokedThere), "owns files, but is revoked");
     namedInAcls.removeAll(revokedHere);
     namedInAcls.removeAll(owners);
-    for (String user : namedInAcls) {
-      if (revokedThere.contains(user)) {
-        report.differs(Kind.USER, user, "is named in an ACL, but is revoked at " + to.site());
-      }
-    }
+    reportUsers(Sets.intersection(namedInAcls, revokedThere), "is named in an ACL, but is revoked");
     if (Files.mismatch(from.credentials().get().ca(), to.credentials().get().ca()) >= 0) {
       report.differs(
           Kind.CERTIFICATES,
@@ -282,6 +272,10 @@ final class SwitchSurvey {
               + (owners.isEmpty() ? "" : "; the owners of files are " + String.join(", ", owners))
               + (namedInAcls.isEmpty() ? "" : "; ACLs name " + String.join(", ", namedInAcls)));
     }
+  }
+
+  private void reportUsers(Set<String> users, String what) {
+    users.forEach(user -> report.differs(Kind.USER, user, what + " at " + to.site()));
   }
 
   private static NavigableSet<String> revoked(SwitchSide side) {

@@ -4,7 +4,6 @@ import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
-import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
@@ -92,7 +91,7 @@ final class GetfaclCommand extends WalkingCommand implements ReadOnlyCommand {
     List<AclEntry> defaults = onlyAccess && !onlyDefaults ? List.of() : entry.acl().defaults();
     String owner = FileStatus.displayName(entry.owner());
     String group = FileStatus.displayName(entry.group());
-    if (out().isJson() || out().format() == OutputFormat.NAME) {
+    if (!out().isTable()) {
       listing.add(
           entry.path().text(),
           Json.object(

@@ -1,10 +1,9 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.Table;
 import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi.ScheduleStatus;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
@@ -18,7 +17,6 @@ import io.leasefs.common.model.SnapshotTiers;
 import io.leasefs.common.text.Printable;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -34,12 +32,10 @@ import picocli.CommandLine.Parameters;
 final class ScheduleCommands {
   private ScheduleCommands() {}
 
-  /** A subcommand whose argument is a directory. */
-  abstract static class OnDirectory extends BaseCommand {
-    @Override
-    protected boolean isClusterPath(String label, int index, int count) {
-      return label.equals("DIR");
-    }
+  /** A subcommand on the schedule of one directory. */
+  abstract static class OnSchedule extends SnapshotCommand.OnDirectory {
+    @Parameters(paramLabel = "DIR", description = "The directory.")
+    String directory = "";
 
     /** An owner may change the schedule of a directory that it cannot list. */
     final Optional<ScheduleStatus> scheduleOf(String path) {
@@ -72,9 +68,7 @@ final class ScheduleCommands {
             leasefs mkdir -p /reports
             leasefs snapshot schedule /reports --every 1h --keep 2d --every 1d --keep 30d
           """)
-  static final class Schedule extends OnDirectory {
-    @Parameters(paramLabel = "DIR", description = "The directory.")
-    private String directory = "";
+  static final class Schedule extends OnSchedule {
 
     @Option(
         names = "--every",
@@ -216,9 +210,7 @@ final class ScheduleCommands {
             leasefs mkdir -p /reports
             leasefs snapshot unschedule /reports
           """)
-  static final class Unschedule extends OnDirectory {
-    @Parameters(paramLabel = "DIR", description = "The directory.")
-    private String directory = "";
+  static final class Unschedule extends OnSchedule {
 
     @Override
     protected int run() {
@@ -249,9 +241,7 @@ final class ScheduleCommands {
             leasefs mkdir -p /drafts && leasefs snapshot schedule /drafts --every 1d --keep 7d
             leasefs snapshot acknowledge /drafts
           """)
-  static final class Acknowledge extends OnDirectory {
-    @Parameters(paramLabel = "DIR", description = "The directory.")
-    private String directory = "";
+  static final class Acknowledge extends OnSchedule {
 
     @Override
     protected int run() {
@@ -276,7 +266,7 @@ final class ScheduleCommands {
             leasefs snapshot schedules
             leasefs snapshot schedules / --json
           """)
-  static final class Schedules extends OnDirectory {
+  static final class Schedules extends SnapshotCommand.OnDirectory {
     @Parameters(paramLabel = "DIR", arity = "0..1", description = "Default: /")
     private String directory = "/";
 
@@ -284,12 +274,19 @@ final class ScheduleCommands {
     protected int run() {
       List<ScheduleStatus> found = client().snapshots().schedules(directory);
       boolean locks = found.stream().anyMatch(status -> status.snapshotLockMillis() > 0);
-      Listing listing =
-          locks
-              ? out().listing(">EVERY", ">KEEP", ">SNAPSHOTS", "LAST", ">LOCKED", ">LOCKS", "PATH")
-              : out().listing(">EVERY", ">KEEP", ">SNAPSHOTS", "LAST", "PATH");
-      found.forEach(status -> add(listing, status, locks));
-      listing.finish();
+      new Table<>(found, Schedules::json)
+          .named(status -> status.directory().text())
+          .column(">EVERY", status -> cell(status, SnapshotSchedule::intervalMillis))
+          .column(">KEEP", status -> cell(status, SnapshotSchedule::expiryMillis))
+          .column(">SNAPSHOTS", ScheduleStatus::snapshots)
+          .column(
+              "LAST",
+              status -> status.lastMillis() == 0 ? "never" : Quantities.minute(status.lastMillis()))
+          .columnIf(locks, ">LOCKED", status -> SnapshotLockCommand.cell(status.lockedMillis()))
+          .columnIf(
+              locks, ">LOCKS", status -> SnapshotLockCommand.cell(status.snapshotLockMillis()))
+          .column("PATH", status -> status.directory().text())
+          .print(out());
       for (ScheduleStatus status : found) {
         status
             .formerPath()
@@ -301,45 +298,22 @@ final class ScheduleCommands {
       return ExitCode.DONE;
     }
 
-    private static void add(Listing listing, ScheduleStatus status, boolean locks) {
-      String path = status.directory().text();
-      SnapshotSchedule schedule = status.schedule();
-      Map<String, Object> object =
-          Json.object(
-              "directory",
-              path,
-              "intervalMillis",
-              schedule.intervalMillis(),
-              "expiryMillis",
-              schedule.expiryMillis(),
-              "snapshots",
-              status.snapshots());
-      if (status.lastMillis() != 0) {
-        object.put("last", Quantities.instant(status.lastMillis()));
-      }
-      object.put("lockedMillis", status.lockedMillis());
-      object.put("snapshotLockMillis", status.snapshotLockMillis());
-      object.put(
-          "tiers",
-          status.tiers().tiers().stream()
-              .map(tier ->
-                  Json.object(
-                      "intervalMillis", tier.intervalMillis(), "expiryMillis", tier.expiryMillis()))
-              .toList());
-      status.formerPath().ifPresent(former -> object.put("formerPath", former.text()));
-      List<String> cells = new ArrayList<>();
-      Collections.addAll(
-          cells,
-          cell(status, SnapshotSchedule::intervalMillis),
-          cell(status, SnapshotSchedule::expiryMillis),
-          Integer.toString(status.snapshots()),
-          status.lastMillis() == 0 ? "never" : Quantities.minute(status.lastMillis()));
-      if (locks) {
-        cells.add(SnapshotLockCommand.cell(status.lockedMillis()));
-        cells.add(SnapshotLockCommand.cell(status.snapshotLockMillis()));
-      }
-      cells.add(path);
-      listing.add(path, object, cells.toArray(String[]::new));
+    private static Map<String, Object> json(ScheduleStatus status) {
+      return Json.object(
+          "directory", status.directory().text(),
+          "intervalMillis", status.schedule().intervalMillis(),
+          "expiryMillis", status.schedule().expiryMillis(),
+          "snapshots", status.snapshots(),
+          "last", status.lastMillis() == 0 ? null : Quantities.instant(status.lastMillis()),
+          "lockedMillis", status.lockedMillis(),
+          "snapshotLockMillis", status.snapshotLockMillis(),
+          "tiers", status.tiers().tiers().stream().map(Schedules::json).toList(),
+          "formerPath", status.formerPath().map(FilePath::text).orElse(null));
+    }
+
+    private static Map<String, Object> json(SnapshotSchedule tier) {
+      return Json.object(
+          "intervalMillis", tier.intervalMillis(), "expiryMillis", tier.expiryMillis());
     }
 
     private static String cell(ScheduleStatus status, ToLongFunction<SnapshotSchedule> millis) {

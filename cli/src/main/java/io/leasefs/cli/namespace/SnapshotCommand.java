@@ -7,6 +7,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.output.SizeOption;
+import io.leasefs.cli.output.Table;
 import io.leasefs.client.SnapshotChange;
 import io.leasefs.client.Snapshots;
 import io.leasefs.common.api.SnapshotApi;
@@ -15,8 +16,6 @@ import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.text.Printable;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -58,18 +57,21 @@ import picocli.CommandLine.Parameters;
           leasefs snapshot rm /docs monday
         """)
 final class SnapshotCommand extends CommandGroup {
+  /** A subcommand whose argument DIR is a directory of the cluster. */
+  abstract static class OnDirectory extends BaseCommand {
+    @Override
+    protected boolean isClusterPath(String label, int index, int count) {
+      return label.equals("DIR");
+    }
+  }
+
   /** A subcommand on one snapshot. */
-  abstract static class OnSnapshot extends BaseCommand {
+  abstract static class OnSnapshot extends OnDirectory {
     @Parameters(index = "0", paramLabel = "DIR", description = "The directory.")
     String directory = "";
 
     @Parameters(index = "1", paramLabel = "NAME", description = "The snapshot's name or path.")
     private String nameOrPath = "";
-
-    @Override
-    protected boolean isClusterPath(String label, int index, int count) {
-      return label.equals("DIR");
-    }
 
     final FilePath snapshotPath() {
       return SnapshotApi.path(FilePath.parse(directory), name());
@@ -126,7 +128,7 @@ final class SnapshotCommand extends CommandGroup {
             leasefs snapshot ls /
             leasefs snapshot ls -R -h /
           """)
-  static final class Ls extends BaseCommand {
+  static final class Ls extends OnDirectory {
     @Option(
         names = {"-R", "--recursive"},
         description = "Include the snapshots of subdirectories.")
@@ -138,46 +140,33 @@ final class SnapshotCommand extends CommandGroup {
     private String directory = "/";
 
     @Override
-    protected boolean isClusterPath(String label, int index, int count) {
-      return label.equals("DIR");
-    }
-
-    @Override
     protected int run() {
       Snapshots snapshots = client().snapshots();
       List<SnapshotStatus> found =
           recursive ? snapshots.listBelow(directory) : snapshots.list(directory);
       boolean locks = found.stream().anyMatch(snapshot -> snapshot.lockedMillis() > 0);
-      Listing listing =
-          locks
-              ? out().listing("CREATED", ">FILES", ">BYTES", ">STORED", ">LOCKED", "PATH")
-              : out().listing("CREATED", ">FILES", ">BYTES", ">STORED", "PATH");
-      found.stream()
-          .sorted(Comparator.comparingLong(SnapshotStatus::createdMillis))
-          .forEach(snapshot -> add(listing, snapshot, locks));
-      listing.finish();
+      new Table<>(
+              found.stream().sorted(Comparator.comparingLong(SnapshotStatus::createdMillis)),
+              Ls::withSizes)
+          .named(snapshot -> snapshot.path().text())
+          .column("CREATED", snapshot -> Quantities.minute(snapshot.createdMillis()))
+          .column(">FILES", SnapshotStatus::files)
+          .column(">BYTES", snapshot -> sizes.format(snapshot.lengthBytes()))
+          .column(">STORED", snapshot -> sizes.format(snapshot.storedBytes()))
+          .columnIf(locks, ">LOCKED", snapshot -> SnapshotLockCommand.cell(snapshot.lockedMillis()))
+          .column("PATH", snapshot -> snapshot.path().text())
+          .print(out());
       return ExitCode.DONE;
     }
 
-    private void add(Listing listing, SnapshotStatus snapshot, boolean locks) {
+    private static Map<String, Object> withSizes(SnapshotStatus snapshot) {
       Map<String, Object> object = json(snapshot.path(), snapshot.createdMillis());
       object.put("files", snapshot.files());
       object.put("directories", snapshot.directories());
       object.put("lengthBytes", snapshot.lengthBytes());
       object.put("storedBytes", snapshot.storedBytes());
       object.put("lockedMillis", snapshot.lockedMillis());
-      List<String> cells = new ArrayList<>();
-      Collections.addAll(
-          cells,
-          Quantities.minute(snapshot.createdMillis()),
-          Long.toString(snapshot.files()),
-          sizes.format(snapshot.lengthBytes()),
-          sizes.format(snapshot.storedBytes()));
-      if (locks) {
-        cells.add(SnapshotLockCommand.cell(snapshot.lockedMillis()));
-      }
-      cells.add(snapshot.path().text());
-      listing.add(snapshot.path().text(), object, cells.toArray(String[]::new));
+      return object;
     }
   }
 

@@ -222,7 +222,6 @@ final class TrashCommand extends CommandGroup {
     @Option(
         names = "--older",
         paramLabel = "DURATION",
-        defaultValue = "0",
         description = "Only entries deleted longer ago than this.")
     private String older = "0";
 

@@ -48,6 +48,11 @@ public final class Output {
     return format == OutputFormat.JSON || format == OutputFormat.JSONL;
   }
 
+  /** Whether the format is one for people. */
+  public boolean isTable() {
+    return format == OutputFormat.TABLE || format == OutputFormat.WIDE;
+  }
+
   public void line(String text) {
     bytes((text + "\n").getBytes(StandardCharsets.UTF_8));
   }

@@ -48,8 +48,7 @@ public final class Contents {
    *
    * @return bytes copied
    */
-  public static long copy(
-      FileReader reader, long offset, long length, OutputStream out, LongConsumer done)
+  public static long copy(FileReader reader, long offset, long length, OutputStream out)
       throws IOException {
     reader.seek(offset);
     reader.limitReadAhead(offset + Math.clamp(length, 0, Long.MAX_VALUE - offset));
@@ -63,7 +62,6 @@ public final class Contents {
       }
       out.write(piece, 0, got);
       copied += got;
-      done.accept(got);
     }
     return copied;
   }

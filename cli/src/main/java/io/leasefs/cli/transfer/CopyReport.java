@@ -40,17 +40,13 @@ final class CopyReport {
 
   void madeDirectory(String path) {
     directories++;
-    action("mkdir", path);
+    actions.accept("mkdir", path);
   }
 
   /** An entry gets other attributes. */
   void adjusted(String path) {
     adjusted++;
-    action("chmod", path);
-  }
-
-  private void action(String what, String path) {
-    actions.accept(what, path);
+    actions.accept("chmod", path);
   }
 
   void started() {
@@ -62,7 +58,7 @@ final class CopyReport {
     files++;
     bytes += length;
     outagesInARow = 0;
-    action("copy", path);
+    actions.accept("copy", path);
   }
 
   void unchanged() {
@@ -71,7 +67,7 @@ final class CopyReport {
 
   void deleted(String path) {
     deleted++;
-    action("delete", path);
+    actions.accept("delete", path);
   }
 
   void copyFailed(String path, Throwable cause) {

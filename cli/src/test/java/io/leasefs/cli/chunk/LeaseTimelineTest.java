@@ -43,7 +43,7 @@ class LeaseTimelineTest {
   }
 
   private LeaseTimeline timeline() {
-    return LeaseTimeline.of(List.of(CHUNK), events, 100_000, 100_000);
+    return new LeaseTimeline(List.of(CHUNK), events, 100_000, 100_000);
   }
 
   @Test
@@ -99,7 +99,7 @@ class LeaseTimelineTest {
     ChunkHandle third = new ChunkHandle(9);
     event(60_010, EventKind.LEASE_GRANTED, "cs3", Optional.of(third), 1, Map.of());
     LeaseTimeline timeline =
-        LeaseTimeline.of(List.of(CHUNK, next, third), events, 100_000, 100_000);
+        new LeaseTimeline(List.of(CHUNK, next, third), events, 100_000, 100_000);
     // A chunk that is full leaves no gap: its writer has the next one before.
     assertThat(timeline.gapsMillis()).containsExactly(1_000L, 0L);
     assertThat(timeline.draw(40))

@@ -15,8 +15,11 @@ class ErrorReportTest {
   @ValueSource(strings = {"no quorum", "status: no quorum"})
   void theCommandIsNamedOnce(String message) {
     var err = new ByteArrayOutputStream();
-    new ErrorReport(new LeaseFsException(ErrorCode.UNREACHABLE, message), "status")
-        .print(new PrintStream(err, true, UTF_8), false);
+    ErrorReport.print(
+        new LeaseFsException(ErrorCode.UNREACHABLE, message),
+        "status",
+        new PrintStream(err, true, UTF_8),
+        false);
     assertThat(err.toString(UTF_8)).startsWith("leasefs: status: no quorum\n");
   }
 }
