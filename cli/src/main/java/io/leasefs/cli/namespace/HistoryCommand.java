@@ -22,12 +22,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "List the versions of a path in the trash, snapshots and its bucket.",
+    description = "List the states of a path in the trash, snapshots and its bucket.",
     footer =
         """
 
-        UNTIL is when a version was removed or replaced, or when its snapshot was taken.
-        'leasefs restore PATH --id ID' brings a version back. The ID of an old version in a
+        UNTIL is when a state was removed or replaced, or when its snapshot was taken.
+        'leasefs restore PATH --id ID' brings a state back. The ID of an old version in a
         versioned bucket is its S3 version id.
 
         Examples:
