@@ -89,7 +89,7 @@ final class BlackoutRun extends DirectedRun {
   }
 
   private ClientStack clientOn(Host host) {
-    return new ClientStack(world, host.begin(), world.swarm());
+    return new ClientStack(world, host.begin());
   }
 
   private void cutAllPower() {

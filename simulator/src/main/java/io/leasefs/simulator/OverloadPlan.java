@@ -1,5 +1,7 @@
 package io.leasefs.simulator;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
+
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.runtime.Rates;
@@ -81,9 +83,5 @@ record OverloadPlan(
           rates.withLink(Math.max(2 * BYTES_PER_MEGABIT, rates.linkBytesPerSecond() / 10));
       case DISK -> rates.withDisk(4_000_000);
     };
-  }
-
-  private static <T> T pick(Random random, List<T> choices) {
-    return choices.get(random.nextInt(choices.size()));
   }
 }

@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.LoadRules;
 import io.leasefs.simulator.runtime.Host;
@@ -35,7 +34,7 @@ final class OverloadRun extends DirectedRun {
     super(LoadRules.NAME, seed, plan.swarm(), trace, maxEvents);
     this.plan = plan;
     this.links = world.network().links();
-    this.workload = new OverloadWorkload(world, plan.swarm(), random);
+    this.workload = new OverloadWorkload(world, random);
 
     loop.note(plan.toString());
   }
@@ -43,7 +42,7 @@ final class OverloadRun extends DirectedRun {
   Outcome run() {
     world.hosts().forEach(host -> host.setRates(plan.rates()));
     startServers();
-    world.checks().load().enforce(plan.swarm().replication());
+    world.checks().load.enforce(plan.swarm().replication());
     start("the preparation", workload::prepare);
     awaitJobs();
     long before = benchmark();
@@ -56,7 +55,7 @@ final class OverloadRun extends DirectedRun {
               .formatted(before / MILLI, after / MILLI));
     }
     if (!loop.isOver()) {
-      world.checks().load().checkTraffic(links.sentBytes());
+      world.checks().load.checkTraffic(links.sentBytes());
     }
     world.checks().all();
     return outcome(Workload.OVERLOAD, workload.acknowledged(), plan.toString());
@@ -90,7 +89,9 @@ final class OverloadRun extends DirectedRun {
     awaitJobs();
     slow.setRates(plan.rates());
     poll("the background work", () -> links.idleNanos() >= IDLE_NANOS && isBackgroundDone(drained));
-    poll("the convergence of replicas", () -> chunks().stream().allMatch(this::hasEqualReplicas));
+    poll(
+        "the convergence of replicas",
+        () -> world.chunks().stream().allMatch(this::hasEqualReplicas));
   }
 
   private void drain(ChunkNode drained, Host slow) {
@@ -107,21 +108,15 @@ final class OverloadRun extends DirectedRun {
     return switch (plan.background()) {
       case NOTHING -> true;
       case DRAIN ->
-          chunks().stream().allMatch(chunk -> chunk.active().memberAt(drained.id()).isEmpty());
-      case CONVERSION -> chunks().stream().anyMatch(this::isCoded);
+          world.chunks().stream()
+              .allMatch(chunk -> chunk.active().memberAt(drained.id()).isEmpty());
+      case CONVERSION ->
+          world.chunks().stream().anyMatch(chunk -> world.stripeOf(chunk).isPresent());
     };
-  }
-
-  private boolean isCoded(ChunkEntry chunk) {
-    return world.state().read(view -> view.stripes().of(chunk.handle())).isPresent();
   }
 
   private boolean hasEqualReplicas(ChunkEntry chunk) {
     return chunk.pending().isEmpty()
         && world.checks().convergence.difference(chunk.handle(), chunk.active().members()) == null;
-  }
-
-  private List<ChunkEntry> chunks() {
-    return world.state().read(view -> view.chunksAfter(new ChunkHandle(0), 10_000));
   }
 }

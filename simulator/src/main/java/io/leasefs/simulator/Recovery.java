@@ -175,9 +175,8 @@ final class Recovery implements RestoreWorkload.Driver {
 
   private boolean hasLostLastChunk(FilePath path) {
     return world
-        .state()
         .read(view -> view.file(view.lookUp(path)))
-        .flatMap(file -> world.state().read(view -> view.chunk(file.chunks().getLast())))
+        .flatMap(file -> world.read(view -> view.chunk(file.chunks().getLast())))
         .filter(this::isLostToFaults)
         .isPresent();
   }
@@ -195,9 +194,7 @@ final class Recovery implements RestoreWorkload.Driver {
     if (!swarm.losesAcknowledged()) {
       return false;
     }
-    List<ChunkEntry> entries =
-        world.state().read(view -> view.chunksAfter(new ChunkHandle(0), 10_000));
-    for (ChunkEntry entry : entries) {
+    for (ChunkEntry entry : world.chunks()) {
       if (isLostToFaults(entry)) {
         loop.note("NO GOOD COPY of chunk " + entry.handle());
         unrecoverable = true;
@@ -360,8 +357,7 @@ final class Recovery implements RestoreWorkload.Driver {
 
   /** Describes why the cluster has not converged, or returns null if it has. */
   private @Nullable String difference() {
-    List<ChunkEntry> entries =
-        world.state().read(view -> view.chunksAfter(new ChunkHandle(0), 10_000));
+    List<ChunkEntry> entries = world.chunks();
     String garbage = garbage();
     if (garbage != null) {
       return garbage;
@@ -370,7 +366,7 @@ final class Recovery implements RestoreWorkload.Driver {
       if (entry.hasFixedLength()) {
         return "chunk " + entry.handle() + " is not sealed at its fixed length: " + entry;
       }
-      if (world.state().read(view -> StripeRules.awaitsRemoval(view.stripes(), entry.handle()))) {
+      if (world.read(view -> StripeRules.awaitsRemoval(view.stripes(), entry.handle()))) {
         return "the stripe of chunk " + entry.handle() + " is not removed yet";
       }
       if (entry.pending().isPresent()) {
@@ -383,9 +379,7 @@ final class Recovery implements RestoreWorkload.Driver {
       }
     }
     String unrepaired =
-        scenario.snapshots == null
-            ? null
-            : world.state().read(SnapshotAudit::difference).orElse(null);
+        scenario.snapshots == null ? null : world.read(SnapshotAudit::difference).orElse(null);
     if (unrepaired != null) {
       return unrepaired;
     }
@@ -402,12 +396,12 @@ final class Recovery implements RestoreWorkload.Driver {
 
   /** Describes what remains of permanently deleted files, or returns null if nothing does. */
   private @Nullable String garbage() {
-    List<ChunkHandle> deleted = world.state().read(view -> view.deletedChunksInUse(1));
-    List<FileId> files = world.state().read(view -> view.purgeable(1));
+    List<ChunkHandle> deleted = world.read(view -> view.deletedChunksInUse(1));
+    List<FileId> files = world.read(view -> view.purgeable(1));
     if (!deleted.isEmpty() || !files.isEmpty()) {
       return "not purged: chunks " + deleted + ", files " + files;
     }
-    if (world.state().read(StateView::hasLeftovers)) {
+    if (world.read(StateView::hasLeftovers)) {
       return "not purged: detached chunks, or the entries of deleted snapshots";
     }
     return world.checks().convergence.ownerless();

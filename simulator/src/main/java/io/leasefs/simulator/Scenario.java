@@ -303,7 +303,7 @@ final class Scenario {
     writers++;
     SimulatedProcess process = host.begin();
     SimulatedClient client =
-        new SimulatedClient(loop, world, process, swarm, records, writers, keepsReaders, spares);
+        new SimulatedClient(world, process, records, writers, keepsReaders, spares);
     clients.put(host.name(), client);
     List<FilePath> files = new ArrayList<>();
     files.add(FilePath.parse("/shared"));
@@ -334,7 +334,6 @@ final class Scenario {
               world,
               cacheRules,
               process,
-              swarm,
               position == 0 ? 100 : 4,
               new SplitMixRandom(-seed * 1_000 - writers))
           .runUntil(() -> finishing);

@@ -205,12 +205,7 @@ class CacheScenariosTest {
 
   private CacheWorkload client(int host) {
     return new CacheWorkload(
-        script.world,
-        rules,
-        script.clientHost(host).begin(),
-        script.swarm,
-        10_000,
-        new SplitMixRandom(host));
+        script.world, rules, script.clientHost(host).begin(), 10_000, new SplitMixRandom(host));
   }
 
   private boolean isCached() {

@@ -25,7 +25,7 @@ class CopiedVersionTest {
     await(client.put(FILE, UTF_8.encode("old")));
     await(client.put(FILE, UTF_8.encode("new")));
     var query = new Versions.Query(Versions.Listing.TRASH, FILE, 0, "");
-    Versions.Page trash = await(client.stack.router.ask("trash", to -> to.listVersions(query)));
+    Versions.Page trash = await(client.router.ask("trash", to -> to.listVersions(query)));
     long entry = trash.items().getFirst().store().entry();
 
     await(client.change(FILE, new PathChange.CopyVersion(entry, FILE, true, false)));

@@ -174,7 +174,7 @@ class DelegationCostTest {
   }
 
   private ScriptedMount mount(int host) {
-    return new ScriptedMount(script.world, script.clientHost(host).begin(), script.swarm);
+    return new ScriptedMount(script.world, script.clientHost(host).begin());
   }
 
   private <T> T await(CompletableFuture<T> future) {

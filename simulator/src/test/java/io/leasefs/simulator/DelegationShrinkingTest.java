@@ -192,7 +192,7 @@ class DelegationShrinkingTest {
   }
 
   private ScriptedMount mount(int host) {
-    return new ScriptedMount(script.world, script.clientHost(host).begin(), script.swarm);
+    return new ScriptedMount(script.world, script.clientHost(host).begin());
   }
 
   private <T> T await(CompletableFuture<T> future) {

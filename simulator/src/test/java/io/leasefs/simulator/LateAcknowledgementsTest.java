@@ -33,14 +33,14 @@ class LateAcknowledgementsTest {
 
   @AutoClose private final Script script = new Script(1, 3);
   private final PlainClient client = new PlainClient(script.world, script.clientHost(3).begin());
-  private final RoutedMirrors mirrors = new RoutedMirrors(client.stack.router);
+  private final RoutedMirrors mirrors = new RoutedMirrors(client.router);
   private State source;
 
   @BeforeEach
   void pair() {
     await(client.mkdirs(DATA));
     await(
-        client.stack.router.change(
+        client.router.change(
             "snapshot", (master, id) -> master.createSnapshot(id, DATA, ROUND.snapshot())));
     var pair =
         new MirrorStep.Pair("pair", Role.SOURCE, new Peer("dr", DATA), new Settings(SECOND, LEASE));

@@ -35,8 +35,7 @@ class LateTicketsTest {
   private final SimulatedWorld world = script.main.world;
   private final SimulatedMasters masters = world.masters();
   private final PlainClient user = script.client(script.main);
-  private final ScriptedMount mount =
-      new ScriptedMount(world, script.main.clientHost(1).begin(), script.main.swarm);
+  private final ScriptedMount mount = new ScriptedMount(world, script.main.clientHost(1).begin());
   private final FileStatus directory = script.await(mount.mkdir(DATA));
   private Host mirrorHost;
   private int rounds;
@@ -120,7 +119,7 @@ class LateTicketsTest {
   }
 
   private Site site(String label, Script cluster, SimulatedProcess process) {
-    return new Site(label, script.client(cluster, process).stack.newClusterFiles(), DATA);
+    return new Site(label, script.client(cluster, process).newClusterFiles(), DATA);
   }
 
   private void awaitRounds(int more) {

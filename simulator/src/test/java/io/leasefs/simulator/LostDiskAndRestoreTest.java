@@ -45,7 +45,7 @@ class LostDiskAndRestoreTest {
     restoreAndStartServer(backup);
 
     assertThat(entry().session()).isEmpty();
-    world.checks().sessions().renewalArrives(node.id(), 0);
+    world.checks().sessions.renewalArrives(node.id(), 0);
     assertThat(script.loop.violation())
         .isEqualTo(new Violation("I3", node.id() + " has a session on an old image of its disk"));
   }
@@ -84,7 +84,7 @@ class LostDiskAndRestoreTest {
   private void restoreAndStartServer(MasterBackup backup) {
     world.masters().restore(backup);
     script.pass(2 * world.terms().grantorValidityNanos());
-    var client = new ClientStack(world, script.clientHost(1).begin(), script.swarm);
+    var client = new ClientStack(world, script.clientHost(1).begin());
     var raised = client.router.askAdmin("raise the generation", 0, AdminApi::raiseGeneration);
     script.until(20 * SECOND, "the generation is raised", raised::isDone);
     assertThat(raised).isCompleted();

@@ -259,7 +259,7 @@ class MasterRebootTest {
 
   private ScriptedMount mount(int host, long timeoutNanos, boolean writeBack) {
     return new ScriptedMount(
-        script.world, script.clientHost(host).begin(), script.swarm, timeoutNanos, writeBack);
+        script.world, script.clientHost(host).begin(), timeoutNanos, writeBack);
   }
 
   private <T> T await(CompletableFuture<T> future) {

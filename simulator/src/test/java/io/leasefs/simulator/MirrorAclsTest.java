@@ -136,6 +136,6 @@ class MirrorAclsTest extends MirrorFixture {
   }
 
   private FileStatus stat(PlainClient user, FilePath path) {
-    return script.await(user.stack.router.ask("stat", master -> master.stat(path)));
+    return script.await(user.router.ask("stat", master -> master.stat(path)));
   }
 }

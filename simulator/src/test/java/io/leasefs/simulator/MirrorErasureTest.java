@@ -55,7 +55,7 @@ class MirrorErasureTest extends MirrorFixture {
   @Test
   void codedCopyCanBeOverwritten() {
     encodeTheStandby();
-    script.await(mainUser.edit(DATA.child("a"), file -> file.write(5, content("new"))));
+    script.await(mainUser.editAsMount(DATA.child("a"), file -> file.write(5, content("new"))));
 
     assertThat(round()).isEqualTo(BYTES);
     assertSidesAreEqual();
@@ -98,10 +98,9 @@ class MirrorErasureTest extends MirrorFixture {
 
   private void encode(PlainClient user) {
     var policy = Optional.of(new ErasurePolicy(ErasureScheme.parse("rs-2-2"), 0));
-    script.await(
-        user.stack.router.askAdmin("policy", 0, admin -> admin.setErasurePolicy(DATA, policy)));
+    script.await(user.router.askAdmin("policy", 0, admin -> admin.setErasurePolicy(DATA, policy)));
     script.main.pass(10 * SECOND);
-    var status = script.await(user.stack.router.askAdmin("status", 0, AdminApi::status));
+    var status = script.await(user.router.askAdmin("status", 0, AdminApi::status));
     assertThat(status.erasure().stripes()).isOne();
   }
 

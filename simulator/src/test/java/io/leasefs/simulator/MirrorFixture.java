@@ -63,7 +63,7 @@ abstract class MirrorFixture {
     }
 
     Site site(String label, Script cluster, FilePath directory) {
-      return new Site(label, script.client(cluster, process).stack.newClusterFiles(), directory);
+      return new Site(label, script.client(cluster, process).newClusterFiles(), directory);
     }
 
     CompletableFuture<Void> run() {
@@ -162,7 +162,7 @@ abstract class MirrorFixture {
     limitStandby(FILE_BYTES / 2);
     Program first = new Program(OPTIONS.withMaxLag(Duration.ofSeconds(60)));
     assertThat(script.failureOf(first.once()).code()).isEqualTo(ErrorCode.QUOTA_EXCEEDED);
-    var mirrors = new RoutedMirrors(mainUser.stack.router);
+    var mirrors = new RoutedMirrors(mainUser.router);
     var restrict = new MirrorStep.Restrict(60 * SECOND, script.await(mirrors.tickets()));
     script.await(mirrors.step(status(mainUser).state(), restrict));
     script.main.pass(60 * SECOND);
@@ -186,7 +186,7 @@ abstract class MirrorFixture {
 
   void clone(PlainClient user, String from, String to) {
     script.await(
-        user.stack.router.change(
+        user.router.change(
             "clone",
             (master, id) ->
                 master.cloneTree(id, DATA.child(from), DATA.child(to), CloneMode.REPLACE)));
@@ -216,17 +216,17 @@ abstract class MirrorFixture {
 
   List<String> names(PlainClient user, FilePath directory) {
     List<FileStatus> entries =
-        script.await(user.stack.router.ask("list", master -> master.list(directory, "", 1_000)));
+        script.await(user.router.ask("list", master -> master.list(directory, "", 1_000)));
     return entries.stream().map(entry -> entry.path().name()).toList();
   }
 
   List<SnapshotStatus> snapshots(PlainClient user) {
     return script.await(
-        user.stack.router.ask("list", master -> master.listSnapshots(DATA, false, "", 300)));
+        user.router.ask("list", master -> master.listSnapshots(DATA, false, "", 300)));
   }
 
   Status status(PlainClient user) {
-    return script.await(new RoutedMirrors(user.stack.router).find(DATA)).orElseThrow();
+    return script.await(new RoutedMirrors(user.router).find(DATA)).orElseThrow();
   }
 
   /** Replaces the disks of all chunkservers of a site with empty ones. */

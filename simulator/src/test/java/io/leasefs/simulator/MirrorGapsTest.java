@@ -192,7 +192,7 @@ class MirrorGapsTest extends MirrorFixture {
   void replaceDoesNotReuseALostFile() {
     var file =
         new SmallFiles.Create(DATA.child("synced"), false, 3, 1 << 20, Durability.SYNCED, 0644);
-    script.await(mainUser.stack.newClusterFiles().put(file, content("synced"), Xattrs.NONE));
+    script.await(mainUser.newClusterFiles().put(file, content("synced"), Xattrs.NONE));
     script.await(new Program(OPTIONS).once());
     Program command = new Program(OPTIONS);
     script.await(command.main.end());
@@ -315,7 +315,7 @@ class MirrorGapsTest extends MirrorFixture {
     put(mainUser, "a");
     clone(mainUser, "a", "b");
     clone(mainUser, "a", "c");
-    script.await(mainUser.stack.newClusterFiles().concat(DATA.child("a"), DATA.child("first")));
+    script.await(mainUser.newClusterFiles().concat(DATA.child("a"), DATA.child("first")));
 
     Program command = new Program(OPTIONS);
     assertThat(script.failureOf(command.once())).hasMessageContaining("(a)");
@@ -361,7 +361,7 @@ class MirrorGapsTest extends MirrorFixture {
   void openFileWhoseEarlierChunkIsLostIsAnOrdinaryGap() {
     put(mainUser, "log");
     loseDisks(script.main);
-    var log = script.await(mainUser.stack.newClusterFiles().openAppender(DATA.child("log")));
+    var log = script.await(mainUser.newClusterFiles().openAppender(DATA.child("log")));
     script.await(log.append(content("log")));
 
     assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("(first, log)");
@@ -464,7 +464,7 @@ class MirrorGapsTest extends MirrorFixture {
   private void corruptTheCopy() {
     script.main.pass(3 * SECOND);
     FilePath file = DATA.child("first");
-    var layout = script.await(drUser.stack.newClusterFiles().layout(file, 0));
+    var layout = script.await(drUser.newClusterFiles().layout(file, 0));
     for (ChunkNode node : script.dr.world.chunkServers().nodes()) {
       script.dr.world.disks().corrupt(node, layout.chunks().getFirst().handle(), false);
     }

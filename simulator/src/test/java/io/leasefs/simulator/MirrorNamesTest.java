@@ -113,7 +113,7 @@ class MirrorNamesTest extends MirrorFixture {
     assertThat(script.failureOf(new Program(OPTIONS).once()))
         .hasMessageContaining("(sub/.snapshot)");
 
-    script.await(drUser.stack.router.change("test", (to, id) -> to.deleteSnapshot(id, SUB, "s")));
+    script.await(drUser.router.change("test", (to, id) -> to.deleteSnapshot(id, SUB, "s")));
 
     round();
     assertSidesAreEqual();
@@ -130,12 +130,11 @@ class MirrorNamesTest extends MirrorFixture {
 
   private void snapshot(PlainClient user, FilePath directory) {
     script.await(
-        user.stack.router.change(
-            "test", (master, id) -> master.createSnapshot(id, directory, "s")));
+        user.router.change("test", (master, id) -> master.createSnapshot(id, directory, "s")));
   }
 
   private CompletableFuture<?> clone(FilePath from, FilePath to) {
-    return mainUser.stack.router.change(
+    return mainUser.router.change(
         "test", (master, id) -> master.cloneTree(id, from, to, CloneMode.CREATE));
   }
 

@@ -266,7 +266,7 @@ class MirrorProceduresTest extends MirrorFixture {
 
     site.world.masters().restore(backup);
     site.pass(2 * site.world.terms().grantorValidityNanos());
-    script.await(script.client(site).stack.router.askAdmin("raise", 0, AdminApi::raiseGeneration));
+    script.await(script.client(site).router.askAdmin("raise", 0, AdminApi::raiseGeneration));
 
     assertThat(script.failureOf(running))
         .hasMessageStartingWith(ofSource ? "main: " : "dr: ")
@@ -404,7 +404,7 @@ class MirrorProceduresTest extends MirrorFixture {
     assertThat(script.await(drUser.read(lockedSnapshot().child("f")))).isEqualTo(content("first"));
     FilePath kept = lockedSnapshot().parent().parent();
     script.await(
-        drUser.stack.router.change("restore", (it, id) -> it.restoreSnapshot(id, kept, "locked")));
+        drUser.router.change("restore", (it, id) -> it.restoreSnapshot(id, kept, "locked")));
     script.await(new Program(OPTIONS).once());
     script.await(drUser.change(kept, new PathChange.Rename(standbyDirectory.child("e"), false)));
     script.await(new Program(OPTIONS).once());
@@ -427,7 +427,7 @@ class MirrorProceduresTest extends MirrorFixture {
 
     assertHolds(drUser, "first");
     assertThat(lockedSnapshot().isWithin(DATA)).isFalse();
-    FileStatus root = script.await(drUser.stack.router.ask("stat", it -> it.stat(FilePath.ROOT)));
+    FileStatus root = script.await(drUser.router.ask("stat", it -> it.stat(FilePath.ROOT)));
     assertThat(names(drUser, FilePath.ROOT)).hasSize(root.chunkCount());
   }
 
@@ -487,21 +487,20 @@ class MirrorProceduresTest extends MirrorFixture {
   }
 
   private void snapshot(FilePath directory, String name) {
-    script.await(
-        drUser.stack.router.change("take", (it, id) -> it.createSnapshot(id, directory, name)));
+    script.await(drUser.router.change("take", (it, id) -> it.createSnapshot(id, directory, name)));
   }
 
   private void takeLockedSnapshot(FilePath directory) {
     snapshot(directory, "locked");
     script.await(
-        drUser.stack.router.change(
+        drUser.router.change(
             "lock", (it, id) -> it.lockSnapshot(id, directory, "locked", 3_600_000)));
   }
 
   /** Its path, as a user would type it. */
   private FilePath lockedSnapshot() {
     return script
-        .await(drUser.stack.router.ask("list", it -> it.listSnapshots(FilePath.ROOT, true, "", 9)))
+        .await(drUser.router.ask("list", it -> it.listSnapshots(FilePath.ROOT, true, "", 9)))
         .stream()
         .filter(one -> one.lockedMillis() > 0)
         .map(one -> FilePath.parse(one.path().text()))

@@ -61,7 +61,7 @@ class MirrorQuotasTest extends MirrorFixture {
   void fileThatHasGrownTooLargeKeepsItsPreviousVersion() {
     round();
     limitStandby(LARGE_BYTES / 2);
-    var first = script.await(mainUser.stack.newClusterFiles().openAppender(DATA.child("first")));
+    var first = script.await(mainUser.newClusterFiles().openAppender(DATA.child("first")));
     script.await(first.appendCut(ByteBuffer.allocate(LARGE_BYTES), false));
     script.await(first.close(Optional.empty(), false));
     put(mainUser, "other");
@@ -108,7 +108,7 @@ class MirrorQuotasTest extends MirrorFixture {
     put(mainUser, "a");
     clone(mainUser, "a", "b");
     putLarge("tail");
-    script.await(mainUser.stack.newClusterFiles().concat(DATA.child("a"), DATA.child("tail")));
+    script.await(mainUser.newClusterFiles().concat(DATA.child("a"), DATA.child("tail")));
 
     assertLeavesOut("a");
     assertThat(script.await(drUser.read(DATA.child("b")))).isEqualTo(content("a"));

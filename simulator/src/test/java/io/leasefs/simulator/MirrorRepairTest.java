@@ -117,7 +117,7 @@ class MirrorRepairTest extends MirrorFixture {
 
   private List<String> trash() {
     return script
-        .await(mainUser.stack.router.ask("trash", master -> master.listTrash(0)))
+        .await(mainUser.router.ask("trash", master -> master.listTrash(0)))
         .entries()
         .stream()
         .map(entry -> entry.path().text())

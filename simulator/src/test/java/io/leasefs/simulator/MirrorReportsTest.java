@@ -18,7 +18,7 @@ class MirrorReportsTest extends MirrorFixture {
     service.await(1, MirrorEvent.RoundCompleted.class);
     script.main.pass(3 * SECOND);
     FilePath file = DATA.child("first");
-    var layout = script.await(drUser.stack.newClusterFiles().layout(file, 0));
+    var layout = script.await(drUser.newClusterFiles().layout(file, 0));
     script.main.world.kill(script.main.world.masters().first());
     script.main.pass(2 * SECOND);
 

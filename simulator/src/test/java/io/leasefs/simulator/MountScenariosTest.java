@@ -364,7 +364,7 @@ class MountScenariosTest {
     script.world.masters().restore(backup);
     script.pass(2 * script.world.terms().grantorValidityNanos());
     script.world.kill(script.clientHost(1));
-    var operator = new ClientStack(script.world, script.clientHost(1).begin(), script.swarm);
+    var operator = new ClientStack(script.world, script.clientHost(1).begin());
     await(operator.router.askAdmin("raise", 0, AdminApi::raiseGeneration));
     script.pass(10 * SECOND);
 
@@ -385,7 +385,7 @@ class MountScenariosTest {
   }
 
   private ScriptedMount mount(int host) {
-    return new ScriptedMount(script.world, script.clientHost(host).begin(), script.swarm);
+    return new ScriptedMount(script.world, script.clientHost(host).begin());
   }
 
   private <T> T await(CompletableFuture<T> future) {

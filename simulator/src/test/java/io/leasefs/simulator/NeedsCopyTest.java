@@ -209,7 +209,7 @@ class NeedsCopyTest {
     passUntil(10 * SECOND, "all answers", () -> underWay == 0);
     boolean[] read = {false};
     SimulatedProcess process = requireNonNull(world.clientHosts().get(0).process());
-    new SimulatedClient(loop, world, process, THREE, records, 99, false, null)
+    new SimulatedClient(world, process, records, 99, false, null)
         .read(FILE, ReadMode.STRICT, true, () -> read[0] = true);
     passUntil(30 * SECOND, "the file's content", () -> read[0]);
     passUntil(

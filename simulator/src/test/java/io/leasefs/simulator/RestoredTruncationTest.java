@@ -35,8 +35,7 @@ class RestoredTruncationTest {
         SECOND, "the cut is logged", () -> !world.state().read(StateView::fixedChunks).isEmpty());
     var backup = new MasterBackup(world.state(), world.checks().newestTerm(), script.loop.steps());
     await(truncated);
-    await(
-        client.stack.router.change("snapshot", (to, id) -> to.createSnapshot(id, DIRECTORY, "s")));
+    await(client.router.change("snapshot", (to, id) -> to.createSnapshot(id, DIRECTORY, "s")));
     await(editor.write(0, ByteBuffer.allocate(5_000)));
     await(editor.close());
     await(client.deleteTree(SnapshotApi.path(DIRECTORY, "s")));
@@ -45,7 +44,7 @@ class RestoredTruncationTest {
     world.masters().restore(backup);
     client = newClient();
     script.pass(2 * world.terms().grantorValidityNanos());
-    await(client.stack.router.askAdmin("raise the generation", 0, AdminApi::raiseGeneration));
+    await(client.router.askAdmin("raise the generation", 0, AdminApi::raiseGeneration));
     script.pass(20 * SECOND);
     await(await(client.openEditor(FILE)).write(1_000, ByteBuffer.allocate(10)));
 

@@ -580,7 +580,7 @@ final class Script implements AutoCloseable {
     Host host = clientHost(CLIENTS);
     SimulatedProcess process = host.begin();
     boolean[] read = {false};
-    new SimulatedClient(loop, world, process, swarm, records, 1_000, false, null)
+    new SimulatedClient(world, process, records, 1_000, false, null)
         .read(path, mode, whole, () -> read[0] = true);
     until(30 * SECOND, path + " is read", () -> read[0]);
     world.kill(host);

@@ -51,7 +51,7 @@ final class ScriptedTree {
     this.script = script;
     this.random = new SplitMixRandom(site.loop.random().nextLong());
     this.client = script.client(site);
-    this.files = client.stack.newClusterFiles();
+    this.files = client.newClusterFiles();
     script.await(client.mkdirs(ROOT));
   }
 
@@ -84,7 +84,7 @@ final class ScriptedTree {
   }
 
   void edit(String name, Function<Descriptor, CompletableFuture<?>> edit) {
-    script.await(client.edit(path(name), edit));
+    script.await(client.editAsMount(path(name), edit));
   }
 
   void write(String name, long offset, int length) {

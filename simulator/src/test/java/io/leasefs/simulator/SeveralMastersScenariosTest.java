@@ -122,8 +122,7 @@ class SeveralMastersScenariosTest {
               ask(script, process, old, master -> master.stat(LATE)),
               ask(script, process, old, master -> master.list(FilePath.parse("/"), "", 10)));
       boolean[] read = {false};
-      new SimulatedClient(
-              script.loop, script.world, process, script.swarm, script.records, 900, false, null)
+      new SimulatedClient(script.world, process, script.records, 900, false, null)
           .read(FILE, ReadMode.STRICT, false, () -> read[0] = true);
       script.pass(4 * SECOND);
 

@@ -30,7 +30,7 @@ class SiteLeaseWritersTest {
 
   @AutoClose private final Script script = Script.withThreeMasters(1, 3);
   private final PlainClient client = new PlainClient(script.world, script.clientHost(3).begin());
-  private final RoutedMirrors mirrors = new RoutedMirrors(client.stack.router);
+  private final RoutedMirrors mirrors = new RoutedMirrors(client.router);
   private long endNanos;
 
   @BeforeEach
@@ -83,7 +83,7 @@ class SiteLeaseWritersTest {
     await(client.put(Script.FILE, ByteBuffer.allocate(100)));
     CompletableFuture<Void> expired = new CompletableFuture<>();
     CompletableFuture<?> edit =
-        client.edit(
+        client.editAsMount(
             Script.FILE,
             file ->
                 file.write(0, ByteBuffer.wrap(new byte[] {1}))
@@ -96,7 +96,7 @@ class SiteLeaseWritersTest {
     assertThat(Futures.failureOf(edit.exceptionNow()).reason())
         .isEqualTo(ErrorReason.READ_ONLY_MIRROR);
     await(
-        client.stack.router.change(
+        client.router.change(
             "snapshot", (master, id) -> master.createSnapshot(id, FilePath.ROOT, "s")));
     assertThat(await(client.read(Script.FILE)).get()).isEqualTo((byte) 1);
   }

@@ -24,7 +24,7 @@ class SitesTest {
       script.await(atMain.put(FILE, CONTENT.duplicate()));
       assertThat(script.failureOf(atDr.stat(FILE)).code()).isEqualTo(ErrorCode.NOT_FOUND);
       script.await(atDr.put(FILE, script.await(atMain.read(FILE))));
-      script.await(atDr.edit(FILE, file -> file.write(3, CONTENT.duplicate())));
+      script.await(atDr.editAsMount(FILE, file -> file.write(3, CONTENT.duplicate())));
 
       script.sites.cutOff(script.main.world);
       CompletableFuture<ByteBuffer> blocked = atMain.read(FILE);

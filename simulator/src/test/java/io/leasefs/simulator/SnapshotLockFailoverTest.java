@@ -18,8 +18,7 @@ class SnapshotLockFailoverTest {
   private static final long YEAR_MILLIS = 365L * 86_400_000;
 
   @AutoClose private final Script script = Script.withThreeMasters(1, 3);
-  private final ClientStack client =
-      new ClientStack(script.world, script.clientHost(1).begin(), script.swarm);
+  private final ClientStack client = new ClientStack(script.world, script.clientHost(1).begin());
 
   @Test
   void aLockOutlastsItsLeaderAndAJumpOfAllClocksAndThenEnds() {

@@ -20,8 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A mount writes while all chunkservers are frozen. Leases last 10 s and timeouts 20 s. */
 class StallScenariosTest {
   @AutoClose private final Script script = Script.withTtl(1, 3, 10 * SECOND);
-  private final ScriptedMount mount =
-      new ScriptedMount(script.world, script.clientHost(1).begin(), script.swarm);
+  private final ScriptedMount mount = new ScriptedMount(script.world, script.clientHost(1).begin());
   private final FileStatus directory = await(mount.mkdir(new FilePath("/d")));
 
   @ParameterizedTest

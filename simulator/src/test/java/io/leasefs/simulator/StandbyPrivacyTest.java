@@ -79,8 +79,7 @@ class StandbyPrivacyTest {
         dr, "/home/bob", parent.split(" ", -1)[0], Integer.parseInt(parent.split(" ", -1)[1], 8));
 
     assertThat(script.failureOf(mirror(WORK, false))).hasMessageContaining("/home/bob keeps out");
-    assertThat(script.await(new RoutedMirrors(main.stack.router).find(new FilePath(WORK))))
-        .isEmpty();
+    assertThat(script.await(new RoutedMirrors(main.router).find(new FilePath(WORK)))).isEmpty();
 
     directory(dr, "/home/bob", "bob", 0700);
     script.await(mirror(WORK, false));
@@ -170,8 +169,7 @@ class StandbyPrivacyTest {
   }
 
   private Site site(Script cluster, SimulatedProcess process, String path) {
-    return new Site(
-        path, script.client(cluster, process).stack.newClusterFiles(), new FilePath(path));
+    return new Site(path, script.client(cluster, process).newClusterFiles(), new FilePath(path));
   }
 
   private void directory(PlainClient user, String name, String owner, int mode) {
@@ -190,7 +188,7 @@ class StandbyPrivacyTest {
   }
 
   private FileStatus stat(String path) {
-    return script.await(dr.stack.router.ask("stat", it -> it.stat(new FilePath(path))));
+    return script.await(dr.router.ask("stat", it -> it.stat(new FilePath(path))));
   }
 
   private String access(String path) {

@@ -101,8 +101,7 @@ class SyncOnCloseTest {
   private static final class WrittenFile implements AutoCloseable {
     final Script script = new Script(1, 3, Durability.ON_CLOSE, true);
     final ScriptedMount mount =
-        new ScriptedMount(
-            script.world, script.clientHost(1).begin(), script.swarm, 20 * SECOND, false);
+        new ScriptedMount(script.world, script.clientHost(1).begin(), 20 * SECOND, false);
     final FileStatus file;
     final Descriptor descriptor;
     private final Route route;

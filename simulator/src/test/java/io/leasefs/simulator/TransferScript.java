@@ -187,7 +187,7 @@ final class TransferScript implements AutoCloseable {
     }
 
     private ClusterFiles files(Script site) {
-      ClusterFiles files = sites.client(site, process).stack.newClusterFiles();
+      ClusterFiles files = sites.client(site, process).newClusterFiles();
       return Reflection.newProxy(
           ClusterFiles.class,
           (_, method, arguments) -> {

@@ -193,7 +193,7 @@ public final class Chaos {
 
   private void drain(ChunkNode node) {
     // Draining a dead server gives up the writes that only it has. Liveness runs cover that.
-    if (world.swarm().losesAcknowledged() && node.host().process() == null) {
+    if (world.swarm().losesAcknowledged() && !node.isRunning()) {
       return;
     }
     loop.note("DRAIN " + node.host());

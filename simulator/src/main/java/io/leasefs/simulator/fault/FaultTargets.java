@@ -1,11 +1,12 @@
 package io.leasefs.simulator.fault;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
+
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -26,10 +27,9 @@ final class FaultTargets {
   ChunkNode anyChunkNode() {
     List<ServerId> primaries = world.checks().leases.primaries();
     if (!primaries.isEmpty() && loop.random().nextBoolean()) {
-      return world.chunkServers().node(primaries.get(loop.random().nextInt(primaries.size())));
+      return world.chunkServers().node(pick(loop.random(), primaries));
     }
-    List<ChunkNode> nodes = world.chunkServers().nodes();
-    return nodes.get(loop.random().nextInt(nodes.size()));
+    return pick(loop.random(), world.chunkServers().nodes());
   }
 
   Host anyHost() {
@@ -45,8 +45,7 @@ final class FaultTargets {
     if (loop.random().nextBoolean()) {
       return anyChunkNode().host();
     }
-    List<Host> hosts = new ArrayList<>(world.hosts());
-    return hosts.get(loop.random().nextInt(hosts.size()));
+    return pick(loop.random(), world.hosts());
   }
 
   /** Picks a master one time in three if there are several, and otherwise the given host. */

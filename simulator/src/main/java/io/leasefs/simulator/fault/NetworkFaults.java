@@ -2,12 +2,12 @@ package io.leasefs.simulator.fault;
 
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BiConsumer;
 
 /** Cuts, slows and clogs the links between hosts. */
 final class NetworkFaults {
@@ -86,13 +86,13 @@ final class NetworkFaults {
       }
     }
     loop.note("SPLIT " + here + " from " + there);
-    both(here, there, world.network()::cut);
+    SimulatedNetwork.bothWays(here, there, world.network()::cut);
     // Longer than a lease, so that another server is granted it.
     schedule.undoAfter(
         swarm.ttlNanos() + schedule.duration(),
         () -> {
           loop.note("HEAL " + here + " and " + there);
-          both(here, there, world.network()::heal);
+          SimulatedNetwork.bothWays(here, there, world.network()::heal);
         });
   }
 
@@ -125,14 +125,5 @@ final class NetworkFaults {
           loop.note("HEAL " + senders + " " + receivers);
           senders.forEach(from -> receivers.forEach(to -> world.network().heal(from, to)));
         });
-  }
-
-  private static void both(Set<Host> here, Set<Host> there, BiConsumer<Host, Host> way) {
-    for (Host one : here) {
-      for (Host other : there) {
-        way.accept(one, other);
-        way.accept(other, one);
-      }
-    }
   }
 }

@@ -7,6 +7,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.runtime.Swarm.Fault;
 import io.leasefs.simulator.world.ChunkNode;
@@ -192,10 +193,7 @@ final class TimedFaults {
   /** Reconnects a server to the masters while they are ending its session. */
   private void reconnect(Host host) {
     host.thaw();
-    for (Host master : world.masters().hosts()) {
-      world.network().heal(host, master);
-      world.network().heal(master, host);
-    }
+    SimulatedNetwork.bothWays(List.of(host), world.masters().hosts(), world.network()::heal);
   }
 
   private void injectAt(ChunkNode node, Host master, int way) {
@@ -223,7 +221,6 @@ final class TimedFaults {
       case Operation.EndSessions end -> {
         for (SessionId session : end.sessions()) {
           world
-              .state()
               .read(view -> view.session(session))
               .flatMap(SessionEntry::server)
               .ifPresent(servers::add);
@@ -253,7 +250,6 @@ final class TimedFaults {
 
   private void addMembers(ChunkHandle chunk, Set<ServerId> servers) {
     world
-        .state()
         .read(view -> view.chunk(chunk))
         .ifPresent(
             entry -> entry.active().members().forEach(member -> servers.add(member.server())));

@@ -47,7 +47,7 @@ final class Operator {
     driver.world.chunkServers().stop(node, () -> {});
     driver.require(
         RecoveryRules.NAME,
-        driver.poll(RecoveryRules.BOUND_NANOS, () -> node.host().process() == null),
+        driver.poll(RecoveryRules.BOUND_NANOS, () -> !node.isRunning()),
         node.id() + " does not stop");
   }
 }

@@ -89,7 +89,7 @@ final class Procedures {
       return;
     }
     recovery.resolveDrain(() ->
-        driver.world.state().read(view -> view.chunkCountAt(server)) == 0
+        driver.world.read(view -> view.chunkCountAt(server)) == 0
             ? Optional.empty()
             : Optional.of("'" + command + "' does not end"));
     operator.stop(node);
@@ -109,7 +109,7 @@ final class Procedures {
   /** Prefers a server that is down, since the command refuses the others. */
   void remove() {
     List<ChunkNode> down =
-        survivors.registered().stream().filter(node -> node.host().process() == null).toList();
+        survivors.registered().stream().filter(node -> !node.isRunning()).toList();
     ServerId server = driver.pick(down.isEmpty() ? survivors.registered() : down).id();
     checked("node rm " + server, () -> remove(server));
   }

@@ -1,6 +1,5 @@
 package io.leasefs.simulator.liveness;
 
-import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.model.Member;
@@ -12,7 +11,6 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.Host;
-import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.BrokenDisk;
 import io.leasefs.simulator.world.ChunkNode;
@@ -22,7 +20,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -49,7 +46,7 @@ final class SituationRecorder implements Checks.LogObserver {
   /** Call it before the step is taken. */
   void taking(Step step) {
     hasBegun = true;
-    record("STEP_" + step, world.state().read(StateView::servers));
+    record("STEP_" + step, world.read(StateView::servers));
   }
 
   @Override
@@ -118,7 +115,7 @@ final class SituationRecorder implements Checks.LogObserver {
     set(Situation.ONE_USABLE_MEMBER, members.stream().filter(survivors::isUsable).count() == 1);
     set(Situation.UNCERTAIN_MEMBER, servers.stream().anyMatch(id -> isUncertain(id, entry)));
     set(Situation.UNREACHABLE_MEMBER, servers.stream().anyMatch(survivors.unreachable::contains));
-    set(Situation.DEAD_MEMBER, servers.stream().anyMatch(id -> process(id).isEmpty()));
+    set(Situation.DEAD_MEMBER, servers.stream().anyMatch(id -> !node(id).isRunning()));
     set(Situation.MEMBER_BESIDE_FAILED_DISK, servers.stream().anyMatch(this::hasFailedDisk));
   }
 
@@ -137,10 +134,10 @@ final class SituationRecorder implements Checks.LogObserver {
   }
 
   private void describeServers(List<ServerEntry> servers) {
-    Predicate<ServerId> isDown = id -> process(id).isEmpty();
+
     for (ServerEntry server : servers) {
       ServerId id = server.server();
-      set(Situation.DEAD_SERVER, isDown.test(id) && !stopped.contains(id));
+      set(Situation.DEAD_SERVER, !node(id).isRunning() && !stopped.contains(id));
       set(Situation.DRAINING_SERVER, server.draining());
       set(Situation.DRAINING_STOPPED_SERVER, server.draining() && stopped.contains(id));
       set(
@@ -166,8 +163,8 @@ final class SituationRecorder implements Checks.LogObserver {
 
   private boolean isUncertain(ServerId id, ChunkEntry entry) {
     Set<Certainty> found = EnumSet.noneOf(Certainty.class);
-    process(id)
-        .map(process -> process.service(ChunkServer.class))
+    node(id)
+        .server()
         .ifPresent(server ->
             server.eachCore(core -> {
               if (core.report().spec().handle().equals(entry.handle())) {
@@ -177,12 +174,12 @@ final class SituationRecorder implements Checks.LogObserver {
     return found.contains(Certainty.UNCERTAIN);
   }
 
-  private Optional<SimulatedProcess> process(ServerId id) {
-    return Optional.ofNullable(world.chunkServers().node(id).host().process());
+  private ChunkNode node(ServerId id) {
+    return world.chunkServers().node(id);
   }
 
   private boolean hasFailedDisk(ServerId id) {
-    return process(id).isPresent() && !failedDisks(world.chunkServers().node(id)).isEmpty();
+    return node(id).isRunning() && !failedDisks(node(id)).isEmpty();
   }
 
   private static List<ChunkStore> failedDisks(ChunkNode node) {

@@ -45,14 +45,12 @@ final class Survivors {
   /** The servers that have not been removed from the cluster. */
   List<ChunkNode> registered() {
     return world.chunkServers().nodes().stream()
-        .filter(node -> world.state().read(view -> view.server(node.id())).isPresent())
+        .filter(node -> world.read(view -> view.server(node.id())).isPresent())
         .toList();
   }
 
   List<ChunkNode> running() {
-    return world.chunkServers().nodes().stream()
-        .filter(node -> node.host().process() != null)
-        .toList();
+    return world.chunkServers().running();
   }
 
   /** The servers that can take new replicas. */
@@ -120,12 +118,12 @@ final class Survivors {
   /** Negative if the chunk cannot be read. */
   private int tolerance(ChunkEntry chunk, Predicate<Member> counts) {
     int own = count(chunk, counts);
-    Optional<Stripe> stripe = world.state().read(view -> view.stripes().of(chunk.handle()));
+    Optional<Stripe> stripe = world.stripeOf(chunk);
     if (stripe.isEmpty()) {
       return own - 1;
     }
     int[] others =
-        stripeOf(chunk).stream()
+        stripeMembers(chunk).stream()
             .filter(other -> !other.handle().equals(chunk.handle()))
             .mapToInt(other -> count(other, counts))
             .sorted()
@@ -145,7 +143,7 @@ final class Survivors {
   }
 
   private boolean needsRepair(ChunkEntry chunk) {
-    List<ChunkEntry> stripe = stripeOf(chunk);
+    List<ChunkEntry> stripe = stripeMembers(chunk);
     List<ServerId> holders =
         (stripe.isEmpty() ? List.of(chunk) : stripe)
             .stream()
@@ -165,13 +163,12 @@ final class Survivors {
   /** Each file has one chunk. */
   ChunkEntry chunkOf(StoredFiles.Entry file) {
     return world
-        .state()
         .read(view -> view.file(file.id()).flatMap(found -> view.chunk(found.chunks().getFirst())))
         .orElseThrow();
   }
 
-  private List<ChunkEntry> stripeOf(ChunkEntry chunk) {
-    return world.state().read(view -> view.stripes().members(chunk.handle()));
+  private List<ChunkEntry> stripeMembers(ChunkEntry chunk) {
+    return world.read(view -> view.stripes().members(chunk.handle()));
   }
 
   private static int count(ChunkEntry chunk, Predicate<Member> counts) {
@@ -202,7 +199,7 @@ final class Survivors {
   }
 
   boolean isReachable(ChunkNode node) {
-    return node.host().process() != null && !unreachable.contains(node.id());
+    return node.isRunning() && !unreachable.contains(node.id());
   }
 
   private ChunkNode nodeOf(Member member) {

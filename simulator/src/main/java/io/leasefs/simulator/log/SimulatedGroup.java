@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.simulator.log.MemoryLog.Proposal;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,32 +49,6 @@ public final class SimulatedGroup {
 
   /** The average number of entries between a master's checkpoints. */
   private static final int CHECKPOINT_EVERY = 60;
-
-  /** An entry that a leader has proposed. */
-  private static final class Proposal {
-    private final byte @Nullable [] bytes;
-    private final CompletableFuture<OperationLog.Committed> answer;
-    private final long submitted;
-
-    /**
-     * Whether another master may have it, so that it can commit without this leader's knowledge.
-     */
-    private boolean sent;
-
-    /** Whether it is committed. */
-    private boolean decided;
-
-    Proposal(
-        byte @Nullable [] bytes,
-        CompletableFuture<OperationLog.Committed> answer,
-        long submitted,
-        boolean sent) {
-      this.bytes = bytes;
-      this.answer = answer;
-      this.submitted = submitted;
-      this.sent = sent;
-    }
-  }
 
   /** A master's persistent state, which survives its process. */
   private static final class MasterState {
@@ -181,11 +154,7 @@ public final class SimulatedGroup {
   }
 
   private MasterState seat(Host host) {
-    MasterState seat = seats.get(host.name());
-    if (seat == null) {
-      throw new IllegalArgumentException(host + " is no master's");
-    }
-    return seat;
+    return requireNonNull(seats.get(host.name()), host + " is no master's");
   }
 
   /** Returns the number of committed entries. */
@@ -233,7 +202,7 @@ public final class SimulatedGroup {
       loop.note("STEP DOWN of " + deposed);
       deposed.stepDown();
     } else {
-      elect(others.get(loop.random().nextInt(others.size())));
+      electOneOf(others);
     }
   }
 
@@ -403,12 +372,8 @@ public final class SimulatedGroup {
 
   private void electOneOf(List<Member> candidates) {
     if (!candidates.isEmpty()) {
-      elect(candidates.get(loop.random().nextInt(candidates.size())));
+      elect(candidates.get(loop.random().nextInt(candidates.size())), /* inLaterTerm= */ true);
     }
-  }
-
-  private void elect(Member chosen) {
-    elect(chosen, true);
   }
 
   private void elect(Member chosen, boolean inLaterTerm) {
@@ -459,9 +424,6 @@ public final class SimulatedGroup {
   /** The log as seen by one master process. */
   final class Member extends MemoryLog {
     private final MasterState seat;
-    private final SimulatedProcess process;
-    private final ServerId self;
-    private final ArrayDeque<Proposal> pending = new ArrayDeque<>();
 
     /** Proposals from an earlier term that may still commit. */
     private final ArrayDeque<Proposal> strays = new ArrayDeque<>();
@@ -480,10 +442,9 @@ public final class SimulatedGroup {
 
     private Member(
         MasterState seat, ReplicatedState state, SimulatedProcess process, LogWatcher watcher) {
-      super(state, seat.term, watcher);
+      super(state, seat.term, process, watcher);
       this.seat = seat;
-      this.process = process;
-      this.self = new ServerId(seat.host.name());
+
       byte[] checkpoint = seat.checkpoint;
       if (checkpoint != null && loop.random().nextInt(4) > 0) {
         install(checkpoint, seat.covered);
@@ -567,8 +528,7 @@ public final class SimulatedGroup {
               : (long) (loop.random().nextDouble() * 2.5 * ttlNanos);
       leadsTerm = ofTerm;
       seat.term = ofTerm;
-      become(new Role(ofTerm, true, false, Optional.of(self)));
-      submit(null, new CompletableFuture<>());
+      beginTerm(ofTerm);
     }
 
     /** Steps down. Pending proposals have an unknown outcome. */
@@ -646,8 +606,8 @@ public final class SimulatedGroup {
     }
 
     @Override
-    void submit(byte @Nullable [] bytes, CompletableFuture<Committed> answer) {
-      pending.addLast(new Proposal(bytes, answer, loop.now(), leader == this && reachesAny()));
+    void submitted(Proposal proposal) {
+      proposal.sent = leader == this && reachesAny();
       commitSoon(100_000 + (long) (loop.random().nextDouble() * slowestNanos));
     }
 
@@ -720,22 +680,12 @@ public final class SimulatedGroup {
       entries.add(new LogEntry(leadsTerm, proposal.bytes));
       newestProposed.merge(leadsTerm, proposal.submitted, Math::max);
       loop.mix(proposal.bytes == null ? 0 : proposal.bytes.length);
-      Committed committed = applyNext();
-      if (committed == null) {
-        become(new Role(leadsTerm, true, true, Optional.of(self)));
-      } else {
-        var _ = proposal.answer.complete(committed);
-      }
+      answer(proposal, leadsTerm, applyNext());
     }
 
     @Override
     public boolean alone() {
       return false;
-    }
-
-    @Override
-    public void close() {
-      pending.clear();
     }
 
     @Override

@@ -2,17 +2,13 @@ package io.leasefs.simulator.log;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.replicated.ReplicatedState;
-import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,22 +41,10 @@ public final class SimulatedLog extends MemoryLog {
     }
   }
 
-  private static final class Waiting {
-    private final byte @Nullable [] bytes;
-    private final CompletableFuture<Committed> answer;
-
-    Waiting(byte @Nullable [] bytes, CompletableFuture<Committed> answer) {
-      this.bytes = bytes;
-      this.answer = answer;
-    }
-  }
-
   private final Kept kept;
-  private final ServerId self;
-  private final SimulatedProcess process;
-  private final EventLoop loop;
+
   private final long slowestNanos;
-  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+
   private boolean committing;
 
   /** Replays the log. The master leads only after {@link #lead}. */
@@ -70,11 +54,9 @@ public final class SimulatedLog extends MemoryLog {
       SimulatedProcess process,
       LogWatcher watcher,
       long slowest) {
-    super(state, kept.term, watcher);
+    super(state, kept.term, process, watcher);
     this.kept = kept;
-    this.self = new ServerId(process.host().name());
-    this.process = process;
-    this.loop = process.host().loop();
+
     this.slowestNanos = slowest;
     if (kept.base != null) {
       kept.base.loadInto(state);
@@ -86,17 +68,15 @@ public final class SimulatedLog extends MemoryLog {
 
   /** Starts a new term as leader. */
   public void lead() {
-    kept.term++;
-    become(new Role(kept.term, true, false, Optional.of(self)));
-    submit(null, new CompletableFuture<>());
+    beginTerm(++kept.term);
   }
 
   /** Steps down. Pending entries have an unknown outcome. */
   public void stepDown() {
     become(new Role(kept.term, false, false, Optional.empty()));
-    List<Waiting> lost = new ArrayList<>(waiting);
+    List<Proposal> lost = new ArrayList<>(pending);
     cutShort(true);
-    for (Waiting each : lost) {
+    for (Proposal each : lost) {
       var _ =
           each.answer.completeExceptionally(
               new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "the leader stepped down"));
@@ -109,20 +89,19 @@ public final class SimulatedLog extends MemoryLog {
   }
 
   private void cutShort(boolean applies) {
-    int survivors = waiting.isEmpty() ? 0 : loop.random().nextInt(waiting.size() + 1);
+    int survivors = pending.isEmpty() ? 0 : loop.random().nextInt(pending.size() + 1);
     for (int i = 0; i < survivors; i++) {
-      LogEntry entry = new LogEntry(kept.term, waiting.removeFirst().bytes);
+      LogEntry entry = new LogEntry(kept.term, pending.removeFirst().bytes);
       kept.entries.add(entry);
       if (applies) {
         var _ = entry.applyTo(state, kept.entries.size());
       }
     }
-    waiting.clear();
+    pending.clear();
   }
 
   @Override
-  void submit(byte @Nullable [] bytes, CompletableFuture<Committed> answer) {
-    waiting.addLast(new Waiting(bytes, answer));
+  void submitted(Proposal proposal) {
     if (!committing) {
       committing = true;
       commitSoon();
@@ -135,20 +114,15 @@ public final class SimulatedLog extends MemoryLog {
   }
 
   private void commit() {
-    int count = waiting.isEmpty() ? 0 : 1 + loop.random().nextInt(waiting.size());
-    for (int i = 0; i < count && !waiting.isEmpty(); i++) {
-      Waiting next = waiting.removeFirst();
+    int count = pending.isEmpty() ? 0 : 1 + loop.random().nextInt(pending.size());
+    for (int i = 0; i < count && !pending.isEmpty(); i++) {
+      Proposal next = pending.removeFirst();
       LogEntry entry = new LogEntry(kept.term, next.bytes);
       kept.entries.add(entry);
       loop.mix(next.bytes == null ? 0 : next.bytes.length);
-      Committed committed = entry.applyTo(state, kept.entries.size());
-      if (committed == null) {
-        become(new Role(kept.term, true, true, Optional.of(self)));
-      } else {
-        var _ = next.answer.complete(committed);
-      }
+      answer(next, kept.term, entry.applyTo(state, kept.entries.size()));
     }
-    committing = !waiting.isEmpty();
+    committing = !pending.isEmpty();
     if (committing) {
       commitSoon();
     }
@@ -157,10 +131,5 @@ public final class SimulatedLog extends MemoryLog {
   @Override
   public boolean alone() {
     return true;
-  }
-
-  @Override
-  public void close() {
-    waiting.clear();
   }
 }

@@ -88,12 +88,12 @@ final class Administrators {
   private CompletableFuture<?> repair(MirroredDirectory side) {
     return !lostAtSource(side).isEmpty() && random.nextBoolean()
         ? operator.repairSource(requireNonNull(repairers.get(side)))
-        : CompletableFuture.allOf();
+        : Futures.done();
   }
 
   private List<String> lostAtSource(MirroredDirectory side) {
     return side.equals(rounds.epoch().source)
-        ? losses.lost(side, side.world().state().read(side::churned))
+        ? losses.lost(side, side.world().read(side::churned))
         : List.of();
   }
 

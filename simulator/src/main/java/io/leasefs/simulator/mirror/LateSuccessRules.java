@@ -41,7 +41,7 @@ final class LateSuccessRules implements SuccessObserver {
 
   void watch(Host writers) {
     side.world().checks().observe((_, _, view) -> follow(view));
-    side.world().checks().replies().observe(writers, this);
+    side.world().checks().replies.observe(writers, this);
   }
 
   @Override
@@ -81,7 +81,6 @@ final class LateSuccessRules implements SuccessObserver {
     loop.evaluated(LATE);
     if (writes.hasLostLease(side)
         && side.world()
-            .state()
             .read(view -> leased(view).filter(one -> mirrored.test(view, one)).isPresent())
         && !loop.exempts(Exemption.MIRROR_PAUSED, loop.hasBeenStopped())) {
       loop.violated(LATE, side + " has lost its site lease, and acknowledges " + what);

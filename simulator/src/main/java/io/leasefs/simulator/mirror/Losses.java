@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -67,7 +66,7 @@ final class Losses {
       return false;
     }
     List<ChunkEntry> chunks =
-        world.state().read(side::churned).entries().values().stream()
+        world.read(side::churned).entries().values().stream()
             .flatMap(file -> file.chunks().stream())
             .filter(chunk -> chunk.isShareable() && chunk.learners().isEmpty())
             .filter(chunk -> chunk.loggedLength().orElseThrow() > 0)
@@ -103,7 +102,7 @@ final class Losses {
       loop.post(random.nextLong(SECOND), "starts again", () -> world.chunkServers().restart(node));
     }
     wiped =
-        world.state().read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE)).stream()
+        world.chunks().stream()
             .filter(chunk -> chunk.loggedLength().orElse(1) > 0)
             .map(ChunkEntry::handle)
             .toList();
@@ -184,10 +183,7 @@ final class Losses {
 
   private static List<ChunkServer> servers(MirroredDirectory side) {
     return side.world().chunkServers().nodes().stream()
-        .flatMap(node ->
-            Optional.ofNullable(node.host().process())
-                .map(process -> process.service(ChunkServer.class))
-                .stream())
+        .flatMap(node -> node.server().stream())
         .toList();
   }
 }

@@ -44,11 +44,10 @@ final class MirrorAudit {
 
   /** The standby's last round must have begun after the last acknowledgement. */
   CompletableFuture<?> run(MirroredDirectory standby) {
-    FilePath round = standby.world().state().read(view -> lastRound(view, standby));
+    FilePath round = standby.world().read(view -> lastRound(view, standby));
     List<CompletableFuture<?>> checks = new ArrayList<>();
     standby
         .world()
-        .state()
         .read(view -> TreeImage.of(view, round))
         .entries()
         .forEach((name, entry) -> {
@@ -90,7 +89,7 @@ final class MirrorAudit {
     CompletableFuture<Boolean> found = has(standby, round, write);
     if (loop.evaluates("MIRROR.left-behind", rules.mayBeLeftBehind(write))) {
       MirroredDirectory side = write.side();
-      for (String name : side.world().state().read(side::snapshots)) {
+      for (String name : side.world().read(side::snapshots)) {
         if (name.startsWith("before-mirror-")) {
           found =
               found.thenCombine(
@@ -117,7 +116,7 @@ final class MirrorAudit {
     return reads.computeIfAbsent(
         new FilePath(root.text() + name),
         file ->
-            side.world().state().read(view -> view.exists(file))
+            side.world().read(view -> view.exists(file))
                 ? requireNonNull(clients.get(side)).read(file)
                 : completedFuture(ByteBuffer.allocate(0)));
   }

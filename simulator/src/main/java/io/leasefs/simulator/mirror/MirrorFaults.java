@@ -1,5 +1,7 @@
 package io.leasefs.simulator.mirror;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
+
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.world.SimulatedWorld;
@@ -66,7 +68,7 @@ final class MirrorFaults {
         () -> {
           if (injected.size() < maxFaults
               && Collections.frequency(injected, CORRUPT) < MAX_CORRUPTED) {
-            if (losses.corrupt(pick(sides))) {
+            if (losses.corrupt(pick(random, sides))) {
               injected.add(CORRUPT);
             }
             beginCorruption(losses, sides);
@@ -100,7 +102,7 @@ final class MirrorFaults {
           random.nextLong(10 * ttlNanos),
           "mirror fault",
           () -> {
-            inject(pick(processes));
+            inject(pick(random, processes));
             injectLater();
           });
     }
@@ -110,9 +112,9 @@ final class MirrorFaults {
     if (injected.size() >= maxFaults) {
       return;
     }
-    Kind kind = random.nextInt(4) == 0 ? Kind.KILL_MIRROR : pick(List.of(Kind.values()));
+    Kind kind = random.nextInt(4) == 0 ? Kind.KILL_MIRROR : pick(random, List.of(Kind.values()));
     Host host = process.host;
-    SimulatedWorld site = pick(worlds);
+    SimulatedWorld site = pick(random, worlds);
     injected.add(kind.name());
     loop.note("MIRROR FAULT " + kind + " " + host);
     switch (kind) {
@@ -128,7 +130,7 @@ final class MirrorFaults {
   /** The writers then repeat requests that were applied while the lease was valid. */
   private void loseAnswers(SimulatedWorld site, Host user) {
     long nanos = random.nextLong(4 * ttlNanos, 7 * ttlNanos);
-    List<Host> servers = List.copyOf(site.hosts());
+    List<Host> servers = site.hosts();
     during(nanos + 2 * ttlNanos, () -> sites.cutOff(site), () -> sites.reconnect(site));
     during(
         nanos,
@@ -137,7 +139,7 @@ final class MirrorFaults {
   }
 
   private void clog(MirrorProcess process, SimulatedWorld site) {
-    Host server = random.nextBoolean() ? site.masters().leader() : pick(List.copyOf(site.hosts()));
+    Host server = random.nextBoolean() ? site.masters().leader() : pick(random, site.hosts());
     forAWhile(
         () -> site.network().clog(process.host, server),
         () -> site.network().unclog(process.host, server, random.nextBoolean()));
@@ -158,9 +160,5 @@ final class MirrorFaults {
     if (reverts.remove(undo)) {
       undo.run();
     }
-  }
-
-  private <T> T pick(List<T> choices) {
-    return choices.get(random.nextInt(choices.size()));
   }
 }

@@ -201,7 +201,6 @@ public final class MirrorScenario {
 
   private CompletableFuture<?> prepare(Epoch first, SimulatedProcess process) {
     return new PlainClient(sites.both().getFirst(), process)
-        .stack
         .router
         .askAdmin("finalize", 0, AdminApi::finalizeUpgrade)
         .thenCompose(

@@ -14,8 +14,7 @@ import java.util.Optional;
 record MirroredDirectory(SimulatedWorld world, FilePath path) {
   /** Connects a mirror's process to it. */
   Site connect(SimulatedProcess process) {
-    return new Site(
-        toString(), new ClientStack(world, process, world.swarm()).newClusterFiles(), path);
+    return new Site(toString(), new ClientStack(world, process).newClusterFiles(), path);
   }
 
   /** The path of an entry, given as in {@link StoredTree}. */

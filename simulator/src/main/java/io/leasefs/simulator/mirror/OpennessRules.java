@@ -8,6 +8,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.workload.TreeImage;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,7 +37,7 @@ final class OpennessRules implements RoundRules.Observer {
   private record Listed(String path) implements Fact {}
 
   /** These bytes, at any path. */
-  private record Content(StoredTree.Bytes bytes) implements Fact {}
+  private record Content(TreeImage.Bytes bytes) implements Fact {}
 
   /** The file at this path in a snapshot that is being sent. */
   private record NextVersion(String path) implements Fact {}
@@ -123,8 +124,8 @@ final class OpennessRules implements RoundRules.Observer {
   }
 
   private static boolean isBeginningOf(StoredTree.Entry part, StoredTree.Entry whole) {
-    List<ChunkHandle> first = part.chunks().stream().map(ChunkEntry::handle).toList();
-    List<ChunkHandle> all = whole.chunks().stream().map(ChunkEntry::handle).toList();
+    List<ChunkHandle> first = part.handles();
+    List<ChunkHandle> all = whole.handles();
     return part.status().lengthBytes() < whole.status().lengthBytes()
         && first.size() <= all.size()
         && first.equals(all.subList(0, first.size()));

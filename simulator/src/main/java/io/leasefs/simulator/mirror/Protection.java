@@ -66,7 +66,6 @@ final class Protection {
     persist(
         () ->
             client
-                .stack
                 .router
                 .change(
                     "lock the schedule",
@@ -89,11 +88,7 @@ final class Protection {
       return;
     }
     long used =
-        first
-            .standby
-            .world()
-            .state()
-            .read(view -> view.exists(root) ? view.quota(root).usedBytes() : 0);
+        first.standby.world().read(view -> view.exists(root) ? view.quota(root).usedBytes() : 0);
     Quota full = new Quota(used + random.nextInt(PlainClient.CHUNK_BYTES / 2), AMPLE.maxFiles());
     loop.note("MIRROR QUOTA " + full);
     Runnable lift = () -> persist(() -> setQuota(root, AMPLE), () -> fillLater(faulty));

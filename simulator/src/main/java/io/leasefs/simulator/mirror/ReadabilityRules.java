@@ -51,7 +51,7 @@ final class ReadabilityRules implements RoundRules.Observer {
           var _ = process.after(POLL_NANOS, () -> watch(side, process, client));
         };
     Futures.onDone(
-        client.stack.router.ask("mirror status", MasterApi::listMirrors),
+        client.router.ask("mirror status", MasterApi::listMirrors),
         statuses -> {
           if (epoch == rounds.epoch() && round == epoch.rounds) {
             statuses.stream().filter(ReadabilityRules::isOk).forEach(ok -> check(side, ok, asked));

@@ -1,5 +1,8 @@
 package io.leasefs.simulator.mirror;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
+import static io.leasefs.simulator.runtime.SplitMixRandom.randomBytes;
+
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -11,7 +14,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.workload.PlainClient;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -63,9 +65,9 @@ final class RestoreChurn {
   private List<AclEntry> anyEntries() {
     return List.of(
         new AclEntry(Kind.OWNER, FileMode.ALL),
-        new AclEntry(Kind.USER, pick(Users.NAMES), anyRights()),
+        new AclEntry(Kind.USER, pick(random, Users.NAMES), anyRights()),
         new AclEntry(Kind.OWNING_GROUP, anyRights()),
-        new AclEntry(Kind.GROUP, pick(Users.NAMES), anyRights()),
+        new AclEntry(Kind.GROUP, pick(random, Users.NAMES), anyRights()),
         new AclEntry(Kind.MASK, anyMask()),
         new AclEntry(Kind.OTHER, anyRights()));
   }
@@ -82,7 +84,7 @@ final class RestoreChurn {
 
   /** Attempts one change, or two that belong together. */
   CompletableFuture<?> step() {
-    StoredTree tree = side.world().state().read(side::churned);
+    StoredTree tree = side.world().read(side::churned);
     if (tree.find(KEPT).isEmpty()) {
       return client.mkdirs(side.resolve(KEPT));
     }
@@ -95,10 +97,9 @@ final class RestoreChurn {
     if (files.stream().noneMatch(one -> one.lengthBytes() > SmallFiles.MAX_FILE_BYTES)) {
       return create(anyFile());
     }
-    FilePath file = pick(files).path();
-    String name = pick(SNAPSHOTS);
-    boolean taken =
-        side.world().state().read(view -> view.exists(SnapshotApi.path(directory, name)));
+    FilePath file = pick(random, files).path();
+    String name = pick(random, SNAPSHOTS);
+    boolean taken = side.world().read(view -> view.exists(SnapshotApi.path(directory, name)));
     return switch (random.nextInt(12)) {
       case 0 -> create(anyFile());
       case 1 -> snapshot(name);
@@ -107,9 +108,10 @@ final class RestoreChurn {
       case 7 ->
           changeAccess(file)
               .thenCompose(_ -> write(file, random.nextBoolean() ? 0 : Descriptor.APPEND, 100));
-      case 8 -> changeAccess(directory).thenCompose(_ -> client.put(anyFile(), newBytes(100)));
+      case 8 ->
+          changeAccess(directory).thenCompose(_ -> client.put(anyFile(), randomBytes(random, 100)));
       case 9 -> changeAccess(side.path());
-      default -> changeAccess(pick(entries).path());
+      default -> changeAccess(pick(random, entries).path());
     };
   }
 
@@ -117,13 +119,13 @@ final class RestoreChurn {
   private CompletableFuture<?> create(FilePath file) {
     note(file + " is created");
     return client
-        .put(file, newBytes(100))
+        .put(file, randomBytes(random, 100))
         .thenCompose(_ -> write(file, Descriptor.APPEND, SmallFiles.MAX_FILE_BYTES));
   }
 
   private CompletableFuture<?> write(FilePath file, long offset, int bytes) {
     note(file + " is written at " + offset);
-    return client.edit(file, open -> open.write(offset, newBytes(bytes)));
+    return client.editAsMount(file, open -> open.write(offset, randomBytes(random, bytes)));
   }
 
   private CompletableFuture<?> snapshot(String name) {
@@ -131,15 +133,12 @@ final class RestoreChurn {
     return client
         .deleteTree(SnapshotApi.path(directory, name))
         .handle((_, _) -> true)
-        .thenCompose(_ ->
-            client.stack.router.change(
-                "snapshot", (master, id) -> master.createSnapshot(id, directory, name)));
+        .thenCompose(_ -> client.createSnapshot(directory, name));
   }
 
   private CompletableFuture<?> restore(String name) {
     note("restores " + name);
     return client
-        .stack
         .router
         .change("restore", (master, id) -> master.restoreSnapshot(id, directory, name))
         .thenRun(() -> loop.reached("MIRROR_SOURCE_RESTORES"));
@@ -147,9 +146,7 @@ final class RestoreChurn {
 
   private CompletableFuture<?> clone(FilePath source, FilePath target) {
     note(source + " is cloned to " + target);
-    return client.stack.router.change(
-        "clone",
-        (master, id) -> master.cloneTree(id, source, target, SnapshotApi.CloneMode.REPLACE));
+    return client.cloneTree(source, target, SnapshotApi.CloneMode.REPLACE);
   }
 
   private CompletableFuture<?> changeAccess(FilePath path) {
@@ -157,8 +154,8 @@ final class RestoreChurn {
         switch (random.nextInt(5)) {
           case 0 ->
               new PathChange.SetOwner(
-                  Optional.of(pick(Users.NAMES)), Optional.of(pick(Users.NAMES)));
-          case 1, 2 -> anyAcl(side.world().state().read(view -> view.stat(path)));
+                  Optional.of(pick(random, Users.NAMES)), Optional.of(pick(random, Users.NAMES)));
+          case 1, 2 -> anyAcl(side.world().read(view -> view.stat(path)));
           default -> anyMode();
         };
     note(path + " " + change);
@@ -166,17 +163,7 @@ final class RestoreChurn {
   }
 
   private FilePath anyFile() {
-    return directory.child(pick(FILES));
-  }
-
-  private ByteBuffer newBytes(int length) {
-    byte[] bytes = new byte[length];
-    random.nextBytes(bytes);
-    return ByteBuffer.wrap(bytes);
-  }
-
-  private <T> T pick(List<T> choices) {
-    return choices.get(random.nextInt(choices.size()));
+    return directory.child(pick(random, FILES));
   }
 
   private void note(String change) {

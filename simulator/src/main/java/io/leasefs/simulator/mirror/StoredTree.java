@@ -1,14 +1,13 @@
 package io.leasefs.simulator.mirror;
 
-import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.inode.FileEntry;
-import java.util.ArrayList;
+import io.leasefs.simulator.workload.TreeImage;
+import io.leasefs.simulator.workload.TreeImage.Bytes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +24,6 @@ import java.util.stream.Collectors;
 record StoredTree(Map<String, Entry> entries) {
   static final StoredTree EMPTY = new StoredTree(Map.of());
 
-  /** Identifies a file's content, wherever its chunks end. */
-  record Bytes(long length, int checksum) {}
-
   /**
    * A file, link or directory.
    *
@@ -39,7 +35,7 @@ record StoredTree(Map<String, Entry> entries) {
       return chunks.stream().map(ChunkEntry::handle).anyMatch(test);
     }
 
-    private List<ChunkHandle> handles() {
+    List<ChunkHandle> handles() {
       return chunks.stream().map(ChunkEntry::handle).toList();
     }
   }
@@ -86,23 +82,11 @@ record StoredTree(Map<String, Entry> entries) {
   }
 
   private static Entry entry(StateView view, FileStatus status) {
-    List<ChunkEntry> chunks = new ArrayList<>();
-    boolean sealed = true;
-    long length = 0;
-    int checksum = 0;
-    for (ChunkHandle handle : view.file(status.id()).map(FileEntry::chunks).orElse(List.of())) {
-      ChunkSeal seal;
-      if (handle.isHole()) {
-        seal = new ChunkSeal(1, handle.holeBytes(), Crc32c.ofZeros(handle.holeBytes()));
-      } else {
-        chunks.add(view.chunk(handle).orElseThrow());
-        seal = chunks.getLast().visibleSeal().orElse(ChunkSeal.placeholder(0));
-      }
-      sealed &= !seal.isPlaceholder();
-      length += seal.lengthBytes();
-      checksum = Crc32c.combine(checksum, seal.checksum(), seal.lengthBytes());
-    }
-    return new Entry(
-        status, chunks, sealed ? Optional.of(new Bytes(length, checksum)) : Optional.empty());
+    List<ChunkEntry> chunks =
+        view.file(status.id()).map(FileEntry::chunks).orElse(List.of()).stream()
+            .filter(handle -> !handle.isHole())
+            .map(handle -> view.chunk(handle).orElseThrow())
+            .toList();
+    return new Entry(status, chunks, TreeImage.bytesOf(view, status));
   }
 }

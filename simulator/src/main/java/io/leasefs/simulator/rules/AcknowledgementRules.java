@@ -12,6 +12,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.ClusterView.Version;
+import io.leasefs.simulator.rules.RefusalRules.FrameId;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Checks every acknowledgement against the state of the replicas that must hold the mutation. */
 public final class AcknowledgementRules {
@@ -30,8 +32,6 @@ public final class AcknowledgementRules {
   private final ReadRules reads;
   private final RefusalRules refusals;
   private final int minReplicas;
-
-  private record FrameId(ChunkHandle chunk, long session, long sequence) {}
 
   private record PermitRequest(ServerId server, Version version, long session) {}
 
@@ -137,7 +137,8 @@ public final class AcknowledgementRules {
     }
   }
 
-  void asksForPermit(ServerId server, Acknowledgement acknowledgement) {
+  /** Called when a chunkserver has decided on a success, and asks whether it may send it. */
+  public void asksForPermit(ServerId server, Acknowledgement acknowledgement) {
     if (acknowledgement.writer().isEmpty()) {
       return;
     }
@@ -149,14 +150,14 @@ public final class AcknowledgementRules {
     }
   }
 
-  void acknowledges(ServerId server, NamedAnswer answer) {
+  /** Called when a chunkserver answers a frame. */
+  public void acknowledges(ServerId server, NamedAnswer answer) {
     if (!(answer.answer() instanceof FrameAnswer.Applied applied)) {
       refusals.leaves(cluster.core(server, answer.chunk()), answer);
       return;
     }
-    FrameAnswer.Applied before =
-        firstAnswers.putIfAbsent(
-            new FrameId(answer.chunk(), answer.session(), answer.sequence()), applied);
+    FrameId frame = new FrameId(answer.chunk(), answer.session(), answer.sequence());
+    FrameAnswer.Applied before = firstAnswers.putIfAbsent(frame, applied);
     if (before != null
         && (before.offset() != applied.offset()
             || before.version() != applied.version()
@@ -164,7 +165,7 @@ public final class AcknowledgementRules {
       loop.violated(
           "I9", server + " answers " + applied + " to what was answered " + before + ": " + answer);
     }
-    if (late.contains(new FrameId(answer.chunk(), answer.session(), answer.sequence()))) {
+    if (late.contains(frame)) {
       loop.violated(
           "I6", server + " acknowledges " + answer + ", which came when its chunk was dropped");
     }
@@ -172,8 +173,7 @@ public final class AcknowledgementRules {
     Heartbeat.ReplicaReport responder = cluster.reportOf(server, answer.chunk());
     long at = responder == null ? 0 : responder.accepted();
     if (responder != null) {
-      int bytes =
-          arrived.getOrDefault(new FrameId(answer.chunk(), answer.session(), answer.sequence()), 0);
+      int bytes = arrived.getOrDefault(frame, 0);
       reads.acknowledged(
           answer.chunk(),
           at,
@@ -186,26 +186,23 @@ public final class AcknowledgementRules {
     if (chain == null) {
       return;
     }
+    List<Heartbeat.ReplicaReport> own =
+        chain.stream()
+            .filter(member -> member.server().equals(server))
+            .flatMap(member -> Stream.ofNullable(cluster.report(member, answer.chunk())))
+            .toList();
     // A replica that holds a version's start may acknowledge committed mutations that it recovered
     // into it, even if the version continued without it. A replica created after the seal joins
     // without a new version (section 4), and a removed member that has not learned of its removal
     // still has all sealed data.
     if (loop.evaluates("I11", applied.version() == at)
-        && chain.stream()
-            .noneMatch(member ->
-                cluster.report(member, answer.chunk()) != null && member.server().equals(server))
+        && own.isEmpty()
         && !loop.exempts(Exemption.I11_SEALED, holdsWhatIsSealed(server, answer.chunk()))) {
       loop.violated(
           "I11",
           server + " acknowledges " + applied + " in " + version + ", which it is no member of");
     }
-    long promised =
-        chain.stream()
-            .filter(member -> member.server().equals(server))
-            .map(member -> cluster.report(member, answer.chunk()))
-            .mapToLong(own -> own == null ? 0 : own.promised())
-            .max()
-            .orElse(0);
+    long promised = own.stream().mapToLong(Heartbeat.ReplicaReport::promised).max().orElse(0);
     // Mutations from earlier versions stay committed once this version's start commits. An answer
     // may also be decided before the promise and sent after it: one thread sends all of a stream's
     // answers, for all chunks, and may pause. Every member then had the mutation before its own
@@ -219,10 +216,7 @@ public final class AcknowledgementRules {
     // A sealed replica may answer late requests (I7 exempts sealed bytes): the seal and everything
     // before it are committed, so every later version has them.
     boolean sealed =
-        chain.stream()
-            .filter(member -> member.server().equals(server))
-            .map(member -> cluster.report(member, answer.chunk()))
-            .anyMatch(own -> own != null && own.state() == Heartbeat.ReplicaState.SEALED);
+        own.stream().anyMatch(report -> report.state() == Heartbeat.ReplicaState.SEALED);
     if (loop.evaluates("I7", before == null && applied.version() == at)
         && promised > at
         && !loop.exempts(Exemption.I7_SEALED, sealed)
@@ -260,10 +254,7 @@ public final class AcknowledgementRules {
                 + report.lastSerial());
       }
       if (report != null && report.accepted() == at && report.lastSerial() >= applied.serial()) {
-        acknowledged.merge(
-            new ReplicaName(member.server(), answer.chunk(), member.replica()),
-            applied.serial(),
-            Math::max);
+        acknowledged.merge(ReplicaName.of(member, answer.chunk()), applied.serial(), Math::max);
       }
     }
     if (primaries.putIfAbsent(version, chain.getFirst().server()) == null) {

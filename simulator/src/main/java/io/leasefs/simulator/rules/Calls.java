@@ -5,11 +5,11 @@ import java.lang.reflect.InvocationTargetException;
 import java.util.function.BiFunction;
 
 /** Lets a checker watch the calls of an interface. */
-final class Calls {
+public final class Calls {
   private Calls() {}
 
   /** Passes the arguments and the result of the named method through the watcher. */
-  static <T> T watch(
+  public static <T> T watch(
       Class<T> api, T target, String name, BiFunction<Object[], Object, Object> watcher) {
     return Reflection.newProxy(
         api,

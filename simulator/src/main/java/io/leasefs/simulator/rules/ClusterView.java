@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +68,10 @@ public final class ClusterView {
     return reports;
   }
 
+  public static List<ChunkEntry> chunksIn(StateView view) {
+    return view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE);
+  }
+
   /** Sets the source of the newest replicated state. */
   public void newestLogIs(Supplier<ReplicatedState> newest) {
     log = newest;
@@ -86,7 +91,7 @@ public final class ClusterView {
    * Returns the chunk's logged entry, or empty if it has none or the newest state is unavailable.
    */
   Optional<ChunkEntry> logged(ChunkHandle chunk) {
-    return isNewest() ? newestLog().read(view -> view.chunk(chunk)) : Optional.empty();
+    return isNewest() ? read(view -> view.chunk(chunk)) : Optional.empty();
   }
 
   void heard(ServerId server, Heartbeat.Response response) {
@@ -105,21 +110,21 @@ public final class ClusterView {
     return rebuilt.contains(new ReplicaName(member.server(), chunk, member.replica()));
   }
 
-  ReplicatedState newestLog() {
-    return requireNonNull(log).get();
+  /** Reads the newest replicated state. */
+  <R> R read(Function<? super StateView, ? extends R> reader) {
+    return requireNonNull(log).get().read(reader);
   }
 
   void inspect(Consumer<StateView> check) {
     var _ =
-        newestLog()
-            .read(view -> {
-              check.accept(view);
-              return true;
-            });
+        read(view -> {
+          check.accept(view);
+          return true;
+        });
   }
 
   long newestOrdinal() {
-    mostApplied = Math.max(mostApplied, newestLog().read(StateView::lastApplied));
+    mostApplied = Math.max(mostApplied, read(StateView::lastApplied));
     return mostApplied;
   }
 
@@ -140,7 +145,7 @@ public final class ClusterView {
     if (log == null) {
       return false;
     }
-    long now = newestLog().read(StateView::lastApplied);
+    long now = read(StateView::lastApplied);
     mostApplied = Math.max(mostApplied, now);
     return now == mostApplied;
   }
@@ -154,7 +159,7 @@ public final class ClusterView {
   boolean isPurged(ChunkHandle chunk) {
     return isNewest()
         && chunk.value() <= mostApplied
-        && newestLog().read(view -> view.chunkOrSpare(chunk)).isEmpty();
+        && read(view -> view.chunkOrSpare(chunk)).isEmpty();
   }
 
   /** A corrupt replica serves no requests and does not report whether it was sealed. */

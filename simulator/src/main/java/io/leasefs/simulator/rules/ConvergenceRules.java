@@ -67,7 +67,7 @@ public final class ConvergenceRules {
    */
   public boolean hasGoodMember(ChunkEntry entry) {
     return hasGoodReplica(entry)
-        || cluster.newestLog().read(view -> canReconstruct(view.stripes(), entry.handle()));
+        || cluster.read(view -> canReconstruct(view.stripes(), entry.handle()));
   }
 
   private boolean canReconstruct(StripeReads stripes, ChunkHandle chunk) {

@@ -14,7 +14,6 @@ import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
@@ -236,31 +235,7 @@ public final class CrashCheck {
   }
 
   private ChunkStore open(ServerId id, Host host, Disk fork, String boot) throws IOException {
-    Clock clock =
-        new Clock() {
-          @Override
-          public long nanos() {
-            return host.nanos();
-          }
-
-          @Override
-          public long wallMillis() {
-            return 0;
-          }
-        };
-    return ChunkStore.open(
-        new ChunkStore.Dependencies(
-            fork,
-            id,
-            tasks::add,
-            scans -> scans.forEach(Runnable::run),
-            (delayNanos, task) -> () -> {},
-            clock,
-            random::nextLong,
-            boot,
-            100,
-            4,
-            tasks::add));
+    return ReplicaProbe.openStore(fork, id, boot, tasks::add, host::nanos, random::nextLong);
   }
 
   /** Checks that a replica's learner and uncertain flags survive the restart. */

@@ -102,14 +102,10 @@ public final class DiskDamage {
   void recordLosses() {
     if (awaitsLog && cluster.isNewest()) {
       awaitsLog = false;
-      lostChunks.addAll(
-          cluster
-              .newestLog()
-              .read(view ->
-                  view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
-                      .filter(entry -> isBeyondRepair(view, entry))
-                      .map(ChunkEntry::handle)
-                      .toList()));
+      cluster.inspect(view ->
+          ClusterView.chunksIn(view).stream()
+              .filter(entry -> isBeyondRepair(view, entry))
+              .forEach(entry -> lostChunks.add(entry.handle())));
     }
   }
 
@@ -150,7 +146,7 @@ public final class DiskDamage {
   /** A server that lacks a coded chunk reads the other members of its stripe. */
   boolean mayFailReads(ServerId id, ChunkHandle chunk) {
     return isHit(id, chunk)
-        || cluster.newestLog().read(view -> view.stripes().members(chunk)).stream()
+        || cluster.read(view -> view.stripes().members(chunk)).stream()
             .anyMatch(entry ->
                 entry.active().members().stream()
                     .anyMatch(member -> isHit(member.server(), entry.handle())));

@@ -14,6 +14,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.ClientEntry;
+import io.leasefs.simulator.rules.ReplyRules.Request;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,8 +29,6 @@ import java.util.Set;
  */
 public final class EvictionRules implements Checks.LogObserver {
   public static final String NAME = "I32";
-
-  private record Request(ClientId client, long sequence) {}
 
   private record Write(ChunkHandle chunk, long version, long serial) {}
 
@@ -75,9 +74,7 @@ public final class EvictionRules implements Checks.LogObserver {
     }
     ClientId id = call.id().client();
     view.client(id).flatMap(ClientEntry::session).ifPresent(one -> sessions.put(one, client));
-    if (result.isApplied()
-        && client.requests.add(new Request(id, call.id().sequence()))
-        && client.evicted) {
+    if (result.isApplied() && client.requests.add(new Request(call.id())) && client.evicted) {
       loop.violated(NAME, operation + " is applied after its client's eviction");
     }
   }
@@ -112,7 +109,7 @@ public final class EvictionRules implements Checks.LogObserver {
     Write write = new Write(forward.chunk(), mutation.version(), mutation.serial());
     if (client.writes.add(write)
         && client.evicted
-        && cluster.newestLog().read(view -> stillOpen(write, view)).isPresent()) {
+        && cluster.read(view -> stillOpen(write, view)).isPresent()) {
       loop.violated(NAME, from + " accepts " + write + " after its client's eviction");
     }
   }

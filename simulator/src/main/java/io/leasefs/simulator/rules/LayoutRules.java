@@ -22,7 +22,7 @@ public final class LayoutRules {
   }
 
   /** Called when a client sends a layout request. */
-  void asks(Host client) {
+  public void asks(Host client) {
     // Reading the clock can pause this task while later requests are recorded.
     asked.merge(client, client.nanos(), Math::max);
   }

@@ -96,7 +96,7 @@ public final class LeaseRules {
   /** Whether a log entry has ended leases since the last check. */
   private boolean leasesEnd;
 
-  private @Nullable Granting granting;
+  private Granting granting = (_, _, _) -> {};
   private long highestTerm;
   private long highestTermSince;
   private long grants;
@@ -315,7 +315,7 @@ public final class LeaseRules {
     if (!clocksInBound || !cluster.isNewest()) {
       return;
     }
-    Optional<ChunkEntry> entry = cluster.newestLog().read(view -> view.chunkOrSpare(lease.chunk()));
+    Optional<ChunkEntry> entry = cluster.read(view -> view.chunkOrSpare(lease.chunk()));
     Optional<ChunkEntry.Lease> known = entry.flatMap(ChunkEntry::lease);
     if (known.filter(right -> right.server().equals(holder)).isEmpty()
         && !cluster.hasSealed(holder, lease.chunk(), lease.version())
@@ -368,7 +368,12 @@ public final class LeaseRules {
     committedSince = entry;
   }
 
-  void renews(Heartbeat.Response response, long receivedNanos) {
+  /**
+   * Called when a master sends a response that renews a session.
+   *
+   * @param receivedNanos the true time at which the heartbeat arrived
+   */
+  public void renews(Heartbeat.Response response, long receivedNanos) {
     if (committedSince == null) {
       return;
     }
@@ -383,26 +388,27 @@ public final class LeaseRules {
     }
   }
 
-  @Nullable Set<ChunkHandle> given(ServerId to) {
+  /**
+   * Returns the chunks on which the log gives this server an unrevoked lease, or null if unknown.
+   */
+  public @Nullable Set<ChunkHandle> given(ServerId to) {
     if (committedSince != null || !cluster.isNewest()) {
       return null; // another master may have logged more than this one has applied
     }
-    return cluster
-        .newestLog()
-        .read(view -> {
-          Set<ChunkHandle> given = new HashSet<>();
-          view.server(to)
-              .flatMap(ServerEntry::session)
-              .ifPresent(session -> {
-                for (ChunkHandle chunk : Iterables.concat(view.leasesOf(session), view.spares())) {
-                  view.chunkOrSpare(chunk)
-                      .flatMap(ChunkEntry::lease)
-                      .filter(lease -> lease.session().equals(session) && !lease.revoked())
-                      .ifPresent(lease -> given.add(chunk));
-                }
-              });
-          return given;
-        });
+    return cluster.read(view -> {
+      Set<ChunkHandle> given = new HashSet<>();
+      view.server(to)
+          .flatMap(ServerEntry::session)
+          .ifPresent(session -> {
+            for (ChunkHandle chunk : Iterables.concat(view.leasesOf(session), view.spares())) {
+              view.chunkOrSpare(chunk)
+                  .flatMap(ChunkEntry::lease)
+                  .filter(lease -> lease.session().equals(session) && !lease.revoked())
+                  .ifPresent(lease -> given.add(chunk));
+            }
+          });
+      return given;
+    });
   }
 
   /** Records a response at its chunkserver. One from a stale term grants nothing (section 2). */
@@ -474,9 +480,7 @@ public final class LeaseRules {
         ServerId last = newest.put(grant.handle(), primary);
         failovers += last == null || last.equals(primary) ? 0 : 1;
         loop.note("GRANT chunk " + grant.handle() + " version " + grant.version() + " " + members);
-        if (granting != null) {
-          granting.leaves(response.leader(), to, loop.now() - highestTermSince);
-        }
+        granting.leaves(response.leader(), to, loop.now() - highestTermSince);
       } else if (!before.equals(members)) {
         loop.violated("I4", version + " was granted to " + before + " and to " + members);
       }

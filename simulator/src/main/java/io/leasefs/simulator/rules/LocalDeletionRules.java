@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -150,7 +149,7 @@ final class LocalDeletionRules {
   /** Without the seal, neither its server nor the master can tell that a replica is complete. */
   private boolean makesWayForRebuild(ReplicaName name) {
     return unsealed.contains(name)
-        && cluster.newestLog().read(view -> view.stripes().of(name.chunk())).isPresent();
+        && cluster.read(view -> view.stripes().of(name.chunk())).isPresent();
   }
 
   /** A copy has a journal only once it is complete. */
@@ -164,7 +163,7 @@ final class LocalDeletionRules {
   private Inventory inventory(ServerId server, List<ChunkStore> stores) {
     Map<ChunkHandle, List<Held>> replicas = new LinkedHashMap<>();
     for (ChunkStore store : stores) {
-      for (ChunkHandle chunk : handles(store).toList()) {
+      for (ChunkHandle chunk : ReplicaProbe.handles(store).toList()) {
         ReplicaContent content = content(store, chunk);
         if (content != null) {
           replicas.computeIfAbsent(chunk, _ -> new ArrayList<>()).add(new Held(store, content, -1));
@@ -191,18 +190,10 @@ final class LocalDeletionRules {
   private static long size(List<ChunkStore> stores) {
     long size = 0;
     for (ChunkStore store : stores) {
-      size += store.health().failure().isEmpty() ? store.count() : handles(store).count();
+      size +=
+          store.health().failure().isEmpty() ? store.count() : ReplicaProbe.handles(store).count();
     }
     return size;
-  }
-
-  /** Unlike the store's count, this includes the packed replicas of a disk out of service. */
-  private static Stream<ChunkHandle> handles(ChunkStore store) {
-    return Stream.iterate(
-            store.handleAfter(new ChunkHandle(0)),
-            Optional::isPresent,
-            last -> store.handleAfter(last.orElseThrow()))
-        .map(Optional::orElseThrow);
   }
 
   private static boolean isSame(Held one, Held other) {

@@ -93,8 +93,7 @@ final class MarginRules {
   /** A replica that became a member after the backup is a learner again. */
   void logReplaced(ReplicatedState saved) {
     learners.clear();
-    for (ChunkEntry entry :
-        saved.read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE))) {
+    for (ChunkEntry entry : saved.read(ClusterView::chunksIn)) {
       entry.learners().forEach(one -> learners.add(ReplicaName.of(one.member(), entry.handle())));
     }
   }

@@ -1,6 +1,5 @@
 package io.leasefs.simulator.rules;
 
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
@@ -24,13 +23,11 @@ public final class PlacementRules {
    * drained.
    */
   public Optional<String> misplaced() {
-    return cluster
-        .newestLog()
-        .read(view ->
-            view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
-                .filter(entry -> entry.seal().isPresent() && isMisplaced(view, entry))
-                .findFirst()
-                .map(entry -> "depends on one rack: " + entry));
+    return cluster.read(view ->
+        ClusterView.chunksIn(view).stream()
+            .filter(entry -> entry.seal().isPresent() && isMisplaced(view, entry))
+            .findFirst()
+            .map(entry -> "depends on one rack: " + entry));
   }
 
   private static boolean isMisplaced(StateView view, ChunkEntry entry) {

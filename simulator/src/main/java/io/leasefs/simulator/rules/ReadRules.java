@@ -1,5 +1,6 @@
 package io.leasefs.simulator.rules;
 
+import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -10,6 +11,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.simulator.rules.ClusterView.Version;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import java.util.HashMap;
@@ -33,8 +35,6 @@ public final class ReadRules {
   /** A server's replica in one version. */
   private record ReplicaVersion(ServerId server, ChunkHandle chunk, long version) {}
 
-  private record Version(ChunkHandle chunk, long version) {}
-
   /** A read's arrival at a chunkserver, with what had been acknowledged by then. */
   public record ReadArrival(ServerId at, ReadRequest request, long nanos, Extent required) {}
 
@@ -47,15 +47,6 @@ public final class ReadRules {
           ? this
           : new Extent(Math.max(length, other.length), Math.max(version, other.version));
     }
-  }
-
-  /** Queries the server directly, because its session task may be paused. */
-  interface Holds {
-    /**
-     * Returns whether the primary holds a lease on the read's version that was valid at its
-     * arrival.
-     */
-    boolean since(ServerId primary, ReadArrival read);
   }
 
   /** A chunk's acknowledgements. */
@@ -92,6 +83,7 @@ public final class ReadRules {
 
   private final EventLoop loop;
   private final boolean clocksInBound;
+  private final ClusterView cluster;
   private final DiskDamage damage;
   private final Map<ChunkHandle, Acknowledged> acknowledged = new HashMap<>();
   private final Map<ReplicaVersion, Queries> queriesByReplica = new HashMap<>();
@@ -104,8 +96,9 @@ public final class ReadRules {
    */
   private final Map<Version, Long> heldUntil = new HashMap<>();
 
-  ReadRules(EventLoop loop, boolean clocksInBound, DiskDamage damage) {
+  ReadRules(EventLoop loop, boolean clocksInBound, ClusterView cluster, DiskDamage damage) {
     this.loop = loop;
+    this.cluster = cluster;
     this.damage = damage;
     this.clocksInBound = clocksInBound;
   }
@@ -193,7 +186,7 @@ public final class ReadRules {
   // ---- reads --------------------------------------------------------------------------------
 
   /** Records a read's arrival. */
-  ReadArrival arrives(ServerId at, ReadRequest request) {
+  public ReadArrival arrives(ServerId at, ReadRequest request) {
     return new ReadArrival(at, request, loop.now(), required(request));
   }
 
@@ -218,13 +211,8 @@ public final class ReadRules {
         .reduce(Extent.NOTHING, Extent::and);
   }
 
-  /**
-   * Checks a read that has been served.
-   *
-   * @param chain the members of the requested version, primary first, or null if unknown
-   * @param holds consulted if no completed task has recorded the lease
-   */
-  void served(ReadArrival read, @Nullable List<Member> chain, ReadEnd end, Holds holds) {
+  /** Checks a read that has been served. */
+  public void served(ReadArrival read, ReadEnd end) {
     ReadRequest request = read.request();
     if (request.seal().isPresent() || request.mode() == ReadMode.STALE_OK) {
       return;
@@ -235,18 +223,20 @@ public final class ReadRules {
     if (strict || !end.sealed()) {
       fresh(read, end);
     }
+    // The members of the requested version, primary first, or null if unknown.
+    List<Member> chain = cluster.chains.get(new Version(request.chunk(), request.version()));
     if (chain == null) {
       return;
     }
     if (strict) {
       asksAll(read, chain);
     } else if (!end.sealed()) {
-      asksThePrimary(read, chain, end, holds);
+      asksThePrimary(read, chain, end);
     }
   }
 
   /** Checks a failed read of any chunk. A client reports CORRUPT to its user as lost data. */
-  void refused(ReadArrival read, Throwable failure) {
+  public void refused(ReadArrival read, Throwable failure) {
     boolean mayCorrupt = damage.mayFailReads(read.at(), read.request().chunk());
     if (!mayCorrupt) {
       loop.evaluated("I26");
@@ -286,12 +276,12 @@ public final class ReadRules {
   }
 
   /** Checks that the primary's lease was valid, and that a secondary queried the primary. */
-  private void asksThePrimary(ReadArrival read, List<Member> chain, ReadEnd end, Holds holds) {
+  private void asksThePrimary(ReadArrival read, List<Member> chain, ReadEnd end) {
     ReadRequest request = read.request();
     Version version = new Version(request.chunk(), request.version());
     if (clocksInBound
         && heldUntil.getOrDefault(version, Long.MIN_VALUE) < read.nanos()
-        && !holds.since(chain.getFirst().server(), read)) {
+        && !holdsSince(chain.getFirst().server(), read)) {
       loop.violated("I8", read + " is served, and the lease of its version was over when it came");
     }
     if (!chain.getFirst().server().equals(read.at())) {
@@ -306,5 +296,19 @@ public final class ReadRules {
         loop.violated("I8", read + " is told " + end + ", and its primary " + extent.getValue());
       }
     }
+  }
+
+  /**
+   * Returns whether the primary holds a lease on the read's version that was valid at its arrival.
+   * Queries the server directly, because its session task may be paused before it has recorded the
+   * lease.
+   */
+  private boolean holdsSince(ServerId primary, ReadArrival read) {
+    ChunkServer server = cluster.servers.get(primary);
+    return server != null
+        && server.leasesValidAgo(loop.now() - read.nanos()).stream()
+            .anyMatch(lease ->
+                lease.chunk().equals(read.request().chunk())
+                    && lease.version() == read.request().version());
   }
 }

@@ -41,7 +41,7 @@ final class ReadmissionRules {
             new Order(
                 new ReplicaName(server, delete.chunk(), delete.replica()),
                 response.term(),
-                cluster.newestLog().read(view -> sessionOf(view, server))));
+                cluster.read(view -> sessionOf(view, server))));
       }
     }
   }

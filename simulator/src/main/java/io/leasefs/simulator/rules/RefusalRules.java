@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * 5). This needs its own check, because a premature answer nearly always becomes true soon after.
  */
 final class RefusalRules {
-  private record FrameId(ChunkHandle chunk, long session, long sequence) {}
+  record FrameId(ChunkHandle chunk, long session, long sequence) {}
 
   private final EventLoop loop;
 

@@ -4,13 +4,18 @@ import com.google.common.primitives.Bytes;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackStore;
+import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.directory.ChunkNames;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.SecondDisk;
 import java.io.IOException;
@@ -19,6 +24,8 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -85,6 +92,53 @@ public final class ReplicaProbe {
     } catch (IOException | LeaseFsException e) {
       return false;
     }
+  }
+
+  /** The number of checksum blocks of a sealed chunk. */
+  public static int blocks(ChunkEntry chunk) {
+    return (int) Math.ceilDiv(chunk.seal().orElseThrow().lengthBytes(), Frame.PIECE);
+  }
+
+  /**
+   * Opens a store on a fork of a server's disk. It has no timers, and its wall clock stands still.
+   */
+  public static ChunkStore openStore(
+      Disk fork, ServerId id, String boot, Executor tasks, LongSupplier nanos, RandomSource random)
+      throws IOException {
+    Clock clock =
+        new Clock() {
+          @Override
+          public long nanos() {
+            return nanos.getAsLong();
+          }
+
+          @Override
+          public long wallMillis() {
+            return 0;
+          }
+        };
+    return ChunkStore.open(
+        new ChunkStore.Dependencies(
+            fork,
+            id,
+            tasks,
+            scans -> scans.forEach(Runnable::run),
+            (_, _) -> () -> {},
+            clock,
+            random,
+            boot,
+            100,
+            4,
+            tasks));
+  }
+
+  /** Unlike the store's count, this includes the packed replicas of a disk out of service. */
+  public static Stream<ChunkHandle> handles(ChunkStore store) {
+    return Stream.iterate(
+            store.handleAfter(new ChunkHandle(0)),
+            Optional::isPresent,
+            last -> store.handleAfter(last.orElseThrow()))
+        .map(Optional::orElseThrow);
   }
 
   /** A place on a server's first disk. */

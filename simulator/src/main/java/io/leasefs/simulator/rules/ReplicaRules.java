@@ -12,6 +12,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.simulator.rules.ClusterView.ServerVersion;
@@ -38,19 +39,12 @@ public final class ReplicaRules {
   private final ForceRules forces;
   private final CreationRules creations;
 
-  /** The versions that a replica has reported as promised and accepted. */
-  private static final class Promise {
-    long promised;
-    long accepted;
-  }
-
-  private record Seen(
-      long steps, long promised, long accepted, long lastSerial, Heartbeat.ReplicaState state) {
+  private record Seen(long steps, Heartbeat.ReplicaReport report) {
     boolean turnedTo(Seen now) {
-      return now.promised > promised
-          || now.accepted > accepted
-          || now.lastSerial < lastSerial
-          || now.state != state;
+      return now.report.promised() > report.promised()
+          || now.report.accepted() > report.accepted()
+          || now.report.lastSerial() < report.lastSerial()
+          || now.report.state() != report.state();
     }
   }
 
@@ -65,7 +59,8 @@ public final class ReplicaRules {
    */
   private @Nullable ServerId turned;
 
-  private final Map<ReplicaName, Promise> promises = new LinkedHashMap<>();
+  /** The highest version that each replica has reported as promised. */
+  private final Map<ReplicaName, Long> promises = new LinkedHashMap<>();
 
   private record LoggedSeal(ChunkHandle chunk, long version, ChunkSeal seal) {}
 
@@ -94,8 +89,7 @@ public final class ReplicaRules {
 
   /** Returns the highest version that the replica has reported as promised, or 0 if none. */
   long promised(ReplicaName copy) {
-    Promise promise = promises.get(copy);
-    return promise == null ? 0 : promise.promised;
+    return promises.getOrDefault(copy, 0L);
   }
 
   /** The server may have lost what its replicas promised. */
@@ -112,11 +106,10 @@ public final class ReplicaRules {
 
   /** Section 4: a member has started the version in the incarnation that is registered. */
   void haveStarted(
-      ChunkHandle chunk, long version, List<Operation.Participant> members, Checks.Read now) {
+      ChunkHandle chunk, long version, List<Operation.Participant> members, StateView view) {
     for (Operation.Participant participant : members) {
       ServerId server = participant.member().server();
-      long incarnation =
-          now.of(view -> view.server(server)).map(ServerEntry::incarnation).orElse(0L);
+      long incarnation = view.server(server).map(ServerEntry::incarnation).orElse(0L);
       Heartbeat.LeaseName name = new Heartbeat.LeaseName(chunk, version);
       if (!started.contains(new ServerVersion(server, incarnation, name))) {
         loop.violated(
@@ -142,9 +135,9 @@ public final class ReplicaRules {
   }
 
   /** An entry that repeats the logged seal of a version changes nothing, and starts no version. */
-  void sealed(Operation.SealChunk seal, Checks.Read now) {
+  void sealed(Operation.SealChunk seal, StateView view) {
     if (loggedSeals.add(new LoggedSeal(seal.chunk(), seal.version(), seal.seal()))) {
-      haveStarted(seal.chunk(), seal.version(), seal.members(), now);
+      haveStarted(seal.chunk(), seal.version(), seal.members(), view);
     }
   }
 
@@ -168,10 +161,10 @@ public final class ReplicaRules {
       if (answer.certainty() == Heartbeat.Certainty.DAMAGED) {
         continue; // no decision relies on a corrupt replica's promise
       }
-      recordPromise(
+      promises.merge(
           new ReplicaName(request.server(), answer.chunk(), answer.replica()),
           answer.promised(),
-          answer.accepted());
+          Math::max);
     }
     request.replicasGone().forEach(chunk -> isGone(request.server(), chunk));
     ClusterView.reportsIn(request).forEach(report -> reported(request.server(), report));
@@ -179,10 +172,10 @@ public final class ReplicaRules {
       forces.tells(request.server(), start, cluster.core(request.server(), start.chunk()));
       Heartbeat.LeaseName version = new Heartbeat.LeaseName(start.chunk(), start.version());
       started.add(new ServerVersion(request.server(), request.incarnation(), version));
-      recordPromise(
+      promises.merge(
           new ReplicaName(request.server(), start.chunk(), start.replica()),
           start.version(),
-          start.version());
+          Math::max);
     }
   }
 
@@ -229,12 +222,6 @@ public final class ReplicaRules {
             loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));
   }
 
-  private void recordPromise(ReplicaName copy, long promised, long accepted) {
-    Promise promise = promises.computeIfAbsent(copy, c -> new Promise());
-    promise.promised = Math.max(promise.promised, promised);
-    promise.accepted = Math.max(promise.accepted, accepted);
-  }
-
   /** Called after a replica task. Checks the server's replicas that have taken a step. */
   public void coresStepped(ServerId id) {
     ChunkServer server = cluster.servers.get(id);
@@ -246,7 +233,7 @@ public final class ReplicaRules {
             isNew(id, core);
             creations.appears(id, core);
           }
-          Seen now = look(core.steps(), check(id, core));
+          Seen now = new Seen(core.steps(), check(id, core));
           if (before != null && before.turnedTo(now)) {
             turned = id;
           }
@@ -254,11 +241,6 @@ public final class ReplicaRules {
         }
       });
     }
-  }
-
-  private static Seen look(long steps, Heartbeat.ReplicaReport report) {
-    return new Seen(
-        steps, report.promised(), report.accepted(), report.lastSerial(), report.state());
   }
 
   /** Returns and clears the server on which a replica last made a transition. */
@@ -292,12 +274,9 @@ public final class ReplicaRules {
       return report;
     }
     ReplicaName name = new ReplicaName(id, report.spec().handle(), report.replica());
-    Promise promise = promises.get(name);
-    if (promise != null
-        && loop.evaluates("I3", promise.promised > 0)
-        && report.promised() < promise.promised) {
-      loop.violated(
-          "I3", name + " promised " + promise.promised + " and has now " + report.promised());
+    long promised = promised(name);
+    if (loop.evaluates("I3", promised > 0) && report.promised() < promised) {
+      loop.violated("I3", name + " promised " + promised + " and has now " + report.promised());
     }
     if (report.state() == Heartbeat.ReplicaState.SEALED
         && core.leads(requireNonNull(cluster.hosts.get(id)).nanos())) {

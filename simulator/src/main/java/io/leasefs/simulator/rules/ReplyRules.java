@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  * definite error, neither before nor after it is applied, and only an applied change succeeds.
  */
 public final class ReplyRules implements Checks.LogObserver {
-  private record Request(ClientId client, long sequence) {
-    Request(RequestId id) {
+  /** What all attempts of one request have in common. */
+  public record Request(ClientId client, long sequence) {
+    public Request(RequestId id) {
       this(id.client(), id.sequence());
     }
   }
@@ -139,7 +140,7 @@ public final class ReplyRules implements Checks.LogObserver {
         };
     return lost != null
         && (code == ErrorCode.FENCED || code == ErrorCode.NOT_FOUND)
-        && (!cluster.isNewest() || cluster.newestLog().read(lost::test));
+        && (!cluster.isNewest() || cluster.read(lost::test));
   }
 
   /** A chunk outlives its file if a concat has moved it, or a snapshot or clone shares it. */

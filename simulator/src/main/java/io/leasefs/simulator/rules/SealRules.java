@@ -7,7 +7,9 @@ import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.rules.ClusterView.Version;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
 import java.util.List;
@@ -25,7 +27,6 @@ import java.util.function.Consumer;
  * overwrite ({@link #answers}), and the master must then wait for the lease ({@link #applied}).
  */
 public final class SealRules {
-  private record Version(ChunkHandle chunk, long version) {}
 
   private final EventLoop loop;
 
@@ -82,14 +83,14 @@ public final class SealRules {
   }
 
   /** Called when the masters have applied an operation. */
-  void applied(Operation operation, Checks.Read now) {
-    if (operation instanceof Operation.SealChunk seal && isLeased(seal.chunk(), now)) {
+  void applied(Operation operation, StateView view) {
+    if (operation instanceof Operation.SealChunk seal && isLeased(seal.chunk(), view)) {
       checkEarlySeal(seal);
     }
   }
 
-  private static boolean isLeased(ChunkHandle chunk, Checks.Read now) {
-    return now.of(view -> view.chunk(chunk)).flatMap(ChunkEntry::lease).isPresent();
+  private static boolean isLeased(ChunkHandle chunk, StateView view) {
+    return view.chunk(chunk).flatMap(ChunkEntry::lease).isPresent();
   }
 
   /** The sealed chunk includes each earlier version's mutations up to the start of the next one. */

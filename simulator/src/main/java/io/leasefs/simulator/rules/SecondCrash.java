@@ -87,7 +87,7 @@ final class SecondCrash {
   /**
    * Flips a bit, but not in a record's length: above the watermark that can look like a torn write.
    */
-  private boolean corrupt(SimulatedDisk fork, String journal) throws IOException {
+  private boolean corrupt(SimulatedDisk fork, String journal) {
     List<JournalParser.Entry> entries = JournalParser.read(fork, journal);
     if (entries.isEmpty()) {
       return false;

@@ -13,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 
 /**
  * Watches one client's calls: it may commit a small chunk only after every server it was sent to
@@ -33,23 +32,25 @@ public final class SmallFileRules implements Network {
 
   @Override
   public MasterApi master(ServerAddress address) {
-    return watch(
+    return Calls.watch(
         MasterApi.class,
         network.master(address),
         "writeFiles",
-        (batch, answer) -> {
-          ((SmallFiles.Batch) batch).members().forEach(this::commits);
+        (arguments, answer) -> {
+          ((SmallFiles.Batch) arguments[1]).members().forEach(this::commits);
           return answer;
         });
   }
 
   @Override
+  @SuppressWarnings("FutureReturnValueIgnored") // The watcher returns it to the caller.
   public ChunkApi chunkServer(ServerAddress address) {
-    return watch(
+    return Calls.watch(
         ChunkApi.class,
         network.chunkServer(address),
         "storeChunks",
-        (chunks, answer) -> stores(address, (List<?>) chunks, answer));
+        (arguments, answer) ->
+            stores(address, (List<?>) arguments[1], (CompletableFuture<?>) answer));
   }
 
   @Override
@@ -86,18 +87,5 @@ public final class SmallFileRules implements Network {
 
   private Map<ServerAddress, Boolean> servers(ChunkHandle chunk) {
     return sent.computeIfAbsent(chunk, c -> new LinkedHashMap<>());
-  }
-
-  /** Passes the second argument and the result of the named method through the watcher. */
-  private static <T> T watch(
-      Class<T> api,
-      T target,
-      String name,
-      BiFunction<Object, CompletableFuture<?>, CompletableFuture<?>> watcher) {
-    return Calls.watch(
-        api,
-        target,
-        name,
-        (arguments, result) -> watcher.apply(arguments[1], (CompletableFuture<?>) result));
   }
 }

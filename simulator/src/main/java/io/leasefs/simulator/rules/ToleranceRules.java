@@ -2,7 +2,6 @@ package io.leasefs.simulator.rules;
 
 import com.google.common.collect.Sets;
 import io.leasefs.chunkserver.ChunkServer;
-import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Tolerance;
 import io.leasefs.common.model.ChunkHandle;
@@ -44,23 +43,20 @@ public final class ToleranceRules {
 
   /** Describes a loss that the claim allows and the data would not survive. */
   public Optional<String> counterexample(Tolerance claim) {
-    return cluster
-        .newestLog()
-        .read(view -> {
-          Function<Member, String> rack = at -> view.server(at.server()).orElseThrow().rack();
-          return view.chunksAfter(new ChunkHandle(0), 10_000).stream()
-              .filter(
-                  chunk -> view.stripes().liveFile(chunk).isPresent() && chunk.seal().isPresent())
-              .flatMap(chunk -> {
-                Group group = group(view, chunk);
-                return loss(chunk, group, claim.disks(), at -> at.disk().text())
-                    .or(() -> loss(chunk, group, claim.servers(), at -> at.server().name()))
-                    .or(() -> loss(chunk, group, claim.racks(), rack))
-                    .stream();
-              })
-              .findFirst()
-              .map(loss -> "the status claims " + claim + ", but " + loss);
-        });
+    return cluster.read(view -> {
+      Function<Member, String> rack = at -> view.server(at.server()).orElseThrow().rack();
+      return ClusterView.chunksIn(view).stream()
+          .filter(chunk -> view.stripes().liveFile(chunk).isPresent() && chunk.seal().isPresent())
+          .flatMap(chunk -> {
+            Group group = group(view, chunk);
+            return loss(chunk, group, claim.disks(), at -> at.disk().text())
+                .or(() -> loss(chunk, group, claim.servers(), at -> at.server().name()))
+                .or(() -> loss(chunk, group, claim.racks(), rack))
+                .stream();
+          })
+          .findFirst()
+          .map(loss -> "the status claims " + claim + ", but " + loss);
+    });
   }
 
   private Group group(StateView view, ChunkEntry chunk) {
@@ -85,10 +81,10 @@ public final class ToleranceRules {
   private BitSet intactBlocks(ChunkEntry entry, ChunkServer.Copy held) {
     BitSet intact = ReplicaProbe.intactBlocks(held);
     boolean unnoticed =
-        intact.cardinality() < blocks(entry)
+        intact.cardinality() < ReplicaProbe.blocks(entry)
             && held.core().report().state() != Heartbeat.ReplicaState.DAMAGED;
     if (loop.exempts(Exemption.I30_UNNOTICED, unnoticed)) {
-      intact.set(0, blocks(entry));
+      intact.set(0, ReplicaProbe.blocks(entry));
     }
     return intact;
   }
@@ -103,7 +99,7 @@ public final class ToleranceRules {
     for (Set<String> lost : Sets.combinations(domains, Math.min(count, domains.size()))) {
       List<Stored> left =
           group.replicas().stream().filter(one -> !lost.contains(domain.apply(one.at()))).toList();
-      for (int block = 0; block < blocks(chunk); block++) {
+      for (int block = 0; block < ReplicaProbe.blocks(chunk); block++) {
         List<ChunkHandle> missing = missing(group.members(), left, block);
         if (missing.contains(chunk.handle()) && missing.size() > group.parity()) {
           return Optional.of("block " + block + " of " + chunk.handle() + " is lost with " + lost);
@@ -115,14 +111,10 @@ public final class ToleranceRules {
 
   private static List<ChunkHandle> missing(List<ChunkEntry> members, List<Stored> left, int block) {
     return IntStream.range(0, members.size())
-        .filter(index -> block < blocks(members.get(index)))
+        .filter(index -> block < ReplicaProbe.blocks(members.get(index)))
         .filter(index ->
             left.stream().noneMatch(one -> one.index() == index && one.intact().get(block)))
         .mapToObj(index -> members.get(index).handle())
         .toList();
-  }
-
-  private static int blocks(ChunkEntry entry) {
-    return (int) Math.ceilDiv(entry.seal().orElseThrow().lengthBytes(), Frame.PIECE);
   }
 }

@@ -30,11 +30,11 @@ public enum Exemption {
   /** A server's term has decreased, because it has started without the only disk that had it. */
   I3_ABSENT_DISK("I3.absent-disk", 0.01),
   /** A replica is corrupt, so its promises and its own invariant are not checked. */
-  I3_DAMAGED("I3.damaged", 0.36, 0.6),
+  I3_DAMAGED("I3.damaged", 0.36),
   /** A fault has wiped, rolled back or corrupted the disk that stored promises. */
   I3_LOST_DISK("I3.lost-disk", 0.26),
   /** A replica's pack record was unreadable, so it has no history to compare. */
-  I4_LOST_HISTORY("I4.lost-history", 0.02, 0.3),
+  I4_LOST_HISTORY("I4.lost-history", 0.02),
   /** A crash check finds bad blocks while a failed fsync is still being handled. */
   I6_BUSY_QUEUE("I6.busy-queue", 0.01),
   /** A member that lacks an acknowledged mutation is corrupt. */
@@ -52,11 +52,11 @@ public enum Exemption {
   /** An fsync has failed on a server, so its crash checks do not crash a second time. */
   I6_NO_SECOND_CRASH("I6.no-second-crash", 0.055),
   /** A lone restarted member becomes the seed without the answer of a member that is drained. */
-  I6_RESTARTED_DRAINED("I6.restarted-drained", 0.01, 0.1),
+  I6_RESTARTED_DRAINED("I6.restarted-drained", 0.01),
   /** An uncertain member becomes the seed without the answer of a member that is drained. */
-  I6_SILENT_DRAINED("I6.silent-drained", 0.01, 0.1),
+  I6_SILENT_DRAINED("I6.silent-drained", 0.01),
   /** An uncertain member becomes the seed, and a silent one cannot have more acknowledged data. */
-  I6_SILENT_REDUNDANT("I6.silent-redundant", 0.01, 0.05),
+  I6_SILENT_REDUNDANT("I6.silent-redundant", 0.01),
   /** Data is not synced on a disk that has timed out, and its server has not restarted yet. */
   I6_TIMED_OUT_DISK("I6.timed-out-disk", 0.01),
   /** An answer was decided before a promise, by a task that was then paused. */
@@ -148,17 +148,10 @@ public enum Exemption {
 
   private final String label;
   private final double maxShare;
-  private final double maxLivenessShare;
 
   Exemption(String label, double maxShare) {
-    this(label, maxShare, maxShare);
-  }
-
-  /** For a case that is more common in liveness runs, whose disks fail as a whole. */
-  Exemption(String label, double maxShare, double maxLivenessShare) {
     this.label = label;
     this.maxShare = maxShare;
-    this.maxLivenessShare = maxLivenessShare;
   }
 
   /** Its name in the output of {@code leasefs simulate}. */
@@ -168,9 +161,5 @@ public enum Exemption {
 
   double maxShare() {
     return maxShare;
-  }
-
-  double maxLivenessShare() {
-    return maxLivenessShare;
   }
 }

@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.ToDoubleFunction;
 
 /**
  * Counts the runs that use each {@link Exemption}, and says which exemptions are used too often.
@@ -41,29 +40,38 @@ public final class ExemptionTally {
           Exemption.I8_TRUNCATED, 0.5,
           Exemption.I26_CORRUPTING_FAULTS, 0.5);
 
+  /** The same for liveness runs, whose disks fail as a whole. */
+  private static final Map<Exemption, Double> LIVENESS_SHARES =
+      Map.of(
+          Exemption.I3_DAMAGED, 0.6,
+          Exemption.I4_LOST_HISTORY, 0.3,
+          Exemption.I6_RESTARTED_DRAINED, 0.1,
+          Exemption.I6_SILENT_DRAINED, 0.1,
+          Exemption.I6_SILENT_REDUNDANT, 0.05);
+
   private final Multiset<Exemption> using = EnumMultiset.create(Exemption.class);
-  private final ToDoubleFunction<Exemption> maxShare;
+  private final Map<Exemption, Double> shares;
   private long runs;
 
   /** A tally of runs that heal their faults. */
   public ExemptionTally() {
-    this(Exemption::maxShare);
+    this(Map.of());
   }
 
-  private ExemptionTally(ToDoubleFunction<Exemption> maxShare) {
-    this.maxShare = maxShare;
+  private ExemptionTally(Map<Exemption, Double> shares) {
+    this.shares = shares;
   }
 
   public static ExemptionTally ofLivenessRuns() {
-    return new ExemptionTally(Exemption::maxLivenessShare);
+    return new ExemptionTally(LIVENESS_SHARES);
   }
 
   public static ExemptionTally ofStormRuns() {
-    return new ExemptionTally(one -> STORM_SHARES.getOrDefault(one, one.maxShare()));
+    return new ExemptionTally(STORM_SHARES);
   }
 
   public static ExemptionTally ofMirrorRuns() {
-    return new ExemptionTally(one -> MIRROR_SHARES.getOrDefault(one, one.maxShare()));
+    return new ExemptionTally(MIRROR_SHARES);
   }
 
   /** Adds one run. */
@@ -84,16 +92,15 @@ public final class ExemptionTally {
   /** One sentence for each exemption that more runs have used than its limit allows. */
   public List<String> excesses() {
     return using.elementSet().stream()
-        .filter(
-            exemption -> using.count(exemption) > limit(runs, maxShare.applyAsDouble(exemption)))
+        .filter(exemption -> using.count(exemption) > limit(exemption))
         .map(exemption ->
             "the exemption %s is used by %s of %s schedules, and its limit is %s"
-                .formatted(
-                    exemption.label(),
-                    using.count(exemption),
-                    runs,
-                    limit(runs, maxShare.applyAsDouble(exemption))))
+                .formatted(exemption.label(), using.count(exemption), runs, limit(exemption)))
         .toList();
+  }
+
+  private long limit(Exemption exemption) {
+    return limit(runs, shares.getOrDefault(exemption, exemption.maxShare()));
   }
 
   /**

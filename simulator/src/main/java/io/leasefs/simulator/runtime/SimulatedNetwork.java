@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -17,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -180,6 +182,17 @@ public final class SimulatedNetwork {
   public void heal(Host from, Host to) {
     cuts.remove(new Pair(from, to));
     refusals.remove(new Pair(from, to));
+  }
+
+  /** Runs the action for both directions between each of these hosts and each of those. */
+  public static void bothWays(
+      Collection<Host> these, Collection<Host> those, BiConsumer<Host, Host> action) {
+    for (Host one : these) {
+      for (Host other : those) {
+        action.accept(one, other);
+        action.accept(other, one);
+      }
+    }
   }
 
   /** Sets whether the stored data that this host fetches may be wrong, with checksums to match. */

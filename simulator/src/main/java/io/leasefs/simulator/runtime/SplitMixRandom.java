@@ -1,5 +1,7 @@
 package io.leasefs.simulator.runtime;
 
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Random;
 
 /** A SplitMix64 random number generator. Not thread-safe, and faster than {@link Random}. */
@@ -12,6 +14,27 @@ public final class SplitMixRandom extends Random {
   public SplitMixRandom(long seed) {
     super(0);
     state = seed * GOLDEN + 0x51c;
+  }
+
+  public static <T> T pick(Random random, List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  public static ByteBuffer randomBytes(Random random, int length) {
+    byte[] bytes = new byte[length];
+    random.nextBytes(bytes);
+    return ByteBuffer.wrap(bytes);
+  }
+
+  /** Fills the rest of the buffer. */
+  public ByteBuffer fill(ByteBuffer bytes) {
+    while (bytes.remaining() >= Long.BYTES) {
+      bytes.putLong(nextLong());
+    }
+    while (bytes.hasRemaining()) {
+      bytes.put((byte) nextLong());
+    }
+    return bytes;
   }
 
   @Override

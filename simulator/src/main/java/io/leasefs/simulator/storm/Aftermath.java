@@ -15,8 +15,8 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.ToleranceRules;
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.Driver;
-import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
@@ -89,7 +89,7 @@ final class Aftermath {
         && plan.servers() > plan.neededServers()
         && damage.loseForGood(victim)) {
       dead = victim;
-      lastOrdinalOfLoss = world.state().read(StateView::lastApplied);
+      lastOrdinalOfLoss = world.read(StateView::lastApplied);
       survivors.remove(victim);
     }
     // Otherwise the disks that are out of service must return by themselves.
@@ -137,7 +137,6 @@ final class Aftermath {
   private Optional<String> activeRebalance() {
     var report =
         newOperator()
-            .stack
             .router
             .askAdmin("rebalance", 0, admin -> admin.rebalance(Rebalance.Request.STATUS));
     return Optional.of(driver.await("the rebalance", report))
@@ -158,12 +157,11 @@ final class Aftermath {
   }
 
   private ClusterStatus status() {
-    return driver.await(
-        "the status", newOperator().stack.router.askAdmin("status", 0, AdminApi::status));
+    return driver.await("the status", newOperator().router.askAdmin("status", 0, AdminApi::status));
   }
 
-  private PlainClient newOperator() {
-    return new PlainClient(world, driver.newProcess(Driver.User.OPERATOR));
+  private ClientStack newOperator() {
+    return driver.newClient(Driver.User.OPERATOR);
   }
 
   /** Every chunk survives the loss of one server, and the status must come to count that loss. */
@@ -184,18 +182,18 @@ final class Aftermath {
 
   /** No fault strikes meanwhile, so the leader knows why the replicas have no chunk. */
   private void deleteEverything() {
-    PlainClient operator = newOperator();
+    ClientStack operator = newOperator();
     List<FilePath> paths = new ArrayList<>();
     for (FilePath directory : StormFiles.DIRECTORIES) {
-      if (world.state().read(view -> view.exists(directory))) {
-        paths.addAll(world.state().read(view -> Needs.snapshots(view, directory)));
+      if (world.read(view -> view.exists(directory))) {
+        paths.addAll(world.read(view -> Needs.snapshots(view, directory)));
         paths.add(directory);
       }
     }
     paths.forEach(path -> driver.await("deleting " + path, operator.deleteTree(path)));
     driver.await(
         "emptying the trash",
-        operator.stack.router.change("empty", (master, id) -> master.emptyTrash(id, 0)));
+        operator.router.change("empty", (master, id) -> master.emptyTrash(id, 0)));
     long expired = expiredInQuarantine();
     awaitRest();
     driver.require(
@@ -218,7 +216,7 @@ final class Aftermath {
   private void giveUpLostServer() {
     ChunkNode lost = dead;
     if (lost != null
-        && Inventory.chunks(world).stream()
+        && world.chunks().stream()
             .filter(chunk -> !chunk.isSealed())
             .filter(chunk -> chunk.handle().value() > lastOrdinalOfLoss || hasLoneRestarted(chunk))
             .anyMatch(chunk -> chunk.active().memberAt(lost.id()).isPresent())) {
@@ -229,7 +227,7 @@ final class Aftermath {
   private boolean hasLoneRestarted(ChunkEntry chunk) {
     List<ReplicaCore> certain =
         survivors.stream()
-            .flatMap(node -> StoredReplica.inMemory(node, chunk.handle()).stream())
+            .flatMap(node -> node.copyOf(chunk.handle()).stream())
             .map(ChunkServer.Copy::core)
             .filter(core -> chunk.active().members().stream().anyMatch(core.self()::isSameReplica))
             .filter(core -> core.certainty() == Certainty.CERTAIN)

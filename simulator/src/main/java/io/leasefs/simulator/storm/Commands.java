@@ -1,7 +1,6 @@
 package io.leasefs.simulator.storm;
 
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.DiskChange;
 import io.leasefs.common.api.Heartbeat.Certainty;
@@ -66,18 +65,18 @@ final class Commands {
 
   /** Whether a change of a chunk may need this member, because another has had a power cut. */
   private boolean mayBeAwaited(ChunkNode node) {
-    return Inventory.chunks(world).stream()
+    return world.chunks().stream()
         .filter(chunk -> chunk.pending().isPresent())
         .filter(chunk -> chunk.active().memberAt(node.id()).isPresent())
         .anyMatch(chunk ->
             world.chunkServers().nodes().stream()
                 .filter(other -> other != node)
-                .flatMap(other -> StoredReplica.inMemory(other, chunk.handle()).stream())
+                .flatMap(other -> other.copyOf(chunk.handle()).stream())
                 .anyMatch(copy -> copy.core().certainty() == Certainty.UNCERTAIN));
   }
 
   boolean drainDisk(ChunkNode node) {
-    return Outages.runs(node) && node.stores().size() > 1 && drainDisk(node, driver.pick(DISKS));
+    return node.isRunning() && node.stores().size() > 1 && drainDisk(node, driver.pick(DISKS));
   }
 
   boolean drainDisk(ChunkNode node, String path) {
@@ -123,8 +122,7 @@ final class Commands {
   CompletableFuture<?> setCoding(boolean on) {
     coding = on;
     var policy = plan.scheme().filter(_ -> on).map(scheme -> new ErasurePolicy(scheme, 0, 1));
-    return router()
-        .askAdmin("policy", 0, admin -> admin.setErasurePolicy(StormFiles.CODED, policy));
+    return operator.setErasurePolicy(StormFiles.CODED, policy);
   }
 
   /** Never asks for one replica, because a fault may destroy one. */
@@ -153,8 +151,7 @@ final class Commands {
     FilePath directory = driver.pick(files.live()).path().parent();
     String name = "s" + snapshotsRequested++;
     FilePath snapshot = SnapshotApi.path(directory, name);
-    var request =
-        router().change("snapshot", (master, id) -> master.createSnapshot(id, directory, name));
+    var request = operator.createSnapshot(directory, name);
     return files.addSnapshot(snapshot, request).thenRun(() -> snapshots.add(snapshot));
   }
 
@@ -174,11 +171,8 @@ final class Commands {
   CompletableFuture<StormFile> cloneOf(StormFile source) {
     FilePath target = driver.pick(files.live()).path().parent().child("c" + clonesRequested++);
     Supplier<StormFile> copy = source.beginCopy(target, /* toSnapshot= */ false);
-    return router()
-        .change(
-            "clone",
-            (master, id) ->
-                master.cloneTree(id, source.path(), target, SnapshotApi.CloneMode.CREATE))
+    return operator
+        .cloneTree(source.path(), target, SnapshotApi.CloneMode.CREATE)
         .thenApply(_ -> {
           StormFile clone = copy.get();
           files.add(clone);
@@ -199,12 +193,10 @@ final class Commands {
     } else {
       files.forget(file.path());
       var request =
-          router()
-              .change(
-                  "trash",
-                  (master, id) ->
-                      master.delete(
-                          id, file.path(), /* recursive= */ false, /* skipTrash= */ false));
+          operator.router.change(
+              "trash",
+              (master, id) ->
+                  master.delete(id, file.path(), /* recursive= */ false, /* skipTrash= */ false));
       send("trash", request.thenRun(() -> files.addToTrash(file)));
     }
     return true;
@@ -213,7 +205,8 @@ final class Commands {
   boolean clearQuarantine() {
     send(
         "quarantine",
-        router()
+        operator
+            .router
             .askAdmin("quarantine", 0, admin -> admin.quarantined(Optional.empty(), PAGE))
             .thenAccept(found -> found.forEach(this::deleteIfUnknown)));
     return true;
@@ -231,7 +224,7 @@ final class Commands {
   }
 
   private <T> void administer(String command, Function<AdminApi, CompletableFuture<T>> call) {
-    send(command, router().askAdmin(command, 0, call));
+    send(command, operator.router.askAdmin(command, 0, call));
   }
 
   /** A fault may make a command fail. One that is invalid would never have an effect. */
@@ -248,9 +241,5 @@ final class Commands {
 
   private void succeeded(String command) {
     driver.loop.reached("COMMAND " + command);
-  }
-
-  private MasterRouter router() {
-    return operator.stack.router;
   }
 }

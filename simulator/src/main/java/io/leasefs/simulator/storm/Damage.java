@@ -9,8 +9,6 @@ import io.leasefs.simulator.storm.Inventory.Sources;
 import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -55,10 +53,10 @@ final class Damage {
     }
     String name = driver.pick(names);
     long position = driver.random.nextLong(node.disk().length(name));
-    flip(node, name, position);
+    node.disk().flipBit(name, position, 0);
     Inventory after = others.with(node);
     if (after.lostBlock(Sources.MEMBERS).isPresent()) {
-      flip(node, name, position);
+      node.disk().flipBit(name, position, 0);
       return false;
     }
     if (!after.hasUnknownDamage()) {
@@ -67,14 +65,6 @@ final class Damage {
     done("FLIP at " + node.id() + " in " + name + " at " + position);
     world.checks().replicas.forgetsPromises(node.id());
     return true;
-  }
-
-  private static void flip(ChunkNode node, String name, long position) {
-    try {
-      node.disk().flipBit(name, position, 0);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /**
@@ -140,12 +130,12 @@ final class Damage {
     return driver.loop.now() > noticedNanos
         && (!world.masters().areSeveral() || world.masters().group().isApplied())
         && world.checks().cluster.isNewest()
-        && world.state().read(StateView::reservedCopies).isEmpty()
+        && world.read(StateView::reservedCopies).isEmpty()
         && hiddenFlips.stream().noneMatch(this::isDataOfAnOpenChunk);
   }
 
   private boolean isDataOfAnOpenChunk(String name) {
-    return Inventory.chunks(world).stream()
+    return world.chunks().stream()
         .anyMatch(
             chunk -> !chunk.isSealed() && name.endsWith(new ChunkNames(chunk.handle()).data()));
   }

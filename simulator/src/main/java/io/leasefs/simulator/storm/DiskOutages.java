@@ -23,7 +23,7 @@ final class DiskOutages {
   }
 
   boolean takeOut(ChunkNode node) {
-    if (!Outages.runs(node)) {
+    if (!node.isRunning()) {
       return false;
     }
     disks.timeOut(node, List.of(driver.pick(node.stores())));

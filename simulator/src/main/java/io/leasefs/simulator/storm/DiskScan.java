@@ -7,12 +7,12 @@ import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.world.ChunkNode;
 import java.io.IOException;
@@ -20,24 +20,10 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 
 /** Reads the replicas from a fork of a machine's working disks, whether or not its server runs. */
 final class DiskScan {
   private static final String STATE_FILE = "disk";
-
-  private static final Clock STOPPED =
-      new Clock() {
-        @Override
-        public long nanos() {
-          return 0;
-        }
-
-        @Override
-        public long wallMillis() {
-          return 0;
-        }
-      };
 
   private DiskScan() {}
 
@@ -68,16 +54,15 @@ final class DiskScan {
       ChunkNode node, Disk disk, String boot, LeaseTerms terms) {
     ChunkStore store;
     try {
-      store = open(node, disk, boot);
+      // The store runs no background task.
+      store = ReplicaProbe.openStore(disk, node.id(), boot, _ -> {}, () -> 0, () -> 1);
     } catch (IOException | LeaseFsException _) {
       return List.of(); // its server could not use it either
     }
     List<StoredReplica> found = new ArrayList<>();
-    for (Optional<ChunkHandle> next = store.handleAfter(new ChunkHandle(0));
-        next.isPresent();
-        next = store.handleAfter(next.get())) {
-      StoredChunk inFiles = store.chunk(next.get()).orElse(null);
-      SealedReplica packed = store.packed(next.get());
+    for (ChunkHandle chunk : ReplicaProbe.handles(store).toList()) {
+      StoredChunk inFiles = store.chunk(chunk).orElse(null);
+      SealedReplica packed = store.packed(chunk);
       if (inFiles != null) {
         found.add(examine(node, ReplicaCore.restarted(inFiles.image(), terms).report(), inFiles));
       } else if (packed != null) {
@@ -85,23 +70,6 @@ final class DiskScan {
       }
     }
     return Collections.unmodifiableList(found);
-  }
-
-  /** The store runs no background task. */
-  private static ChunkStore open(ChunkNode node, Disk disk, String boot) throws IOException {
-    return ChunkStore.open(
-        new ChunkStore.Dependencies(
-            disk,
-            node.id(),
-            _ -> {},
-            scans -> scans.forEach(Runnable::run),
-            (_, _) -> () -> {},
-            STOPPED,
-            () -> 1,
-            boot,
-            100,
-            4,
-            _ -> {}));
   }
 
   private static StoredReplica examine(

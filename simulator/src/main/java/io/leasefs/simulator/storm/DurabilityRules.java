@@ -12,11 +12,9 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.Checks;
-import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.workload.Driver;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /** I25: when the log begins to rely on a single replica or a new copy, it survives a power cut. */
@@ -53,9 +51,8 @@ final class DurabilityRules implements Checks.LogObserver {
 
   /** The scrubber would find other bytes later, and hide that they were accepted. */
   private void checkContent(Operation.JoinReplica join) {
-    Optional.ofNullable(driver.world.chunkServers().node(join.server()).host().process())
-        .map(process -> process.service(ChunkServer.class))
-        .flatMap(server -> ReplicaProbe.find(server, join.chunk()))
+    ChunkNode node = driver.world.chunkServers().node(join.server());
+    node.copyOf(join.chunk())
         .filter(copy -> copy.core().report().state() == ReplicaState.SEALED)
         .map(ChunkServer.Copy::stored)
         .filter(stored ->

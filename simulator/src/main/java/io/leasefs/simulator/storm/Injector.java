@@ -50,7 +50,7 @@ final class Injector {
       case SLOW_PEERS -> partitions.slowPeers(node);
       case WRONG_BYTES -> partitions.garble(node);
       case DISK_OUT -> disks.takeOut(node);
-      case DISK_ERRORS -> Outages.runs(node) && damage.risk(node) && disks.failOperations(node);
+      case DISK_ERRORS -> node.isRunning() && damage.risk(node) && disks.failOperations(node);
       case DISK_STALL -> disks.stall(node);
       case DISK_FULL -> disks.fill(node);
       case BIT_FLIP -> damage.flipBit(node, List.of(".data", ".pack"));

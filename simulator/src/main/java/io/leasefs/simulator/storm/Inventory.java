@@ -1,11 +1,10 @@
 package io.leasefs.simulator.storm;
 
-import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.Stripe;
+import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.world.ChunkNode;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
@@ -42,11 +41,6 @@ final class Inventory {
     return new Inventory(world, replicas);
   }
 
-  /** All chunks in the log. */
-  static List<ChunkEntry> chunks(SimulatedWorld world) {
-    return world.state().read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE));
-  }
-
   /** Adds what this machine holds now. */
   Inventory with(ChunkNode node) {
     List<StoredReplica> all = new ArrayList<>(replicas);
@@ -64,7 +58,7 @@ final class Inventory {
    * others must then be sound.
    */
   boolean holdsOpenChunksOf(ChunkNode node) {
-    for (ChunkEntry chunk : chunks(world)) {
+    for (ChunkEntry chunk : world.chunks()) {
       if (!isOpen(chunk)) {
         continue;
       }
@@ -94,11 +88,11 @@ final class Inventory {
 
   /** Names a block of a sealed chunk that these sources can neither supply nor compute. */
   Optional<String> lostBlock(Sources sources) {
-    for (ChunkEntry chunk : chunks(world)) {
-      if (isOpen(chunk) || world.state().read(view -> view.stripes().liveFile(chunk)).isEmpty()) {
+    for (ChunkEntry chunk : world.chunks()) {
+      if (isOpen(chunk) || world.read(view -> view.stripes().liveFile(chunk)).isEmpty()) {
         continue;
       }
-      for (int block = 0; block < blocks(chunk); block++) {
+      for (int block = 0; block < ReplicaProbe.blocks(chunk); block++) {
         if (!has(sources, chunk, block) && !canCompute(sources, chunk, block)) {
           return Optional.of("block " + block + " of chunk " + chunk.handle());
         }
@@ -108,15 +102,15 @@ final class Inventory {
   }
 
   private boolean canCompute(Sources sources, ChunkEntry chunk, int block) {
-    Optional<Stripe> stripe = world.state().read(view -> view.stripes().of(chunk.handle()));
-    List<ChunkEntry> members = world.state().read(view -> view.stripes().members(chunk.handle()));
+    Optional<Stripe> stripe = world.stripeOf(chunk);
+    List<ChunkEntry> members = world.read(view -> view.stripes().members(chunk.handle()));
     return stripe.isPresent()
         && members.stream().filter(member -> !has(sources, member, block)).count()
             <= stripe.get().scheme().parity();
   }
 
   private boolean has(Sources sources, ChunkEntry chunk, int block) {
-    return block >= blocks(chunk)
+    return block >= ReplicaProbe.blocks(chunk)
         || replicas.stream()
             .filter(replica -> replica.chunk().equals(chunk.handle()))
             .filter(replica -> replica.report().seal().equals(chunk.seal()))
@@ -150,10 +144,6 @@ final class Inventory {
     return replica.whole()
         && chunk.active().memberAt(replica.node().id()).isEmpty()
         && chunk.learnerAt(replica.node().id()).isEmpty()
-        && !Outages.runs(replica.node());
-  }
-
-  private static int blocks(ChunkEntry chunk) {
-    return (int) Math.ceilDiv(chunk.seal().orElseThrow().lengthBytes(), Frame.PIECE);
+        && !replica.node().isRunning();
   }
 }

@@ -26,12 +26,8 @@ final class Outages {
     this.timers = timers;
   }
 
-  static boolean runs(ChunkNode node) {
-    return node.host().process() != null;
-  }
-
   boolean kill(ChunkNode node) {
-    if (!runs(node)) {
+    if (!node.isRunning()) {
       return false;
     }
     world.kill(node.host());
@@ -40,7 +36,7 @@ final class Outages {
   }
 
   boolean dieAtDisk(ChunkNode node) {
-    if (!runs(node)) {
+    if (!node.isRunning()) {
       return false;
     }
     world.disks().dieAtDisk(node, MAX_DISK_OPERATIONS);
@@ -55,7 +51,7 @@ final class Outages {
   }
 
   boolean freeze(ChunkNode node) {
-    if (!runs(node)) {
+    if (!node.isRunning()) {
       return false;
     }
     node.host().freeze();
@@ -82,7 +78,7 @@ final class Outages {
   /** Keeps the servers that are down from starting for this long. */
   void prolong(long nanos) {
     for (ChunkNode node : world.chunkServers().nodes()) {
-      if (!runs(node)) {
+      if (!node.isRunning()) {
         downUntilNanos.put(node.id(), driver.loop.now() + nanos);
       }
     }

@@ -45,16 +45,15 @@ final class RestRules {
   RestRules(SimulatedWorld world, List<ChunkNode> servers) {
     this.world = world;
     this.servers = servers;
-    this.needs = world.state().read(Needs::new);
-    this.chunks = Inventory.chunks(world);
+    this.needs = world.read(Needs::new);
+    this.chunks = world.chunks();
     this.policy =
-        world.state().read(view -> view.erasurePolicies().list()).stream()
+        world.read(view -> view.erasurePolicies().list()).stream()
             .map(one -> one.policy().scheme())
             .findFirst();
     for (ChunkEntry chunk : chunks) {
       world
-          .state()
-          .read(view -> view.stripes().of(chunk.handle()))
+          .stripeOf(chunk)
           .ifPresent(stripe -> {
             stripeOf.put(chunk.handle(), stripe);
             stripes.add(stripe);
@@ -66,7 +65,6 @@ final class RestRules {
   Optional<String> unrest() {
     ConvergenceRules rules = world.checks().convergence;
     return world
-        .state()
         .read(RestRules::unfinished)
         .or(() -> first(servers, RestRules::failedDisk))
         .or(() -> first(chunks, this::ofRecord))
@@ -131,7 +129,7 @@ final class RestRules {
 
   private long runningMembers(ChunkEntry chunk) {
     return chunk.active().members().stream()
-        .filter(member -> Outages.runs(world.chunkServers().node(member.server())))
+        .filter(member -> world.chunkServers().node(member.server()).isRunning())
         .count();
   }
 

@@ -124,7 +124,7 @@ final class Situations {
     Set<ChunkHandle> before = stripeMembers();
     await(() -> !before.containsAll(stripeMembers()));
     List<ChunkEntry> added =
-        Inventory.chunks(world).stream()
+        world.chunks().stream()
             .filter(chunk -> isCoded(chunk) && !before.contains(chunk.handle()))
             .toList();
     if (!added.isEmpty()) {
@@ -136,14 +136,12 @@ final class Situations {
 
   private Set<ChunkHandle> stripeMembers() {
     Set<ChunkHandle> members = new HashSet<>();
-    Inventory.chunks(world).stream()
-        .filter(this::isCoded)
-        .forEach(one -> members.add(one.handle()));
+    world.chunks().stream().filter(this::isCoded).forEach(one -> members.add(one.handle()));
     return members;
   }
 
   private boolean isCoded(ChunkEntry chunk) {
-    return world.state().read(view -> view.stripes().of(chunk.handle())).isPresent();
+    return world.stripeOf(chunk).isPresent();
   }
 
   /** The write must succeed, because one member is spared, and two servers can store the copy. */
@@ -161,7 +159,7 @@ final class Situations {
       }
     }
     driver.pass(random.nextLong(2 * SECOND));
-    List<ChunkHandle> before = Inventory.chunks(world).stream().map(ChunkEntry::handle).toList();
+    List<ChunkHandle> before = world.chunks().stream().map(ChunkEntry::handle).toList();
     boolean damagedFirst = unable.isEmpty() && members.size() > 2 && random.nextBoolean();
     if (damagedFirst) {
       damage.flipBit(members.getLast(), target.dataFile());
@@ -202,7 +200,7 @@ final class Situations {
 
   /** A copy may still fit on a disk that is nearly full, which then refuses overwrites. */
   private boolean hasCopyOn(List<ChunkNode> nodes, List<ChunkHandle> before) {
-    return Inventory.chunks(world).stream()
+    return world.chunks().stream()
         .filter(chunk -> !before.contains(chunk.handle()))
         .anyMatch(
             copy -> nodes.stream().anyMatch(node -> copy.active().memberAt(node.id()).isPresent()));

@@ -6,7 +6,6 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.world.ChunkNode;
 import java.util.BitSet;
 import java.util.Optional;
@@ -42,15 +41,8 @@ record StoredReplica(ChunkNode node, ReplicaReport report, BitSet intact, boolea
   }
 
   private Optional<ReplicaCore> inMemory() {
-    return inMemory(node, chunk())
+    return node.copyOf(chunk())
         .map(ChunkServer.Copy::core)
         .filter(core -> core.self().replica().equals(report.replica()));
-  }
-
-  /** Empty if the server is down. */
-  static Optional<ChunkServer.Copy> inMemory(ChunkNode node, ChunkHandle chunk) {
-    return Optional.ofNullable(node.host().process())
-        .map(process -> process.service(ChunkServer.class))
-        .flatMap(server -> ReplicaProbe.find(server, chunk));
   }
 }

@@ -39,15 +39,12 @@ final class StormFiles {
 
   /** The files outside snapshots that have this chunk. */
   List<StormFile> having(ChunkHandle chunk) {
-    return driver
-        .world
-        .state()
-        .read(view ->
-            live().stream()
-                .filter(file -> view.exists(file.path()))
-                .filter(file ->
-                    view.file(view.lookUp(file.path())).orElseThrow().chunks().contains(chunk))
-                .toList());
+    return driver.world.read(view ->
+        live().stream()
+            .filter(file -> view.exists(file.path()))
+            .filter(
+                file -> view.file(view.lookUp(file.path())).orElseThrow().chunks().contains(chunk))
+            .toList());
   }
 
   /** Call it before a request to delete this file or snapshot. */

@@ -20,15 +20,15 @@ final class Target {
     this.world = world;
     this.file = file;
     this.chunk =
-        Inventory.chunks(world).stream()
-            .filter(one -> world.state().read(view -> view.stripes().liveFile(one)).isPresent())
+        world.chunks().stream()
+            .filter(one -> world.read(view -> view.stripes().liveFile(one)).isPresent())
             .toList()
             .getLast()
             .handle();
   }
 
   Optional<ChunkEntry> entry() {
-    return world.state().read(view -> view.chunk(chunk));
+    return world.read(view -> view.chunk(chunk));
   }
 
   List<ChunkNode> members() {
@@ -41,9 +41,7 @@ final class Target {
   /** The running servers without a member. */
   List<ChunkNode> others() {
     List<ChunkNode> members = members();
-    return world.chunkServers().nodes().stream()
-        .filter(node -> Outages.runs(node) && !members.contains(node))
-        .toList();
+    return world.chunkServers().running().stream().filter(node -> !members.contains(node)).toList();
   }
 
   /** The server must have a replica. */

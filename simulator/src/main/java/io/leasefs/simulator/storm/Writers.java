@@ -93,7 +93,7 @@ final class Writers {
 
   private CompletableFuture<Void> keep(StormFile file, AsyncAppender appender) {
     appenders.put(file, appender);
-    return CompletableFuture.allOf();
+    return Futures.done();
   }
 
   private static CompletableFuture<Void> close(AsyncAppender appender) {
@@ -137,8 +137,7 @@ final class Writers {
       Futures.ignore(edit(file, drawEdit(file, data)));
     } else {
       file.attempt(file.length(), data);
-      CompletableFuture<?> ready =
-          random.nextInt(3) == 0 ? appender.seal() : CompletableFuture.allOf();
+      CompletableFuture<?> ready = random.nextInt(3) == 0 ? appender.seal() : Futures.done();
       Futures.ignore(
           ready.thenCompose(_ -> appender.append(data)).thenRun(() -> acknowledge(file)));
     }
@@ -187,7 +186,7 @@ final class Writers {
         change
             .apply(editor)
             .thenRun(() -> acknowledge(file))
-            .thenCompose(_ -> closes ? editor.close() : CompletableFuture.allOf()));
+            .thenCompose(_ -> closes ? editor.close() : Futures.done()));
   }
 
   private void acknowledge(StormFile file) {

@@ -1,6 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Acl;
@@ -30,18 +31,7 @@ public final class AclWorkload extends MountWorkload {
   static final String GROUP = "staff";
   private static final int STEPS = 4;
 
-  /** A file or directory with the permissions that it should have. */
-  private static final class Entry {
-    final FileStatus status;
-    AclModel expected;
-
-    Entry(FileStatus status, AclModel expected) {
-      this.status = status;
-      this.expected = expected;
-    }
-  }
-
-  private final List<Entry> entries = new ArrayList<>();
+  private final List<Entry<AclModel>> entries = new ArrayList<>();
 
   public AclWorkload(
       SimulatedWorld world, ClientStack client, DelegationRules rules, Random random) {
@@ -67,7 +57,7 @@ public final class AclWorkload extends MountWorkload {
                 "chgrp",
                 (master, id) -> master.setOwner(id, top, Optional.empty(), Optional.of(GROUP))))
         .thenAccept(made -> {
-          entries.add(new Entry(made, AclModel.of(made)));
+          entries.add(new Entry<>(made, AclModel.of(made)));
           uncertain = false;
         });
   }
@@ -79,15 +69,13 @@ public final class AclWorkload extends MountWorkload {
 
   @Override
   protected CompletableFuture<?> syncAndObserve() {
-    return mount
-        .sync(entries.getFirst().status)
-        .thenCompose(_ -> ClientStack.forAll(entries, this::observe));
+    return syncAndStat(entries, (entry, seen) -> check("another client", entry, seen));
   }
 
   /** Half of the changes are to the newest entry, whose creation a holder may not have sent. */
   @Override
   protected CompletableFuture<?> change() {
-    Entry entry = random.nextBoolean() ? entries.getLast() : pick(entries);
+    Entry<AclModel> entry = random.nextBoolean() ? entries.getLast() : pick(entries);
     if (entry.status.isDirectory() && random.nextInt(5) < 3) {
       return create(entry);
     }
@@ -106,7 +94,7 @@ public final class AclWorkload extends MountWorkload {
     return change(entry, set, new AclModel(entry.expected.access(), defaults));
   }
 
-  private CompletableFuture<?> change(Entry entry, PathChange change, AclModel expected) {
+  private CompletableFuture<?> change(Entry<AclModel> entry, PathChange change, AclModel expected) {
     entry.expected = expected;
     return mount
         .namespace
@@ -114,7 +102,7 @@ public final class AclWorkload extends MountWorkload {
         .thenAccept(seen -> check(mount, entry, seen));
   }
 
-  private CompletableFuture<?> create(Entry parent) {
+  private CompletableFuture<?> create(Entry<AclModel> parent) {
     int mode = random.nextBoolean() ? 0777 : random.nextInt(01000);
     int umask = pick(List.of(0, 022, 077));
     int both = FileMode.withUmask(mode, umask);
@@ -132,19 +120,12 @@ public final class AclWorkload extends MountWorkload {
       if (!parent.expected.defaults().isEmpty()) {
         loop.reached(mount.delegated().isEmpty() ? "ACL_INHERITED" : "ACL_INHERITED_BY_HOLDER");
       }
-      entries.add(new Entry(seen, parent.expected.child(mode, umask, directory)));
+      entries.add(new Entry<>(seen, parent.expected.child(mode, umask, directory)));
       check(mount, entries.getLast(), seen);
     });
   }
 
-  private CompletableFuture<?> observe(Entry entry) {
-    return client
-        .router
-        .ask("stat", master -> master.stat(entry.status.path()))
-        .thenAccept(seen -> check("another client", entry, seen));
-  }
-
-  private void check(Object reader, Entry entry, FileStatus seen) {
+  private void check(Object reader, Entry<AclModel> entry, FileStatus seen) {
     loop.evaluated(NAME);
     if (!AclModel.of(seen).equals(entry.expected) && !isExempt()) {
       client.violated(NAME, reader + " sees " + seen + " instead of " + entry.expected);
@@ -154,10 +135,11 @@ public final class AclWorkload extends MountWorkload {
   /** Other clients change these paths too, so the request may be refused. */
   private CompletableFuture<?> changeCachedPath() {
     return isFinishing()
-        ? CompletableFuture.allOf()
-        : ClientStack.tolerate(
+        ? Futures.done()
+        : Futures.ignoreErrors(
             mount.namespace.apply(pick(CacheWorkload.READ), setAccess(AclModel.anyEntries(random))),
-            Set.of(ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY));
+            ErrorCode.NOT_FOUND,
+            ErrorCode.NOT_A_DIRECTORY);
   }
 
   private static PathChange setAccess(Map<String, Integer> list) {

@@ -10,6 +10,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.rules.ReplyRules.Request;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import java.util.HashSet;
@@ -28,7 +29,7 @@ public final class AllowanceRules implements Checks.LogObserver {
   private final Map<FilePath, QuotaUsage> totals = new TreeMap<>();
 
   /** A repeated request gets its first result, whatever the state is by then. */
-  private final Set<String> refused = new HashSet<>();
+  private final Set<Request> refused = new HashSet<>();
 
   public AllowanceRules(EventLoop loop) {
     this.loop = loop;
@@ -58,7 +59,7 @@ public final class AllowanceRules implements Checks.LogObserver {
       for (OperationResult one : written.results()) {
         if (one instanceof OperationResult.Rejected rejected
             && rejected.code() == ErrorCode.QUOTA_EXCEEDED
-            && refused.add(write.call().id().client() + " " + write.call().id().sequence())) {
+            && refused.add(new Request(write.call().id()))) {
           checkRefusal(write.batch().changes(), rejected);
         }
       }

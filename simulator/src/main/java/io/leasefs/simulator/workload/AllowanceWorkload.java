@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.SmallFiles;
@@ -43,8 +44,8 @@ public final class AllowanceWorkload extends SteppedWorkload {
       AllowanceRules rules,
       Random random) {
     // The holder reads the clock under its lock, where it must not be paused.
-    ClientStack holder = ClientStack.withHostClock(world, process, world.swarm());
-    ClientStack rival = new ClientStack(world, process, world.swarm());
+    ClientStack holder = ClientStack.withHostClock(world, process);
+    ClientStack rival = new ClientStack(world, process);
     // A file is missing after the loss of a session.
     super(
         QuotaWorkload.NAME,
@@ -131,13 +132,13 @@ public final class AllowanceWorkload extends SteppedWorkload {
     QuotaUsage usage = rules.logged(directory);
     int room =
         Math.clamp(usage.quota().maxBytes() - usage.usedBytes(), 1, SmallFiles.MAX_FILE_BYTES);
-    return ClientStack.tolerate(
+    return Futures.ignoreErrors(
         rivalFiles.put(
             rival.smallFile(directory.child(newName())),
             ByteBuffer.allocate(room),
             false,
             Optional.empty()),
-        Set.of(ErrorCode.QUOTA_EXCEEDED));
+        ErrorCode.QUOTA_EXCEEDED);
   }
 
   /** Sets a quota that leaves room for up to this many files. */

@@ -1,6 +1,5 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -29,7 +28,6 @@ public final class AttributeWorkload extends SteppedWorkload {
   private static final FilePath ROOT = new FilePath("/attributes");
   private static final FilePath CONTESTED = ROOT.child("contested");
 
-  private final SmallFileClient smallFiles;
   private final Set<FileId> replaced;
 
   /**
@@ -42,7 +40,6 @@ public final class AttributeWorkload extends SteppedWorkload {
         random,
         STEPS,
         Set.of(ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY, ErrorCode.ALREADY_EXISTS));
-    this.smallFiles = client.newSmallFileClient();
     this.replaced = replaced;
   }
 

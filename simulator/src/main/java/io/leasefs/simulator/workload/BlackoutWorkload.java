@@ -4,7 +4,6 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.write.append.AsyncAppender;
-import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.AppendResult;
@@ -33,7 +32,6 @@ public final class BlackoutWorkload extends SteppedWorkload {
 
   private final FinishedWrites finished;
   private final DelegatingClient mount;
-  private final SmallFileClient smallFiles;
   private final FilePath directory;
 
   /** This client's files whose content is known, and which it may therefore edit. */
@@ -51,7 +49,6 @@ public final class BlackoutWorkload extends SteppedWorkload {
             client,
             pick(List.of(DelegationWorkload.Mode.PLAIN, DelegationWorkload.Mode.DEFAULT)),
             _ -> {});
-    this.smallFiles = client.newSmallFileClient();
     this.directory = ROOT.child(newName());
   }
 

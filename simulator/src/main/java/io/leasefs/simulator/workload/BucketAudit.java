@@ -20,7 +20,6 @@ import io.leasefs.simulator.world.SimulatedMasters;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -85,7 +84,7 @@ public final class BucketAudit {
   /** Deletes all files, versions and markers of all buckets. */
   CompletableFuture<?> purgeAll() {
     return purge(
-        world.state().read(view -> view.list(FilePath.ROOT, "", Integer.MAX_VALUE)).stream()
+        world.read(view -> view.list(FilePath.ROOT, "", Integer.MAX_VALUE)).stream()
             .map(FileStatus::path)
             .filter(Buckets::contain)
             .toList());
@@ -94,7 +93,7 @@ public final class BucketAudit {
   private CompletableFuture<?> purge(List<FilePath> buckets) {
     long deadline = loop.now() + longestLockMillis() * MILLI;
     return forAll(
-        buckets.stream().filter(bucket -> world.state().read(view -> view.exists(bucket))).toList(),
+        buckets.stream().filter(bucket -> world.read(view -> view.exists(bucket))).toList(),
         bucket ->
             requests
                 .change(bucket, new PathChange.SetQuota(Quota.NONE))
@@ -106,12 +105,10 @@ public final class BucketAudit {
 
   private CompletableFuture<?> releaseAfterRestore(FilePath bucket) {
     boolean held =
-        world
-            .state()
-            .read(view ->
-                view.restores().hasResumed()
-                    && view.featureLevel().has(Feature.HOLDS_AFTER_RESTORE)
-                    && view.stat(bucket).versioning().objectLock());
+        world.read(view ->
+            view.restores().hasResumed()
+                && view.featureLevel().has(Feature.HOLDS_AFTER_RESTORE)
+                && view.stat(bucket).versioning().objectLock());
     return held
         ? requests.change(bucket, new PathChange.SetLegalHold(Optional.empty(), false))
         : CompletableFuture.completedFuture(null);
@@ -127,7 +124,7 @@ public final class BucketAudit {
   }
 
   private List<FilePath> liveFiles(FilePath bucket) {
-    return world.state().read(view -> Trees.below(view, bucket)).stream()
+    return world.read(view -> Trees.below(view, bucket)).stream()
         .filter(Trees::isFile)
         .map(FileStatus::path)
         .toList();
@@ -146,7 +143,7 @@ public final class BucketAudit {
   private CompletableFuture<?> unlock(ObjectVersion version) {
     FilePath path = version.status().path();
     if (!ObjectLockWorkload.BUCKETS.contains(path.parent())) {
-      return CompletableFuture.allOf();
+      return Futures.done();
     }
     Optional<VersionId> id = Optional.of(version.id());
     return forAll(
@@ -154,9 +151,8 @@ public final class BucketAudit {
             new PathChange.SetLegalHold(id, false),
             new PathChange.SetRetention(id, Optional.empty(), client.process.wallMillis(), true)),
         change ->
-            ClientStack.tolerate(
-                requests.change(path, change),
-                Set.of(ErrorCode.PERMISSION, ErrorCode.FILE_IN_USE)));
+            Futures.ignoreErrors(
+                requests.change(path, change), ErrorCode.PERMISSION, ErrorCode.FILE_IN_USE));
   }
 
   private CompletableFuture<Void> delete(ObjectVersion version, long deadline) {
@@ -170,7 +166,7 @@ public final class BucketAudit {
             loop.violated(ObjectLockRules.NAME, path + " is locked long after its deadline");
           }
           return deleted || late
-              ? CompletableFuture.allOf()
+              ? Futures.done()
               : Copies.pollPause(client).thenCompose(_ -> delete(version, deadline));
         });
   }

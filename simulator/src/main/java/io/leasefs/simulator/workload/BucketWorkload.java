@@ -5,6 +5,7 @@ import static io.leasefs.simulator.workload.ModeledBucket.KEYS;
 import static io.leasefs.simulator.workload.ModeledBucket.NAME;
 
 import io.leasefs.client.delegation.DelegationClient;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.PathChange.DeleteVersion.Age;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
@@ -78,7 +79,7 @@ public final class BucketWorkload extends SteppedWorkload {
 
   private CompletableFuture<Void> actAndCheck(int times) {
     return times == 0 || isFinishing()
-        ? CompletableFuture.allOf()
+        ? Futures.done()
         : act().thenCompose(_ -> check()).thenCompose(_ -> actAndCheck(times - 1));
   }
 
@@ -211,7 +212,7 @@ public final class BucketWorkload extends SteppedWorkload {
             renames
                 ? change("rename tree", from, rename, model -> model.renameDirectory(from, to))
                     .thenRun(() -> {})
-                : CompletableFuture.allOf());
+                : Futures.done());
   }
 
   private CompletableFuture<?> deleteVersion(String key) {
@@ -245,7 +246,7 @@ public final class BucketWorkload extends SteppedWorkload {
     return Copies.unlessRefused(delete.get(), ErrorReason.NO_PARENT)
         .thenCompose(done ->
             done
-                ? CompletableFuture.allOf()
+                ? Futures.done()
                 : makeParent(key).thenCompose(_ -> delete.get()).thenRun(() -> {}));
   }
 
@@ -260,7 +261,7 @@ public final class BucketWorkload extends SteppedWorkload {
     Age age = random.nextBoolean() ? listed : new Age(listed.replacedMillis(), 0);
     CompletableFuture<?> meanwhile =
         switch (random.nextInt(5)) {
-          case 0 -> CompletableFuture.allOf();
+          case 0 -> Futures.done();
           case 1 -> put(key);
           case 2, 3 -> deleteVersion(key);
           default -> promote(key, file).thenCompose(_ -> put(key));
@@ -272,7 +273,7 @@ public final class BucketWorkload extends SteppedWorkload {
   private CompletableFuture<Void> promote(String key, Version file) {
     BucketModel model = bucket.model();
     if (isFinishing() || model.live(key).equals(model.find(key, file))) {
-      return CompletableFuture.allOf();
+      return Futures.done();
     }
     CompletableFuture<?> deleted =
         model.hasImpliedMarker(key)
@@ -315,7 +316,7 @@ public final class BucketWorkload extends SteppedWorkload {
             client.violated(NAME, "the history of " + key + " has " + entry + " for " + version);
           }
           return entry.isEmpty() || version.isMarker()
-              ? CompletableFuture.allOf()
+              ? Futures.done()
               : purgeAndCopy(key, version, entry.get().entry()).thenRun(() -> {});
         });
   }
@@ -324,9 +325,10 @@ public final class BucketWorkload extends SteppedWorkload {
   private CompletableFuture<?> purgeAndCopy(String key, Version version, long entry) {
     FilePath path = bucket.path(key);
     var copy = new PathChange.CopyVersion(entry, path, true, false);
-    return ClientStack.tolerate(
+    return Futures.ignoreErrors(
             requests.change(path, new PathChange.PurgeEntry(entry)),
-            Set.of(ErrorCode.NOT_FOUND, ErrorCode.INVALID_ARGUMENT))
+            ErrorCode.NOT_FOUND,
+            ErrorCode.INVALID_ARGUMENT)
         .thenCompose(_ ->
             place(
                 "restore",

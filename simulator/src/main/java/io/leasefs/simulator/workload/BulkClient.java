@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.small.SmallFileClient;
@@ -73,7 +74,7 @@ final class BulkClient {
 
   CompletableFuture<?> writeFile(FilePath path, int bytes, int chunkBytes, int frameBytes) {
     return create(path, chunkBytes)
-        .thenCompose(file -> stream(file, bytes, frameBytes, _ -> CompletableFuture.allOf()));
+        .thenCompose(file -> stream(file, bytes, frameBytes, _ -> Futures.done()));
   }
 
   CompletableFuture<?> appendRecords(FilePath path, int count, int bytes) {
@@ -130,7 +131,7 @@ final class BulkClient {
       PrimitiveIterator.OfInt numbers, IntFunction<CompletableFuture<?>> step) {
     return numbers.hasNext()
         ? step.apply(numbers.nextInt()).thenCompose(_ -> runRemaining(numbers, step))
-        : CompletableFuture.allOf();
+        : Futures.done();
   }
 
   private CompletableFuture<?> write(

@@ -1,5 +1,7 @@
 package io.leasefs.simulator.workload;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
+
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
@@ -57,16 +59,15 @@ public final class CacheWorkload {
       SimulatedWorld world,
       CacheRules rules,
       SimulatedProcess process,
-      Swarm swarm,
       int maxEntries,
       Random seeds) {
     this.process = process;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.rules = rules;
     this.random =
         new SplitMixRandom(seeds.nextLong()); // Consecutive seeds give overlapping streams.
     // The checks read its clock from a master's task, which must not be paused by the read.
-    ClientStack stack = ClientStack.withHostClock(world, process, swarm);
+    ClientStack stack = ClientStack.withHostClock(world, process);
     masters = world.masters().addresses().stream().map(stack.uncheckedNetwork::master).toList();
     router = stack.router;
     namespace = stack.newNamespaceClient();
@@ -81,17 +82,19 @@ public final class CacheWorkload {
     }
     if (!changing && random.nextInt(4) == 0) {
       changing = true;
-      Futures.ignore(change(pick(CHANGED), pick(CHANGED)).whenComplete((_, _) -> changing = false));
+      Futures.ignore(
+          change(pick(random, CHANGED), pick(random, CHANGED))
+              .whenComplete((_, _) -> changing = false));
     }
     if (masters.size() > 1) {
       // Any master, so that deposed leaders are asked too.
       Futures.ignore(masters.get(random.nextInt(masters.size())).stat(new FilePath("/")));
     }
     for (int i = 0; i < 2 && lookups < 4; i++) {
-      lookUp(pick(READ));
+      lookUp(pick(random, READ));
     }
     if (lookups < 4 && random.nextBoolean()) {
-      list(pick(READ), 1 + random.nextInt(MAX_LISTED));
+      list(pick(random, READ), 1 + random.nextInt(MAX_LISTED));
     }
     var _ = process.after(random.nextInt(300) * MILLI, () -> runUntil(done));
   }
@@ -193,9 +196,5 @@ public final class CacheWorkload {
                         Optional.empty(),
                         publication,
                         false)));
-  }
-
-  private FilePath pick(List<FilePath> paths) {
-    return paths.get(random.nextInt(paths.size()));
   }
 }

@@ -103,9 +103,7 @@ final class CellFiles {
     Futures.ignore(
         client
             .opening(appender.close(Optional.empty(), false))
-            .thenCompose(_ ->
-                client.router.change(
-                    "delete " + path, (master, id) -> master.delete(id, path, false, true))));
+            .thenCompose(_ -> client.delete(path, false, true)));
   }
 
   /** Opens a file, appends one or two cells, and closes it. */
@@ -162,11 +160,6 @@ final class CellFiles {
   CompletableFuture<?> rename(FilePath from, FilePath to, boolean replace) {
     return client.router.change(
         "rename " + from, (master, id) -> master.rename(id, from, to, replace));
-  }
-
-  CompletableFuture<?> concat(FilePath target, List<FilePath> sources) {
-    return client.router.change(
-        "concat to " + target, (master, id) -> master.concat(id, target, sources));
   }
 
   private static CompletableFuture<Written> send(

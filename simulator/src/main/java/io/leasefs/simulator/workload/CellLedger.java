@@ -177,13 +177,13 @@ public final class CellLedger {
   public void audit(SimulatedWorld world, ClientStack reader, Runnable done) {
     List<FileStatus> files = files(world);
     Map<FileStatus, ByteBuffer> contents = new LinkedHashMap<>();
-    CompletableFuture<?> reads = CompletableFuture.completedFuture(true);
-    for (FileStatus file : files) {
-      reads =
-          reads
-              .thenCompose(_ -> reader.readAll(file.id(), file.path()))
-              .thenAccept(content -> contents.put(file, content));
-    }
+    CompletableFuture<?> reads =
+        Futures.forEach(
+            files,
+            file ->
+                reader
+                    .readAll(file.id(), file.path())
+                    .thenAccept(content -> contents.put(file, content)));
     Runnable again = () -> reader.process.after(RETRY_NANOS, () -> audit(world, reader, done));
     Futures.onDone(
         reads,
@@ -200,7 +200,7 @@ public final class CellLedger {
   }
 
   private List<FileStatus> files(SimulatedWorld world) {
-    return world.state().read(view -> Trees.below(view, root)).stream()
+    return world.read(view -> Trees.below(view, root)).stream()
         .filter(status -> !status.folder())
         .toList();
   }

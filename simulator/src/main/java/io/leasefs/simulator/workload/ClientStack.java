@@ -25,10 +25,12 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -42,14 +44,14 @@ import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** The production client's parts, wired together for one simulated process. */
-public final class ClientStack {
+public sealed class ClientStack permits PlainClient {
   static final long TIMEOUT_NANOS = 20_000_000_000L;
 
   final EventLoop loop;
@@ -69,28 +71,22 @@ public final class ClientStack {
   /** Whether a file may stay open until the session ends. */
   boolean mayHaveLostAnOpening;
 
-  public ClientStack(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
-    this(world, process, swarm, world.clientNetwork(process));
+  public ClientStack(SimulatedWorld world, SimulatedProcess process) {
+    this(world, process, world.clientNetwork(process), process);
   }
 
-  ClientStack(SimulatedWorld world, SimulatedProcess process, Swarm swarm, Network network) {
-    this(world, process, swarm, network, process);
-  }
-
-  ClientStack(
-      SimulatedWorld world, SimulatedProcess process, Swarm swarm, Network network, Clock clock) {
-    this(world, process, swarm, network, clock, TIMEOUT_NANOS);
+  ClientStack(SimulatedWorld world, SimulatedProcess process, Network network, Clock clock) {
+    this(world, process, network, clock, TIMEOUT_NANOS);
   }
 
   ClientStack(
       SimulatedWorld world,
       SimulatedProcess process,
-      Swarm swarm,
       Network network,
       Clock clock,
       long timeoutNanos) {
     this.process = process;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.loop = process.host().loop();
     Random random = loop.random();
     uncheckedNetwork = network;
@@ -125,9 +121,8 @@ public final class ClientStack {
   }
 
   /** A client that reads its clock where it must not be paused, such as under a lock. */
-  static ClientStack withHostClock(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
-    return new ClientStack(
-        world, process, swarm, world.clientNetwork(process), new HostClock(process));
+  static ClientStack withHostClock(SimulatedWorld world, SimulatedProcess process) {
+    return new ClientStack(world, process, world.clientNetwork(process), new HostClock(process));
   }
 
   /** A source with its own cache of one layout. */
@@ -238,24 +233,23 @@ public final class ClientStack {
 
   private static CompletableFuture<Void> fill(ReadWindow window, ByteBuffer target) {
     if (!target.hasRemaining()) {
-      return CompletableFuture.allOf();
+      return Futures.done();
     }
     return window
         .fetch(target.remaining())
-        .thenCompose(
-            _ -> window.take(target) < 0 ? CompletableFuture.allOf() : fill(window, target));
+        .thenCompose(_ -> window.take(target) < 0 ? Futures.done() : fill(window, target));
   }
 
-  CompletableFuture<FileStatus> stat(FilePath path) {
+  public CompletableFuture<FileStatus> stat(FilePath path) {
     return router.ask("stat " + path, master -> master.stat(path));
   }
 
-  CompletableFuture<FileStatus> mkdirs(FilePath path) {
+  public CompletableFuture<FileStatus> mkdirs(FilePath path) {
     return router.change("mkdir " + path, (master, id) -> master.mkdir(id, path, true, 0755));
   }
 
   /** Permanently deletes a file, a directory tree or a snapshot. */
-  CompletableFuture<?> deleteTree(FilePath path) {
+  public CompletableFuture<?> deleteTree(FilePath path) {
     FilePath parent = path.parent();
     return router.change(
         "delete " + path,
@@ -263,6 +257,28 @@ public final class ClientStack {
             Trees.isSnapshot(path)
                 ? master.deleteSnapshot(id, parent.parent(), path.name())
                 : master.delete(id, path, true, true));
+  }
+
+  CompletableFuture<?> delete(FilePath path, boolean recursive, boolean skipTrash) {
+    return router.change(
+        "delete " + path, (master, id) -> master.delete(id, path, recursive, skipTrash));
+  }
+
+  CompletableFuture<?> concat(FilePath target, List<FilePath> sources) {
+    return router.change("concat to " + target, (master, id) -> master.concat(id, target, sources));
+  }
+
+  public CompletableFuture<?> cloneTree(
+      FilePath source, FilePath target, SnapshotApi.CloneMode mode) {
+    return router.change("clone", (master, id) -> master.cloneTree(id, source, target, mode));
+  }
+
+  public CompletableFuture<?> createSnapshot(FilePath directory, String name) {
+    return router.change("snapshot", (master, id) -> master.createSnapshot(id, directory, name));
+  }
+
+  public CompletableFuture<?> setErasurePolicy(FilePath directory, Optional<ErasurePolicy> policy) {
+    return router.askAdmin("policy", 0, admin -> admin.setErasurePolicy(directory, policy));
   }
 
   /** The request to create a file with the run's settings. */
@@ -284,7 +300,8 @@ public final class ClientStack {
         Optional.empty());
   }
 
-  CompletableFuture<AsyncEditor> openEditor(FilePath path) {
+  /** Opens a file for overwrites, each of which is sent at once. */
+  public CompletableFuture<AsyncEditor> openEditor(FilePath path) {
     return AsyncEditor.open(edges, router.forSpareClient(), path, 0, router.timeoutNanos());
   }
 
@@ -308,16 +325,5 @@ public final class ClientStack {
         .handle((value, _) -> Optional.ofNullable(value))
         .thenCompose(last::apply)
         .thenCompose(_ -> first);
-  }
-
-  /** The request's result, or nothing if it has none or fails with one of these codes. */
-  static <T> CompletableFuture<Optional<T>> tolerate(
-      CompletableFuture<T> request, Set<ErrorCode> codes) {
-    return request
-        .thenApply(Optional::ofNullable)
-        .exceptionallyCompose(failure ->
-            codes.contains(Futures.failureOf(failure).code())
-                ? CompletableFuture.completedFuture(Optional.empty())
-                : CompletableFuture.failedFuture(failure));
   }
 }

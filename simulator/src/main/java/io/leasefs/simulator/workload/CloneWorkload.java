@@ -3,7 +3,6 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.overwrite.AsyncEditor;
-import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -36,7 +35,6 @@ public final class CloneWorkload extends SteppedWorkload {
   private final SnapshotRules rules;
   private final CellVersions cells;
   private final Copies copies;
-  private final SmallFileClient smallFiles;
   private final List<FileStatus> files = new ArrayList<>();
   private final List<SnapshotRules.Copy> snapshots = new ArrayList<>();
   private FilePath directory = ROOT;
@@ -49,7 +47,6 @@ public final class CloneWorkload extends SteppedWorkload {
     this.rules = rules;
     this.cells = rules.cells;
     this.copies = new Copies(client, rules);
-    this.smallFiles = client.newSmallFileClient();
   }
 
   @Override
@@ -157,8 +154,9 @@ public final class CloneWorkload extends SteppedWorkload {
     if (cells.length(file.id()) < 2) {
       return append(file);
     }
-    HeldLayout held = new HeldLayout(world.clientNetwork(client.process));
-    return new ClientStack(world, client.process, client.swarm, held)
+    HeldLayout held = new HeldLayout();
+    return new ClientStack(
+            world, client.process, held.watch(world.clientNetwork(client.process)), client.process)
         .edit(
             file.path(),
             editor -> {

@@ -54,11 +54,11 @@ public final class ConcatWorkload extends SteppedWorkload {
       case 0, 1, 2 -> files.put(part, false);
       case 3 -> publishWhileConsuming(part);
       case 4, 5 -> concatAndWrite(part);
-      case 6 -> files.concat(PARTS.getFirst(), List.of(PARTS.getLast()));
+      case 6 -> client.concat(PARTS.getFirst(), List.of(PARTS.getLast()));
       case 7 -> concatOwnFiles();
       case 8, 9 -> files.append(random.nextBoolean() ? ALL : part, false);
       case 10 -> overwrite(false);
-      case 11 -> files.concat(ALL, random.nextBoolean() ? PARTS : List.of(part));
+      case 11 -> client.concat(ALL, random.nextBoolean() ? PARTS : List.of(part));
       default -> files.read(random.nextBoolean() ? ALL : part);
     };
   }
@@ -70,12 +70,12 @@ public final class ConcatWorkload extends SteppedWorkload {
         .put(own, false)
         .thenCompose(_ ->
             CompletableFuture.allOf(
-                files.rename(own, part, false), files.concat(ALL, List.of(part))));
+                files.rename(own, part, false), client.concat(ALL, List.of(part))));
   }
 
   /** Writes to a chunk that has just moved, and that a backup may list under its former file. */
   private CompletableFuture<?> concatAndWrite(FilePath part) {
-    return files
+    return client
         .concat(ALL, List.of(part))
         .thenCompose(_ ->
             (random.nextInt(3) == 0 ? files.append(ALL, false) : overwrite(true))
@@ -87,7 +87,7 @@ public final class ConcatWorkload extends SteppedWorkload {
     return files
         .put(sources.getFirst(), false)
         .thenCombine(files.put(sources.getLast(), false), List::<Write>of)
-        .thenCompose(cells -> files.concat(ALL, sources).thenRun(() -> ledger.consecutive(cells)));
+        .thenCompose(cells -> client.concat(ALL, sources).thenRun(() -> ledger.consecutive(cells)));
   }
 
   private CompletableFuture<?> overwrite(boolean lastCell) {

@@ -12,7 +12,6 @@ import io.leasefs.master.state.StateView;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -40,10 +39,10 @@ final class Copies {
 
   /** Schedules snapshots of the root. The master refuses until the upgrade is finalized. */
   static CompletableFuture<?> schedule(ClientStack client, Optional<SnapshotSchedule> schedule) {
-    return ClientStack.tolerate(
+    return Futures.ignoreErrors(
         client.router.change(
             "schedule", (master, id) -> master.setSnapshotSchedule(id, FilePath.ROOT, schedule)),
-        Set.of(ErrorCode.INVALID_ARGUMENT));
+        ErrorCode.INVALID_ARGUMENT);
   }
 
   /** Removes the schedule of the root, after any lock on it has ended. */
@@ -54,31 +53,31 @@ final class Copies {
   /** Locks a snapshot of the root. The master refuses until the upgrade is finalized. */
   CompletableFuture<?> lock(SnapshotRules.Copy snapshot, long millis) {
     String name = snapshot.target.name();
-    return ClientStack.tolerate(
+    return Futures.ignoreErrors(
         client.router.change(
             "lock " + name, (master, id) -> master.lockSnapshot(id, FilePath.ROOT, name, millis)),
-        Set.of(ErrorCode.INVALID_ARGUMENT));
+        ErrorCode.INVALID_ARGUMENT);
   }
 
   /** Like {@link #schedule}, with a lock. */
   CompletableFuture<?> lock(SnapshotSchedule schedule, long millis) {
-    return ClientStack.tolerate(
+    return Futures.ignoreErrors(
         client.router.change(
             "lock the schedule",
             (master, id) -> master.lockSnapshotSchedule(id, FilePath.ROOT, schedule, millis)),
-        Set.of(ErrorCode.INVALID_ARGUMENT));
+        ErrorCode.INVALID_ARGUMENT);
   }
 
   /** Like {@link #schedule}, with tiers and perhaps a lock. */
   CompletableFuture<?> schedule(SnapshotTiers tiers, OptionalLong lockMillis) {
-    return ClientStack.tolerate(
+    return Futures.ignoreErrors(
         client.router.change(
             "schedule tiers",
             (master, id) ->
                 master.changeSchedule(
                     new SnapshotApi.ScheduleChange(
                         id, FilePath.ROOT, tiers, lockMillis, /* shorten= */ false))),
-        Set.of(ErrorCode.INVALID_ARGUMENT));
+        ErrorCode.INVALID_ARGUMENT);
   }
 
   /** Completes with false if a lock refuses the request. */
@@ -119,12 +118,8 @@ final class Copies {
   /** Makes a clone that will not be written. Every other one keeps its times. */
   CompletableFuture<SnapshotRules.Copy> clone(FilePath source, FilePath target) {
     SnapshotRules.Copy copy = rules.expect(source, target);
-    return (clones++ % 2 == 0 ? preservingClone(source, target) : writableClone(source, target))
-        .thenApply(_ -> copy);
-  }
-
-  private CompletableFuture<FileStatus> preservingClone(FilePath source, FilePath target) {
-    return request(source, target, SnapshotApi.CloneMode.PRESERVE);
+    var mode = clones++ % 2 == 0 ? SnapshotApi.CloneMode.PRESERVE : SnapshotApi.CloneMode.CREATE;
+    return request(source, target, mode).thenApply(_ -> copy);
   }
 
   CompletableFuture<FileStatus> writableClone(FilePath source, FilePath target) {
@@ -144,14 +139,12 @@ final class Copies {
 
   /** Reads and checks files of copies, one after another. */
   CompletableFuture<?> read(List<FileStatus> files) {
-    CompletableFuture<?> reads = CompletableFuture.completedFuture(true);
-    for (FileStatus file : files) {
-      reads =
-          reads
-              .thenCompose(_ -> client.readAll(file.id(), file.path()))
-              .thenAccept(content -> rules.read(file, content));
-    }
-    return reads;
+    return Futures.forEach(
+        files,
+        file ->
+            client
+                .readAll(file.id(), file.path())
+                .thenAccept(content -> rules.read(file, content)));
   }
 
   /** Reads and checks a file of a {@link CloneWorkload}. */

@@ -3,6 +3,7 @@ package io.leasefs.simulator.workload;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFileTable;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -107,8 +107,8 @@ final class DelegatingClient {
   }
 
   private CompletableFuture<Optional<FileStatus>> find(FilePath path) {
-    return ClientStack.tolerate(
-        stack.router.ask("stat", master -> master.stat(path)), Set.of(ErrorCode.NOT_FOUND));
+    return Futures.tolerate(
+        stack.router.ask("stat", master -> master.stat(path)), ErrorCode.NOT_FOUND);
   }
 
   CompletableFuture<Descriptor> createFile(FileStatus directory, String name) {

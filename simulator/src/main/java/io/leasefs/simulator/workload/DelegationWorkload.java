@@ -86,7 +86,7 @@ public final class DelegationWorkload extends SteppedWorkload {
     HostClock clock = new HostClock(process);
     super(
         DelegationRules.NAME,
-        new ClientStack(world, process, world.swarm(), network, clock),
+        new ClientStack(world, process, network, clock),
         random,
         STEPS,
         Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE));
@@ -108,11 +108,9 @@ public final class DelegationWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> prepare() {
-    CompletableFuture<?> made = CompletableFuture.completedFuture(true);
-    for (FilePath path : DIRECTORIES.subList(directories.size(), DIRECTORIES.size())) {
-      made = made.thenCompose(_ -> client.mkdirs(path)).thenAccept(directories::add);
-    }
-    return made;
+    return Futures.forEach(
+        DIRECTORIES.subList(directories.size(), DIRECTORIES.size()),
+        path -> client.mkdirs(path).thenAccept(directories::add));
   }
 
   @Override
@@ -162,8 +160,7 @@ public final class DelegationWorkload extends SteppedWorkload {
     model.busy = true;
     return changes(
             model, 1 + random.nextInt(mount.mode == Mode.PLAIN ? MAX_CHANGES / 4 : MAX_CHANGES))
-        .thenCompose(
-            _ -> random.nextBoolean() ? sync(model) : CompletableFuture.<Void>completedFuture(null))
+        .thenCompose(_ -> random.nextBoolean() ? sync(model) : Futures.done())
         .whenComplete((_, _) -> model.busy = false);
   }
 
@@ -307,7 +304,7 @@ public final class DelegationWorkload extends SteppedWorkload {
         .thenCompose(found ->
             found.filter(Trees::isFile).isPresent()
                 ? reader.read(found.get()).thenAccept(look::read)
-                : CompletableFuture.<Void>completedFuture(null));
+                : Futures.done());
   }
 
   private CompletableFuture<?> snapshot(FileStatus directory) {
@@ -365,9 +362,9 @@ public final class DelegationWorkload extends SteppedWorkload {
 
   private CompletableFuture<Optional<FileStatus>> createLockedFile() {
     var create = client.smallFile(LOCKED);
-    return ClientStack.tolerate(
+    return Futures.tolerate(
         client.newSmallFileClient().put(create, ByteBuffer.allocate(0), false, Optional.empty()),
-        Set.of(ErrorCode.ALREADY_EXISTS));
+        ErrorCode.ALREADY_EXISTS);
   }
 
   private CompletableFuture<?> confirmLock() {

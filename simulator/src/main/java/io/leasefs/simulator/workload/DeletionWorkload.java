@@ -311,9 +311,7 @@ public final class DeletionWorkload {
     gone(spare);
     busy++;
     Futures.onDone(
-        stack.router.change(
-            "delete " + spare.top,
-            (master, id) -> master.delete(id, spare.top, isDirectory(spare), true)),
+        stack.delete(spare.top, isDirectory(spare), true),
         done -> {
           busy--;
           spare.deleted = true;
@@ -347,9 +345,7 @@ public final class DeletionWorkload {
     gone(spare);
     busy++;
     Futures.onDone(
-        stack.router.change(
-            "delete " + spare.top,
-            (master, id) -> master.delete(id, spare.top, isDirectory(spare), false)),
+        stack.delete(spare.top, isDirectory(spare), false),
         done -> {
           busy--;
           trashed.add(spare);

@@ -45,19 +45,19 @@ public final class Driver {
   public final EventLoop loop;
   public final SimulatedWorld world;
   public final Random random;
-  private final Swarm swarm;
+
   private long nextCheck = CHECK_EVERY;
 
   public Driver(EventLoop loop, Swarm swarm, int masters, Random random) {
     this.loop = loop;
-    this.swarm = swarm;
+
     this.world = new SimulatedWorld(loop, swarm, masters);
     this.random = random;
   }
 
   /** Replaces this user's process with one that knows nothing. */
   public ClientStack newClient(User user) {
-    return new ClientStack(world, newProcess(user), swarm);
+    return new ClientStack(world, newProcess(user));
   }
 
   public SimulatedProcess newProcess(User user) {

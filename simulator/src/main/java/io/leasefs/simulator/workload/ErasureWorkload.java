@@ -1,7 +1,9 @@
 package io.leasefs.simulator.workload;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.randomBytes;
+
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
-import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
@@ -29,12 +31,10 @@ public final class ErasureWorkload extends SteppedWorkload {
   private static final int FIRST_FILES = 8;
   private static final FilePath ROOT = new FilePath("/cold");
 
-  private final SmallFileClient smallFiles;
   private final List<FilePath> files = new ArrayList<>();
 
   public ErasureWorkload(ClientStack client, Random random) {
     super(StripeRules.NAME, client, random, STEPS, Set.of());
-    this.smallFiles = client.newSmallFileClient();
   }
 
   @Override
@@ -68,9 +68,8 @@ public final class ErasureWorkload extends SteppedWorkload {
 
   /** The master refuses a scheme that needs a draining server. */
   private CompletableFuture<?> send(Optional<ErasurePolicy> policy) {
-    return ClientStack.tolerate(
-        client.router.askAdmin("policy", 0, admin -> admin.setErasurePolicy(FilePath.ROOT, policy)),
-        Set.of(ErrorCode.INVALID_ARGUMENT));
+    return Futures.ignoreErrors(
+        client.setErasurePolicy(FilePath.ROOT, policy), ErrorCode.INVALID_ARGUMENT);
   }
 
   private CompletableFuture<?> put() {
@@ -99,8 +98,6 @@ public final class ErasureWorkload extends SteppedWorkload {
 
   private static ByteBuffer content(FilePath path) {
     Random bytes = new SplitMixRandom(Long.parseLong(path.name()));
-    byte[] content = new byte[bytes.nextInt(1_000, 3_000)];
-    bytes.nextBytes(content);
-    return ByteBuffer.wrap(content);
+    return randomBytes(bytes, bytes.nextInt(1_000, 3_000));
   }
 }

@@ -56,7 +56,7 @@ public final class EvictionWorkload implements Checks.LogObserver {
     this.loop = loop;
     this.random = random;
     this.victimHost = world.addClientHost("victim");
-    this.operator = new ClientStack(world, world.addClientHost("evictor").begin(), world.swarm());
+    this.operator = new ClientStack(world, world.addClientHost("evictor").begin());
     world.checks().observe(this);
   }
 
@@ -149,7 +149,7 @@ public final class EvictionWorkload implements Checks.LogObserver {
   /** Keeps the primary from learning of ended sessions, or from committing what it has ordered. */
   private void disturbChunk(FileId file) {
     List<Host> chain =
-        world.state().read(view -> view.chunkAt(file, Long.MAX_VALUE)).stream()
+        world.read(view -> view.chunkAt(file, Long.MAX_VALUE)).stream()
             .flatMap(chunk -> chunk.active().members().stream())
             .map(member -> world.chunkServers().node(member.server()).host())
             .toList();
@@ -202,7 +202,7 @@ public final class EvictionWorkload implements Checks.LogObserver {
   }
 
   private void wake(Victim target, AsyncAppender shared) {
-    if (!world.state().read(view -> view.evicted().isFinished(target.key))) {
+    if (!world.read(view -> view.evicted().isFinished(target.key))) {
       loop.violated(EvictionRules.NAME, "an unfinished eviction is reported as done");
     }
     if (victimHost.isFrozen()) {

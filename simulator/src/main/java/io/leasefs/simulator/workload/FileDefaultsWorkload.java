@@ -2,7 +2,6 @@ package io.leasefs.simulator.workload;
 
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.NewEntry;
-import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.Choices;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -31,21 +30,12 @@ public final class FileDefaultsWorkload extends MountWorkload {
   private static final FilePath ROOT = new FilePath("/defaults");
   private static final int STEPS = 3;
 
-  /** A file with the settings that it should have, or a directory with its defaults. */
-  private static final class Entry {
-    final FileStatus status;
-    FileDefaults expected;
-
-    Entry(FileStatus status, FileDefaults expected) {
-      this.status = status;
-      this.expected = expected;
-    }
-  }
-
-  private final SmallFileClient smallFiles;
   private final NamespaceClient other;
   private final boolean upgrading;
-  private final List<Entry> entries = new ArrayList<>();
+
+  /** The files with their settings, and the directories with their defaults. */
+  private final List<Entry<FileDefaults>> entries = new ArrayList<>();
+
   private FileDefaults cluster = FileDefaults.NONE;
 
   /**
@@ -66,7 +56,6 @@ public final class FileDefaultsWorkload extends MountWorkload {
         STEPS,
         Set.of(ErrorCode.FENCED),
         Exemption.FILE_DEFAULTS_UNCERTAIN);
-    this.smallFiles = client.newSmallFileClient();
     this.other = client.newNamespaceClient();
     this.upgrading = upgrading;
   }
@@ -83,7 +72,7 @@ public final class FileDefaultsWorkload extends MountWorkload {
           return client.mkdirs(ROOT.child(newName()));
         })
         .thenAccept(made -> {
-          entries.add(new Entry(made, FileDefaults.NONE));
+          entries.add(new Entry<>(made, FileDefaults.NONE));
           uncertain = false;
         });
   }
@@ -95,15 +84,13 @@ public final class FileDefaultsWorkload extends MountWorkload {
 
   @Override
   protected CompletableFuture<?> syncAndObserve() {
-    return mount
-        .sync(entries.getFirst().status)
-        .thenCompose(_ -> ClientStack.forAll(entries, this::observe));
+    return syncAndStat(entries, this::check);
   }
 
   /** Most changes are the mount's, because each of the others recalls its delegation. */
   @Override
   protected CompletableFuture<?> change() {
-    Entry directory = anyDirectory();
+    Entry<FileDefaults> directory = anyDirectory();
     return switch (random.nextInt(12)) {
       case 0 -> set(directory);
       case 1, 2 -> put(directory);
@@ -112,7 +99,7 @@ public final class FileDefaultsWorkload extends MountWorkload {
     };
   }
 
-  private CompletableFuture<?> set(Entry directory) {
+  private CompletableFuture<?> set(Entry<FileDefaults> directory) {
     directory.expected = anySettings();
     var change = new PathChange.SetFileDefaults(directory.expected);
     FilePath path = directory.status.path();
@@ -124,7 +111,7 @@ public final class FileDefaultsWorkload extends MountWorkload {
     return changed.thenAccept(seen -> check(directory, seen));
   }
 
-  private CompletableFuture<?> mkdir(Entry parent) {
+  private CompletableFuture<?> mkdir(Entry<FileDefaults> parent) {
     return mount
         .namespace
         .create(parent.status, newName(), NewEntry.of(new PathChange.Mkdir(false, 0755)))
@@ -138,7 +125,7 @@ public final class FileDefaultsWorkload extends MountWorkload {
         : Durability.ON_CLOSE;
   }
 
-  private CompletableFuture<?> create(Entry parent) {
+  private CompletableFuture<?> create(Entry<FileDefaults> parent) {
     FileDefaults chosen = FileDefaults.NONE.withDurability(anyDurability());
     return mount
         .namespace
@@ -154,7 +141,7 @@ public final class FileDefaultsWorkload extends MountWorkload {
         });
   }
 
-  private CompletableFuture<?> put(Entry parent) {
+  private CompletableFuture<?> put(Entry<FileDefaults> parent) {
     FileDefaults chosen = anySettings().withDurability(anyDurability());
     var file =
         new SmallFiles.Create(
@@ -174,7 +161,7 @@ public final class FileDefaultsWorkload extends MountWorkload {
   }
 
   /** Computed without the production rule, {@link FileDefaults#orElse}. */
-  private FileDefaults expected(FileDefaults chosen, Entry parent) {
+  private FileDefaults expected(FileDefaults chosen, Entry<FileDefaults> parent) {
     FileDefaults all = cluster;
     for (FileDefaults stronger : List.of(parent.expected, chosen)) {
       all = stronger.replication() == 0 ? all : all.withReplication(stronger.replication());
@@ -196,23 +183,16 @@ public final class FileDefaultsWorkload extends MountWorkload {
         pick(List.of(Durability.values())));
   }
 
-  private Entry anyDirectory() {
+  private Entry<FileDefaults> anyDirectory() {
     return pick(entries.stream().filter(entry -> entry.status.isDirectory()).toList());
   }
 
   private void created(FileStatus seen, FileDefaults expected) {
-    entries.add(new Entry(seen, expected));
+    entries.add(new Entry<>(seen, expected));
     check(entries.getLast(), seen);
   }
 
-  private CompletableFuture<?> observe(Entry entry) {
-    return client
-        .router
-        .ask("stat", master -> master.stat(entry.status.path()))
-        .thenAccept(seen -> check(entry, seen));
-  }
-
-  private void check(Entry entry, FileStatus seen) {
+  private void check(Entry<FileDefaults> entry, FileStatus seen) {
     loop.evaluated(NAME);
     var settings = new FileDefaults(seen.replication(), seen.chunkBytes(), seen.durability());
     if (!comparable(settings).equals(comparable(entry.expected)) && !isExempt()) {

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
@@ -10,7 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** What clients were told is finished, and must therefore survive any power failure (I33). */
@@ -80,9 +80,8 @@ public final class FinishedWrites {
   }
 
   private CompletableFuture<?> audit(ClientStack client, FilePath path, Expected expected) {
-    return ClientStack.tolerate(
-            AsyncReader.open(path, client.source, client.safeReadMode()),
-            Set.of(ErrorCode.NOT_FOUND))
+    return Futures.tolerate(
+            AsyncReader.open(path, client.source, client.safeReadMode()), ErrorCode.NOT_FOUND)
         .thenCompose(reader ->
             reader
                 .map(open -> ClientStack.readAll(open).thenApply(Optional::of))

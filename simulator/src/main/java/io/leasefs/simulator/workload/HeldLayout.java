@@ -1,23 +1,15 @@
 package io.leasefs.simulator.workload;
 
-import com.google.common.reflect.Reflection;
 import io.leasefs.client.edge.Network;
-import io.leasefs.common.api.AdminApi;
-import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.FileLayout;
-import io.leasefs.common.model.ServerAddress;
+import io.leasefs.simulator.rules.Calls;
 import java.util.concurrent.CompletableFuture;
 
-/** A client's network that withholds the master's answers to LocateWrite until it is released. */
-final class HeldLayout implements Network {
-  private final Network network;
+/** Withholds the master's answers to a client's LocateWrite until it is released. */
+final class HeldLayout {
   private final CompletableFuture<Boolean> arrived = new CompletableFuture<>();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
-
-  HeldLayout(Network network) {
-    this.network = network;
-  }
 
   /** Completes when the first layout that names a primary is being held. */
   CompletableFuture<?> arrived() {
@@ -28,17 +20,19 @@ final class HeldLayout implements Network {
     released.complete(true);
   }
 
-  @Override
-  public MasterApi master(ServerAddress address) {
-    MasterApi master = network.master(address);
-    return Reflection.newProxy(
+  /** Returns a network whose answers are withheld. */
+  Network watch(Network network) {
+    return Calls.watch(Network.class, network, "master", (_, master) -> watch((MasterApi) master));
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // The watcher returns it to the caller.
+  private MasterApi watch(MasterApi master) {
+    return Calls.watch(
         MasterApi.class,
-        (_, method, arguments) -> {
-          Object answer = method.invoke(master, arguments);
-          return method.getName().equals("locateWrite")
-              ? ((CompletableFuture<?>) answer).thenCompose(layout -> hold((FileLayout) layout))
-              : answer;
-        });
+        master,
+        "locateWrite",
+        (_, answer) ->
+            ((CompletableFuture<?>) answer).thenCompose(layout -> hold((FileLayout) layout)));
   }
 
   private CompletableFuture<FileLayout> hold(FileLayout layout) {
@@ -47,20 +41,5 @@ final class HeldLayout implements Network {
     }
     arrived.complete(true);
     return released.thenApply(_ -> layout);
-  }
-
-  @Override
-  public AdminApi admin(ServerAddress address) {
-    return network.admin(address);
-  }
-
-  @Override
-  public ChunkApi chunkServer(ServerAddress address) {
-    return network.chunkServer(address);
-  }
-
-  @Override
-  public void close() {
-    network.close();
   }
 }

@@ -32,13 +32,6 @@ public final class LinkWorkload extends MountWorkload {
   static final String NAME = "LINKS";
   private static final int STEPS = 4;
   static final FilePath ROOT = new FilePath("/links");
-  private static final Set<ErrorCode> REFUSALS =
-      Set.of(
-          ErrorCode.NOT_FOUND,
-          ErrorCode.ALREADY_EXISTS,
-          ErrorCode.NOT_A_DIRECTORY,
-          ErrorCode.IS_A_DIRECTORY,
-          ErrorCode.INVALID_ARGUMENT);
 
   private record Name(FileStatus directory, String name) {}
 
@@ -227,6 +220,12 @@ public final class LinkWorkload extends MountWorkload {
                 .thenCompose(_ -> observer.namespace.apply(other, new PathChange.SetTimes(times)))
                 .thenCompose(_ ->
                     observer.namespace.apply(other, new PathChange.Delete(false, true, false)));
-    return ClientStack.tolerate(done, REFUSALS);
+    return Futures.ignoreErrors(
+        done,
+        ErrorCode.NOT_FOUND,
+        ErrorCode.ALREADY_EXISTS,
+        ErrorCode.NOT_A_DIRECTORY,
+        ErrorCode.IS_A_DIRECTORY,
+        ErrorCode.INVALID_ARGUMENT);
   }
 }

@@ -50,8 +50,7 @@ public abstract class LockContest {
 
   /** Whether every contender has been served, and nothing is held. */
   public boolean isDone() {
-    return active.stream().noneMatch(SimulatedProcess::isAlive)
-        && world.state().read(this::heldCount) == 0;
+    return active.stream().noneMatch(SimulatedProcess::isAlive) && world.read(this::heldCount) == 0;
   }
 
   final long upTo(int millis) {

@@ -32,7 +32,7 @@ public final class MaintenanceWorkload {
   }
 
   private void step() {
-    List<ServerId> logged = List.copyOf(world.state().read(StateView::maintenance).keySet());
+    List<ServerId> logged = List.copyOf(world.read(StateView::maintenance).keySet());
     if (!over.getAsBoolean() && draw(3) > 0) {
       List<ChunkNode> nodes = List.copyOf(world.chunkServers().nodes());
       send(

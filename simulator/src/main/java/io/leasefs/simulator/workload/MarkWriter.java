@@ -100,7 +100,7 @@ public final class MarkWriter {
 
   private CompletableFuture<FilePath> create(FileStatus parent, long mark) {
     if (mount == null) {
-      mount = new DelegatingClient(client.stack, DelegationWorkload.Mode.WRITE_BACK, _ -> {});
+      mount = new DelegatingClient(client, DelegationWorkload.Mode.WRITE_BACK, _ -> {});
     }
     DelegatingClient holder = mount;
     return holder

@@ -2,6 +2,7 @@ package io.leasefs.simulator.workload;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange.DeleteVersion.Age;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FileId;
@@ -115,7 +116,7 @@ final class ModeledBucket {
         .thenCompose(found -> {
           Map<Integer, FileId> known = Map.copyOf(ids);
           if (!settle(found)) {
-            return CompletableFuture.allOf();
+            return Futures.done();
           }
           checkReplacementTimes(found);
           List<Version> files =

@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.client.delegation.NewEntry;
@@ -76,7 +77,7 @@ final class ModeledEdits {
     FilePath top = model.directory.path();
     List<FilePath> parents =
         pathsOf(EntryType.DIRECTORY).stream().filter(p -> p.parent().equals(top)).toList();
-    return (parents.isEmpty() || random.nextBoolean() ? top : pick(parents))
+    return (parents.isEmpty() || random.nextBoolean() ? top : pick(random, parents))
         .child(model.prefix + model.last());
   }
 
@@ -85,10 +86,6 @@ final class ModeledEdits {
         .filter(entry -> entry.getValue().type() == type)
         .map(Map.Entry::getKey)
         .toList();
-  }
-
-  private FilePath pick(List<FilePath> paths) {
-    return paths.get(random.nextInt(paths.size()));
   }
 
   private CompletableFuture<?> create(
@@ -227,7 +224,7 @@ final class ModeledEdits {
         entry.type() == EntryType.DIRECTORY
             ? path.parent().child(model.prefix + model.last())
             : entry.type() == EntryType.FILE && !others.isEmpty() && random.nextBoolean()
-                ? pick(others)
+                ? pick(random, others)
                 : newPath();
     return require(path.parent())
         .thenCompose(from ->

@@ -2,12 +2,15 @@ package io.leasefs.simulator.workload;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /**
  * A mount that changes a tree of its own. What it sees, and then what another client sees, must
@@ -15,6 +18,17 @@ import java.util.concurrent.CompletableFuture;
  */
 abstract class MountWorkload extends SteppedWorkload {
   private static final int CHANGES = 10;
+
+  /** A file or directory with the settings that it should have. */
+  static final class Entry<T> {
+    final FileStatus status;
+    T expected;
+
+    Entry(FileStatus status, T expected) {
+      this.status = status;
+      this.expected = expected;
+    }
+  }
 
   protected final DelegatingClient mount;
   private final boolean leasesHold;
@@ -33,7 +47,7 @@ abstract class MountWorkload extends SteppedWorkload {
       Set<ErrorCode> expected,
       Exemption exemption) {
     super(name, client, random, steps, expected);
-    ClientStack own = ClientStack.withHostClock(world, client.process, client.swarm);
+    ClientStack own = ClientStack.withHostClock(world, client.process);
     this.mount =
         new DelegatingClient(
             own, pick(List.of(DelegationWorkload.Mode.values())), _ -> uncertain = true);
@@ -54,6 +68,20 @@ abstract class MountWorkload extends SteppedWorkload {
 
   protected final CompletableFuture<?> prepareIfUncertain() {
     return uncertain ? prepare() : Futures.done();
+  }
+
+  /** Syncs the first entry, and checks the status that another client then sees of each. */
+  protected final <T> CompletableFuture<?> syncAndStat(
+      List<Entry<T>> entries, BiConsumer<Entry<T>, FileStatus> check) {
+    Function<Entry<T>, CompletableFuture<?>> stat =
+        entry ->
+            client
+                .router
+                .ask("stat", master -> master.stat(entry.status.path()))
+                .thenAccept(seen -> check.accept(entry, seen));
+    return mount
+        .sync(entries.getFirst().status)
+        .thenCompose(_ -> ClientStack.forAll(entries, stat));
   }
 
   /** Makes the changes of one step once the tree is ready, and checks the result. */

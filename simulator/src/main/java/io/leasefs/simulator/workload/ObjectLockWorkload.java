@@ -110,10 +110,8 @@ public final class ObjectLockWorkload extends SteppedWorkload {
         .mkdirs(bucket)
         .thenCompose(_ -> requests.change(bucket, enable))
         .thenCompose(_ ->
-            ClientStack.tolerate(
-                client.router.change(
-                    "snapshot", (master, id) -> master.createSnapshot(id, bucket, SNAPSHOT)),
-                Set.of(ErrorCode.ALREADY_EXISTS)));
+            Futures.ignoreErrors(
+                client.createSnapshot(bucket, SNAPSHOT), ErrorCode.ALREADY_EXISTS));
   }
 
   @Override
@@ -248,7 +246,7 @@ public final class ObjectLockWorkload extends SteppedWorkload {
   /** Finds a lock that ends only a little early. */
   private CompletableFuture<Void> deleteAtTheEnd(Lock lock) {
     if (!lock.isInForce() || isFinishing()) {
-      return CompletableFuture.allOf();
+      return Futures.done();
     }
     return Copies.unlessRefused(
             requests.delete(lock.path, idOf(lock), false), ErrorReason.OBJECT_LOCKED)
@@ -269,7 +267,7 @@ public final class ObjectLockWorkload extends SteppedWorkload {
   }
 
   static CompletableFuture<?> read(BucketClient requests, Lock lock) {
-    return ClientStack.tolerate(requests.read(lock.file), Set.of(ErrorCode.NOT_FOUND))
+    return Futures.tolerate(requests.read(lock.file), ErrorCode.NOT_FOUND)
         .thenAccept(content -> {
           if (!content.equals(Optional.of(lock.content))) {
             lock.forbids("it reads as " + content + " instead of " + lock.content);
@@ -292,10 +290,10 @@ public final class ObjectLockWorkload extends SteppedWorkload {
           requests
               .change(other, new PathChange.CreateLink(target))
               .thenCompose(_ -> edit(lock, other, this::write));
-      case CONCAT_TO -> putOther(other).thenCompose(_ -> concat(target, other));
+      case CONCAT_TO -> putOther(other).thenCompose(_ -> client.concat(target, List.of(other)));
       case CONCAT_FROM -> {
         FilePath beside = PLAIN.child(other.name());
-        yield putOther(beside).thenCompose(_ -> concat(beside, lock.path));
+        yield putOther(beside).thenCompose(_ -> client.concat(beside, List.of(lock.path)));
       }
       case CLONE_INTO ->
           putOther(other).thenCompose(_ -> requests.clone(other, target, CloneMode.INTO_EMPTY));
@@ -368,11 +366,6 @@ public final class ObjectLockWorkload extends SteppedWorkload {
 
   private CompletableFuture<?> putOther(FilePath path) {
     return requests.put(path, newName(), PublishOptions.NONE);
-  }
-
-  private CompletableFuture<?> concat(FilePath target, FilePath source) {
-    return client.router.change(
-        "concat to " + target, (master, id) -> master.concat(id, target, List.of(source)));
   }
 
   private static VersionId idOf(Lock lock) {

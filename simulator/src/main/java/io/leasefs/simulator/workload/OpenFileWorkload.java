@@ -4,7 +4,6 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.file.Resize;
-import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -33,13 +32,11 @@ public final class OpenFileWorkload extends SteppedWorkload {
   private static final long MAX_IDLE_NANOS = 1_600_000_000L;
 
   private final List<OpenFileTable> mounts;
-  private final SmallFileClient smallFiles;
   private byte[] expected = new byte[0];
 
   public OpenFileWorkload(ClientStack client, Random random) {
     // A stream is fenced if its session ends.
     super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE));
-    this.smallFiles = client.newSmallFileClient();
     this.mounts = List.of(client.newOpenFileTable(smallFiles), client.newOpenFileTable(smallFiles));
   }
 
@@ -73,10 +70,8 @@ public final class OpenFileWorkload extends SteppedWorkload {
             .thenCompose(_ -> random.nextBoolean() ? descriptor.sync() : descriptor.close())
             .thenCompose(_ -> compare(file));
     return ClientStack.andFinally(checked, _ -> descriptor.release())
-        .thenCompose(_ ->
-            left == 1 || isFinishing()
-                ? CompletableFuture.<Void>completedFuture(null)
-                : turns(file, open(file), left - 1));
+        .thenCompose(
+            _ -> left == 1 || isFinishing() ? Futures.done() : turns(file, open(file), left - 1));
   }
 
   /** The names are random, so this selects about one file in seven. */

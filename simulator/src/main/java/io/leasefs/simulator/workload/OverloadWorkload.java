@@ -4,7 +4,6 @@ import io.leasefs.common.model.ErasurePolicy;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.runtime.Host;
-import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,11 +35,11 @@ public final class OverloadWorkload {
   private final Random random;
   private int files;
 
-  public OverloadWorkload(SimulatedWorld world, Swarm swarm, Random random) {
+  public OverloadWorkload(SimulatedWorld world, Random random) {
     this.random = random;
     for (Host host : world.clientHosts()) {
-      ClientStack stack = new ClientStack(world, host.begin(), swarm);
-      clients.add(new BulkClient(stack, world.checks().load()));
+      ClientStack stack = new ClientStack(world, host.begin());
+      clients.add(new BulkClient(stack, world.checks().load));
     }
   }
 
@@ -79,10 +78,7 @@ public final class OverloadWorkload {
   /** Has the file that {@link Job#SEALED_READS} reads erasure coded. */
   public CompletableFuture<?> convert() {
     var policy = Optional.of(new ErasurePolicy(new ErasureScheme(2, 2), 0, 1));
-    return anyClient()
-        .stack
-        .router
-        .askAdmin("policy", 0, admin -> admin.setErasurePolicy(SEALED.parent(), policy));
+    return anyClient().stack.setErasurePolicy(SEALED.parent(), policy);
   }
 
   public CompletableFuture<?> start(Job job) {

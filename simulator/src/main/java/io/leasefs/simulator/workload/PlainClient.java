@@ -4,7 +4,6 @@ import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.frame.FileSync;
-import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
@@ -17,21 +16,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** The everyday operations of a client, by path. Files have chunks of {@link #CHUNK_BYTES}. */
-public final class PlainClient {
+public final class PlainClient extends ClientStack {
   public static final int CHUNK_BYTES = 1 << 20;
 
-  public final ClientStack stack;
   private final SmallFileClient smallFiles;
   private final NamespaceClient namespace;
 
   public PlainClient(SimulatedWorld world, SimulatedProcess process) {
-    this.stack = new ClientStack(world, process, world.swarm());
-    this.smallFiles = stack.newSmallFileClient();
-    this.namespace = stack.newNamespaceClient();
-  }
-
-  public CompletableFuture<FileStatus> mkdirs(FilePath path) {
-    return stack.mkdirs(path);
+    super(world, process);
+    this.smallFiles = newSmallFileClient();
+    this.namespace = newNamespaceClient();
   }
 
   /** Renames, links, deletes or sets attributes. */
@@ -41,46 +35,31 @@ public final class PlainClient {
 
   /** Creates or replaces a small file in a directory that exists. */
   public CompletableFuture<FileStatus> put(FilePath path, ByteBuffer content) {
-    return smallFiles.put(stack.smallFile(path), content, /* replace= */ true, Optional.empty());
+    return smallFiles.put(smallFile(path), content, /* replace= */ true, Optional.empty());
   }
 
   /** Creates a file and its parents, and leaves it open for record appends. */
   public CompletableFuture<AsyncAppender> create(FilePath path) {
-    return stack.openFiles.create(stack.streamedFile(path, /* parents= */ true, CHUNK_BYTES));
+    return openFiles.create(streamedFile(path, /* parents= */ true, CHUNK_BYTES));
   }
 
   /** Opens a file as a mount does, applies writes of any size and offset, and closes it. */
-  public CompletableFuture<?> edit(
+  public CompletableFuture<?> editAsMount(
       FilePath path, Function<Descriptor, CompletableFuture<?>> writes) {
     return stat(path)
-        .thenApply(file -> stack.newOpenFileTable(smallFiles).open(file, FilePath.ofId(file.id())))
+        .thenApply(file -> newOpenFileTable(smallFiles).open(file, FilePath.ofId(file.id())))
         .thenCompose(open ->
-            ClientStack.andFinally(
-                writes.apply(open).thenCompose(_ -> open.close()), _ -> open.release()));
-  }
-
-  /** Opens a file for overwrites, each of which is sent at once. */
-  public CompletableFuture<AsyncEditor> openEditor(FilePath path) {
-    return stack.openEditor(path);
-  }
-
-  /** Permanently deletes a file, a directory tree or a snapshot. */
-  public CompletableFuture<?> deleteTree(FilePath path) {
-    return stack.deleteTree(path);
-  }
-
-  public CompletableFuture<FileStatus> stat(FilePath path) {
-    return stack.stat(path);
+            andFinally(writes.apply(open).thenCompose(_ -> open.close()), _ -> open.release()));
   }
 
   /** Has the file's replicas forced to disk. */
   public CompletableFuture<Void> sync(FilePath path) {
     return stat(path)
-        .thenApply(file -> new FileSync(stack.edges, stack.router, ClientStack.TIMEOUT_NANOS, file))
+        .thenApply(file -> new FileSync(edges, router, TIMEOUT_NANOS, file))
         .thenCompose(sync -> sync.sync(Optional.empty()));
   }
 
   public CompletableFuture<ByteBuffer> read(FilePath path) {
-    return stat(path).thenCompose(file -> stack.readAll(file.id(), path));
+    return stat(path).thenCompose(file -> readAll(file.id(), path));
   }
 }

@@ -80,7 +80,7 @@ public final class QuotaWorkload extends SteppedWorkload {
       case 4, 5, 6 -> files.append(path, scratch);
       case 7, 8 ->
           scratch && random.nextBoolean() ? move(path, other) : files.rename(path, other, scratch);
-      case 9, 10 -> files.concat(path, List.of(other));
+      case 9, 10 -> client.concat(path, List.of(other));
       case 11 -> files.truncate(directory.child(SCRATCH), random.nextInt(2));
       case 12 -> deleteAndRestore(directory.child(SCRATCH));
       case 13 -> client.mkdirs(directory.child("x").child("y"));
@@ -91,7 +91,7 @@ public final class QuotaWorkload extends SteppedWorkload {
       case 17 ->
           files
               .append(directory.child(SCRATCH), true)
-              .thenCombine(delete(directory.child(SCRATCH), false), (_, _) -> true);
+              .thenCombine(client.delete(directory.child(SCRATCH), false, false), (_, _) -> true);
       default -> setQuota(pick(List.of(OUTER, INNER)));
     };
   }
@@ -116,15 +116,11 @@ public final class QuotaWorkload extends SteppedWorkload {
 
   /** The put in between may use the quota that the deletion has freed. */
   private CompletableFuture<?> deleteAndRestore(FilePath path) {
-    return delete(path, random.nextInt(4) == 0)
+    return client
+        .delete(path, false, random.nextInt(4) == 0)
         .thenCompose(_ -> files.put(path.parent().child(KEPT), false).handle((_, _) -> true))
         .thenCompose(
             _ -> client.router.change("restore " + path, (master, id) -> master.restore(id, path)));
-  }
-
-  private CompletableFuture<?> delete(FilePath path, boolean skipTrash) {
-    return client.router.change(
-        "delete " + path, (master, id) -> master.delete(id, path, false, skipTrash));
   }
 
   private CompletableFuture<?> putAndExpend(FilePath path) {

@@ -67,16 +67,19 @@ public final class RawFile {
 
   /** A mutation of any kind, identified by session and sequence number. */
   static final class Op {
-    private final MutationKind kind;
-    private final ChunkHandle chunk;
+    final MutationKind kind;
+    final ChunkHandle chunk;
     private final int chunkIndex;
 
     /** The file offset of its chunk. */
     private final long chunkStart;
 
-    private final SessionId session;
-    private final long sequence;
-    private final long offset;
+    final SessionId session;
+    final long sequence;
+
+    /** The offset in the chunk for WRITE and TRUNCATE, and otherwise 0. */
+    final long offset;
+
     private final byte[] bytes;
     private final Checksums checksums;
     private final boolean seals;
@@ -129,27 +132,6 @@ public final class RawFile {
       this.seals = seals;
       this.above = above;
       this.at = kind == MutationKind.APPEND ? -1 : chunkStart + offset;
-    }
-
-    MutationKind kind() {
-      return kind;
-    }
-
-    ChunkHandle chunk() {
-      return chunk;
-    }
-
-    SessionId session() {
-      return session;
-    }
-
-    long sequence() {
-      return sequence;
-    }
-
-    /** Returns the offset in the chunk for WRITE and TRUNCATE, and otherwise 0. */
-    long offset() {
-      return offset;
     }
 
     int length() {
@@ -374,14 +356,7 @@ public final class RawFile {
       boolean seals) {
     // Mix the seed, because consecutive seeds give overlapping streams.
     long seed = new SplitMixRandom(path.hashCode() * 1_000_003L + ops.size()).nextLong();
-    SplitMixRandom content = new SplitMixRandom(seed);
-    ByteBuffer bytes = ByteBuffer.allocate(length);
-    while (bytes.remaining() >= Long.BYTES) {
-      bytes.putLong(content.nextLong());
-    }
-    while (bytes.hasRemaining()) {
-      bytes.put((byte) content.nextLong());
-    }
+    ByteBuffer bytes = new SplitMixRandom(seed).fill(ByteBuffer.allocate(length));
     long above = order.isEmpty() ? 0 : order.lastKey();
     Op op =
         new Op(

@@ -146,7 +146,7 @@ final class RawReader implements ChunkWrites.Listener {
     }
     Op op = ops.get(index);
     Optional<ChunkLayout> in =
-        layout.chunks().stream().filter(chunk -> chunk.handle().equals(op.chunk())).findFirst();
+        layout.chunks().stream().filter(chunk -> chunk.handle().equals(op.chunk)).findFirst();
     if (in.isEmpty()) {
       loop.violated("I6", file.path() + " has lost the chunk of " + op);
       return;

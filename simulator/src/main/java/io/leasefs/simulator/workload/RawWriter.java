@@ -1,5 +1,7 @@
 package io.leasefs.simulator.workload;
 
+import static java.util.Objects.requireNonNull;
+
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.frame.ChunkWrites;
@@ -167,7 +169,7 @@ final class RawWriter implements ChunkWrites.Listener {
       Pending pending = new Pending(op, true);
       pending.sent = true;
       inherited.add(pending);
-      names.put(new FrameId(op.session().value(), op.sequence()), pending);
+      names.put(new FrameId(op.session.value(), op.sequence), pending);
     }
   }
 
@@ -289,8 +291,8 @@ final class RawWriter implements ChunkWrites.Listener {
     boolean seals = kind != MutationKind.SEAL && random.nextInt(80) == 0;
     Op op = file.submit(kind, in, session, nextSequence++, offset, length, seals);
     Pending pending = new Pending(op, false);
-    window.put(op.sequence(), pending);
-    names.put(new FrameId(session.value(), op.sequence()), pending);
+    window.put(op.sequence, pending);
+    names.put(new FrameId(session.value(), op.sequence), pending);
     if (random.nextInt(25) == 0) {
       pending.aborting = true;
       pending.abortedFirst = true;
@@ -337,7 +339,7 @@ final class RawWriter implements ChunkWrites.Listener {
     Pending chosen = waiting.get(random.nextInt(waiting.size()));
     boolean alone = random.nextInt(3) == 0;
     for (Pending pending : waiting) {
-      if (pending.equals(chosen) || (!alone && pending.op.sequence() > chosen.op.sequence())) {
+      if (pending.equals(chosen) || (!alone && pending.op.sequence > chosen.op.sequence)) {
         pending.aborting = true;
         nameAbort(pending);
       }
@@ -373,7 +375,7 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private void send(Pending pending, long now) {
     ServerAddress to = target;
-    if (to == null || !pending.op.chunk().equals(currentChunk().handle())) {
+    if (to == null || !pending.op.chunk.equals(currentChunk().handle())) {
       return;
     }
     if (window.values().stream().noneMatch(Pending::isUnderWay)) {
@@ -389,8 +391,8 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private boolean asksByAbort(Pending pending) {
     if (pending.inherited) {
-      boolean appends = pending.op.kind() == MutationKind.APPEND;
-      return !(appends || (base >= 0 && pending.op.offset() >= base)) || random.nextBoolean();
+      boolean appends = pending.op.kind == MutationKind.APPEND;
+      return !(appends || (base >= 0 && pending.op.offset >= base)) || random.nextBoolean();
     }
     if (pending.waits() && pending.aborting) {
       return isNextToAbort(pending) && (pending.abortedFirst || random.nextInt(4) > 0);
@@ -405,7 +407,7 @@ final class RawWriter implements ChunkWrites.Listener {
     if (pending.abortedFirst) {
       return true;
     }
-    return window.tailMap(pending.op.sequence(), false).values().stream()
+    return window.tailMap(pending.op.sequence, false).values().stream()
         .noneMatch(later -> later.waits() && later.aborting);
   }
 
@@ -418,10 +420,10 @@ final class RawWriter implements ChunkWrites.Listener {
 
   /** Returns the predecessor to name: the nearest earlier unanswered operation, or sometimes 0. */
   private long after(Pending pending) {
-    if (pending.op.sequence() % 4 == 0) {
+    if (pending.op.sequence % 4 == 0) {
       return 0;
     }
-    Map.Entry<Long, Pending> below = window.lowerEntry(pending.op.sequence());
+    Map.Entry<Long, Pending> below = window.lowerEntry(pending.op.sequence);
     while (below != null) {
       if (below.getValue().waits() && below.getValue().sent) {
         return below.getKey();
@@ -434,7 +436,7 @@ final class RawWriter implements ChunkWrites.Listener {
   private Frame abort(Pending pending) {
     pending.abortSent = true;
     ChunkLayout in = currentChunk();
-    long name = pending.abortName == 0 ? pending.op.sequence() : pending.abortName;
+    long name = pending.abortName == 0 ? pending.op.sequence : pending.abortName;
     return pending.op.abort(
         file, in, name, pending.inherited ? pending.op.floorSent() : floor(), creationGrant);
   }
@@ -448,7 +450,7 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private void take(NamedAnswer named) {
     Pending pending = names.get(new FrameId(named.session(), named.sequence()));
-    if (pending == null || !pending.op.chunk().equals(named.chunk())) {
+    if (pending == null || !pending.op.chunk.equals(named.chunk())) {
       return;
     }
     boolean here = chunk != null && chunk.handle().equals(named.chunk());
@@ -483,7 +485,7 @@ final class RawWriter implements ChunkWrites.Listener {
       }
       case FrameAnswer.OutOfOrder() -> {
         pending.dueAt = 0;
-        window.headMap(pending.op.sequence()).values().stream()
+        window.headMap(pending.op.sequence).values().stream()
             .filter(Pending::waits)
             .forEach(lower -> lower.dueAt = 0);
       }
@@ -504,14 +506,14 @@ final class RawWriter implements ChunkWrites.Listener {
     if (pending.inherited || pending.answered) {
       return; // it may predate the chunk's reopening
     }
-    if (base < 0 && op.kind() == MutationKind.APPEND) {
+    if (base < 0 && op.kind == MutationKind.APPEND) {
       base = applied.offset();
     }
     long end = applied.offset() + op.length();
     if (applied.serial() > knownSerial) {
       knownSerial = applied.serial();
       knownLength =
-          switch (op.kind()) {
+          switch (op.kind) {
             case APPEND -> end;
             case WRITE -> Math.max(knownLength, end);
             case TRUNCATE -> applied.offset();
@@ -541,7 +543,7 @@ final class RawWriter implements ChunkWrites.Listener {
       later(pending);
     }
     if (pending.answered && pending.repeats == 0) {
-      window.remove(pending.op.sequence(), pending);
+      window.remove(pending.op.sequence, pending);
     }
   }
 
@@ -569,13 +571,13 @@ final class RawWriter implements ChunkWrites.Listener {
         // The chunk has forgotten the session and accepts no more of its mutations.
         if (!pending.inherited) {
           sessionLost = true;
-          window.remove(pending.op.sequence(), pending);
+          window.remove(pending.op.sequence, pending);
         }
         inherited.remove(pending);
       }
       case INVALID_ARGUMENT -> {
         boolean leavesGap =
-            pending.op.kind() == MutationKind.WRITE || pending.op.kind() == MutationKind.TRUNCATE;
+            pending.op.kind == MutationKind.WRITE || pending.op.kind == MutationKind.TRUNCATE;
         boolean gap = leavesGap && refused.reason() != ErrorReason.SEQUENCE_REUSED;
         if (gap && pending.lateRefusals > 0) {
           pending.lateRefusals--;
@@ -597,10 +599,7 @@ final class RawWriter implements ChunkWrites.Listener {
   // ---- choosing a server --------------------------------------------------------------------
 
   private ChunkLayout currentChunk() {
-    if (chunk == null) {
-      throw new IllegalStateException("no chunk");
-    }
-    return chunk;
+    return requireNonNull(chunk, "no chunk");
   }
 
   @Override
@@ -790,10 +789,7 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private void addChunk() {
     ChunkLayout last = chunk;
-    FileStatus of = status;
-    if (of == null) {
-      throw new IllegalStateException("not open");
-    }
+    FileStatus of = requireNonNull(status, "not open");
     asksMaster = true;
     int index = last == null ? -1 : last.index();
     Optional<ChunkSeal> by = last == null ? Optional.empty() : seal;

@@ -178,14 +178,7 @@ public final class RecordLedger {
   public Entry submit(FilePath file, int writer, int number, int length, long token) {
     ByteBuffer bytes = ByteBuffer.allocate(length);
     bytes.putInt(MAGIC).putInt(writer).putInt(number).putInt(length);
-    SplitMixRandom content = new SplitMixRandom(writer * 1_000_003L + number);
-    while (bytes.remaining() >= Long.BYTES) {
-      bytes.putLong(content.nextLong());
-    }
-    while (bytes.hasRemaining()) {
-      bytes.put((byte) content.nextLong());
-    }
-    bytes.flip();
+    new SplitMixRandom(writer * 1_000_003L + number).fill(bytes).flip();
     Entry record =
         new Entry(
             file,

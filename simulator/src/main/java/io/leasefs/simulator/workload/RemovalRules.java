@@ -7,6 +7,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.rules.ReplyRules.Request;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashSet;
 import java.util.Set;
@@ -18,7 +19,7 @@ public final class RemovalRules implements Checks.LogObserver {
   private final EventLoop loop;
 
   /** A repeated request gets its first result, and changes nothing. */
-  private final Set<String> seen = new HashSet<>();
+  private final Set<Request> seen = new HashSet<>();
 
   private long trashCount;
 
@@ -32,7 +33,7 @@ public final class RemovalRules implements Checks.LogObserver {
     trashCount = view.trashCount();
     if (operation instanceof Operation.WriteFiles write
         && result instanceof OperationResult.Applied(OperationResult.FilesWritten written)
-        && seen.add(write.call().id().client() + " " + write.call().id().sequence())
+        && seen.add(new Request(write.call().id()))
         && written.results().stream().allMatch(OperationResult::isApplied)) {
       long removed = write.batch().members().stream().filter(RemovalRules::isUnlink).count();
       if (added < removed && removed > 0) {

@@ -135,11 +135,7 @@ public final class RestoreWorkload {
 
   /** After the backup, the first chunk is copied on write, and then the second changes in place. */
   private void mix(ClientStack client, FileId file) {
-    await(
-        "cloning " + MIXED,
-        client.router.change(
-            "clone",
-            (master, id) -> master.cloneTree(id, MIXED, CLONE, SnapshotApi.CloneMode.CREATE)));
+    await("cloning " + MIXED, client.cloneTree(MIXED, CLONE, SnapshotApi.CloneMode.CREATE));
     writeCell(client, file, 1);
     takeBackup();
     writeCell(client, file, 0);
@@ -214,16 +210,15 @@ public final class RestoreWorkload {
         .limit(APPENDED_FILES)
         .forEach(file -> append(client, file));
     awaitRest(client, readable);
-    world.state().read(Trees::everything).stream()
+    world.read(Trees::everything).stream()
         .map(FileStatus::path)
         .filter(Trees::isSnapshot)
         .forEach(snapshot -> delete(client, snapshot));
     world
-        .state()
         .read(view -> view.list(FilePath.ROOT, "", Integer.MAX_VALUE))
         .forEach(entry -> delete(client, entry.path()));
     awaitRest(client, List.of());
-    long chunks = world.state().read(StateView::chunkCount);
+    long chunks = world.read(StateView::chunkCount);
     if (chunks > 0) {
       violated(chunks + " chunks are left after all files were deleted");
     }
@@ -235,7 +230,7 @@ public final class RestoreWorkload {
 
   /** A restore stops each mirror, whose directory may be read-only until an operator ends it. */
   private void endMirrors(ClientStack client) {
-    for (MirrorEntry mirror : world.state().read(view -> view.mirrors().all())) {
+    for (MirrorEntry mirror : world.read(view -> view.mirrors().all())) {
       if (!mirror.restored()) {
         violated("the restore has not stopped " + mirror);
       }
@@ -245,10 +240,10 @@ public final class RestoreWorkload {
 
   /** A restored schedule runs on, so its snapshots may expire while they are read. */
   private void deleteScheduledSnapshots(ClientStack client) {
-    if (world.state().read(Copies::hasSchedule)) {
+    if (world.read(Copies::hasSchedule)) {
       await("removing the schedule", Copies.unschedule(client));
     }
-    world.state().read(Trees::everything).stream()
+    world.read(Trees::everything).stream()
         .map(FileStatus::path)
         .filter(Trees::isInScheduledSnapshot)
         .forEach(path -> delete(client, path));
@@ -256,7 +251,7 @@ public final class RestoreWorkload {
 
   private ClientStack newClient() {
     world.clientHosts().forEach(world::kill);
-    return new ClientStack(world, world.clientHosts().getFirst().begin(), swarm);
+    return new ClientStack(world, world.clientHosts().getFirst().begin());
   }
 
   private boolean survives(FileStatus file) {
@@ -270,7 +265,7 @@ public final class RestoreWorkload {
               client.readAll(file.id(), file.path()))
           .ifPresent(content ->
               rules.heldBeforeRestore(
-                  file.id(), world.state().read(view -> Trees.chunks(view, file)), content));
+                  file.id(), world.read(view -> Trees.chunks(view, file)), content));
     }
   }
 
@@ -306,7 +301,7 @@ public final class RestoreWorkload {
       }
       await(
           "raising the generation",
-          ClientStack.tolerate(admin(client, AdminApi::raiseGeneration), Set.of(ErrorCode.BUSY)));
+          Futures.ignoreErrors(admin(client, AdminApi::raiseGeneration), ErrorCode.BUSY));
     }
   }
 
@@ -385,7 +380,7 @@ public final class RestoreWorkload {
   }
 
   private long currentBytes(FileStatus file) {
-    return world.state().read(view -> rules.currentBytes(view, file));
+    return world.read(view -> rules.currentBytes(view, file));
   }
 
   private void append(ClientStack client, FileStatus file) {
@@ -417,7 +412,7 @@ public final class RestoreWorkload {
   /** A file in a snapshot is deleted with that snapshot, unless another file was before. */
   private void delete(ClientStack client, FilePath path) {
     Optional<FilePath> snapshot = Trees.snapshotOf(path);
-    if (snapshot.isEmpty() || world.state().read(view -> view.exists(snapshot.get()))) {
+    if (snapshot.isEmpty() || world.read(view -> view.exists(snapshot.get()))) {
       await(
           "deleting " + path,
           Copies.whenUnlocked(client, () -> client.deleteTree(snapshot.orElse(path))));
@@ -466,7 +461,7 @@ public final class RestoreWorkload {
   }
 
   private Optional<FileEntry> entry(FileId file) {
-    return world.state().read(view -> view.file(file));
+    return world.read(view -> view.file(file));
   }
 
   private static <T> CompletableFuture<T> admin(

@@ -3,10 +3,8 @@ package io.leasefs.simulator.workload;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
-import io.leasefs.client.write.append.OpenFiles;
 import io.leasefs.client.write.frame.WriteLimits;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -30,9 +28,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +77,10 @@ public final class SimulatedClient {
       this.path = path;
       this.token = token;
     }
+
+    boolean hasWrittenSince(long instant) {
+      return fenced || submittedOfNewest >= instant;
+    }
   }
 
   private final EventLoop loop;
@@ -87,9 +90,7 @@ public final class SimulatedClient {
   private final LayoutRules layouts;
   private final int writer;
   private final ClientStack stack;
-  private final MasterRouter router;
-  private final OpenFiles openFiles;
-  private final AsyncReader.Source source;
+
   private final List<Work> works = new ArrayList<>();
   private final List<SteppedWorkload> stepped = new ArrayList<>();
   private final int window;
@@ -122,26 +123,22 @@ public final class SimulatedClient {
    * @param shared files that clients delete while others write to them, or null for no deletions
    */
   public SimulatedClient(
-      EventLoop loop,
       SimulatedWorld world,
       SimulatedProcess process,
-      Swarm swarm,
       RecordLedger records,
       int writer,
       boolean keepsReaders,
       @Nullable List<DeletionWorkload.Spare> shared) {
     this.readers = keepsReaders ? new TreeMap<>() : null;
-    this.loop = loop;
+    this.loop = world.loop();
     this.process = process;
-    this.swarm = swarm;
+    this.swarm = world.swarm();
     this.records = records;
     this.layouts = world.checks().layouts;
     this.writer = writer;
     Random random = loop.random();
-    this.stack = new ClientStack(world, process, swarm);
-    this.router = stack.router;
-    this.openFiles = stack.openFiles;
-    this.source = stack.source;
+    this.stack = new ClientStack(world, process);
+
     this.window = 1 + random.nextInt(6);
     // Each read covers the whole file, so long files are read less often.
     int usualOneIn = swarm.maxRecordBytes() > SMALL_RECORD ? 40 : swarm.readsOneIn();
@@ -159,7 +156,7 @@ public final class SimulatedClient {
                 this,
                 records,
                 shared,
-                new SplitMixRandom(router.client().high() ^ router.client().low()));
+                new SplitMixRandom(stack.router.client().high() ^ stack.router.client().low()));
   }
 
   /**
@@ -228,7 +225,8 @@ public final class SimulatedClient {
   }
 
   private SmallFileClient withDefaultLimits() {
-    return new SmallFileClient(stack.edges, router, stack.session, openFiles, WriteLimits.DEFAULT);
+    return new SmallFileClient(
+        stack.edges, stack.router, stack.session, stack.openFiles, WriteLimits.DEFAULT);
   }
 
   public ClientStack stack() {
@@ -261,7 +259,7 @@ public final class SimulatedClient {
   private void open(Work work) {
     CreateFile request = stack.streamedFile(work.path, true, CellFiles.CHUNK_BYTES);
     Futures.onDone(
-        openFiles.openForWrite(work.path, work.token),
+        stack.openFiles.openForWrite(work.path, work.token),
         appender -> opened(work, appender),
         missing -> {
           if (missing.code() == ErrorCode.FENCED) {
@@ -276,7 +274,7 @@ public final class SimulatedClient {
             return;
           }
           Futures.onDone(
-              openFiles.create(request),
+              stack.openFiles.create(request),
               appender -> {
                 work.token = 0; // a file's creator has no token
                 opened(work, appender);
@@ -347,8 +345,7 @@ public final class SimulatedClient {
           work.submittedOfNewest = Math.max(work.submittedOfNewest, submitted);
           records.acknowledged(record, written.result().get());
           if (loop.random().nextInt(25) == 0 && reading == 0 && !finishing) {
-            ReadMode mode = swarm.clocksInBound() ? ReadMode.DEFAULT : ReadMode.STRICT;
-            read(work.path, mode, false, () -> {}); // must see the new record
+            read(work.path, stack.safeReadMode(), false, () -> {}); // must see the new record
           }
           finish(work);
         },
@@ -369,7 +366,7 @@ public final class SimulatedClient {
    */
   private void addChunkFenced(Work work, AsyncAppender appender) {
     Futures.onDone(
-        router.change(
+        stack.router.change(
             "fenced chunk of " + work.path,
             (master, id) ->
                 master.addChunk(
@@ -408,7 +405,7 @@ public final class SimulatedClient {
   private <T> void once(
       String what, BiFunction<MasterApi, RequestId, CompletableFuture<T>> change, Runnable then) {
     Futures.onDone(
-        router.change(what, change),
+        stack.router.change(what, change),
         done -> then.run(),
         failure -> {
           if (failure.code() == ErrorCode.ALREADY_EXISTS || failure.code() == ErrorCode.NOT_FOUND) {
@@ -485,31 +482,23 @@ public final class SimulatedClient {
    * Returns whether each file is fenced or has acknowledged a record submitted since the instant.
    */
   public boolean hasWrittenSince(long instant) {
-    return works.stream().allMatch(work -> work.fenced || work.submittedOfNewest >= instant);
+    return works.stream().allMatch(work -> work.hasWrittenSince(instant));
   }
 
   /**
    * Returns the files that are fenced or have acknowledged a record submitted since the instant.
    */
   public Set<FilePath> writtenSince(long instant) {
-    Set<FilePath> written = new TreeSet<>();
-    works.forEach(work -> {
-      if (work.fenced || work.submittedOfNewest >= instant) {
-        written.add(work.path);
-      }
-    });
-    return written;
+    return pathsOf(work -> work.hasWrittenSince(instant));
   }
 
   /** Returns those of its files that other clients also write to. */
   public Set<FilePath> shared() {
-    Set<FilePath> shared = new TreeSet<>();
-    works.forEach(work -> {
-      if (work.path.name().startsWith("shared")) {
-        shared.add(work.path);
-      }
-    });
-    return shared;
+    return pathsOf(work -> work.path.name().startsWith("shared"));
+  }
+
+  private Set<FilePath> pathsOf(Predicate<Work> which) {
+    return works.stream().filter(which).map(work -> work.path).collect(Collectors.toSet());
   }
 
   /** Returns whether everything is written and closed. */
@@ -572,7 +561,7 @@ public final class SimulatedClient {
       return;
     }
     Futures.onDone(
-        AsyncReader.open(path, source, mode),
+        AsyncReader.open(path, stack.source, mode),
         reader -> {
           if (again && readers != null) {
             readers.put(path, reader);
@@ -602,7 +591,7 @@ public final class SimulatedClient {
     Futures.onDone(
         reader.read(filled.position(), filled),
         count -> {
-          layouts.hasRead(process.host(), reader.file(), source.cache());
+          layouts.hasRead(process.host(), reader.file(), stack.source.cache());
           if (count > 0) {
             readOn(reader, number, filled, minLength, whole, done);
             return;

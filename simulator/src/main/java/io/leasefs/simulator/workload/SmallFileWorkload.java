@@ -102,11 +102,7 @@ final class SmallFileWorkload {
       case 0 -> reopen(path, () -> {});
       case 1 -> {
         records.mayBeGone(path);
-        await(
-            path,
-            stack.router.change(
-                "delete " + path, (master, id) -> master.delete(id, path, false, true)),
-            done -> {});
+        await(path, stack.delete(path, false, true), done -> {});
       }
       case 2 -> client.read(path, ChunkApi.ReadMode.STRICT, false, () -> {});
       default -> {}

@@ -8,6 +8,7 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.inode.FileEntry;
+import io.leasefs.simulator.rules.ClusterView;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,14 +34,14 @@ public final class SnapshotAudit {
   /** Reads every file of every copy and of the {@link CloneWorkload}s, until that succeeds. */
   public void read(Runnable done) {
     List<CompletableFuture<?>> reads = new ArrayList<>();
-    if (world.state().read(Copies::hasSchedule)) {
+    if (world.read(Copies::hasSchedule)) {
       reads.add(Copies.unschedule(client));
     }
     // Concurrently, because there may be hundreds of files and a round trip may take 0.1 s.
     rules
         .kept()
         .forEach(copy -> copy.files().forEach(file -> reads.add(copies.read(List.of(file)))));
-    for (FileStatus file : world.state().read(view -> Trees.below(view, CloneWorkload.ROOT))) {
+    for (FileStatus file : world.read(view -> Trees.below(view, CloneWorkload.ROOT))) {
       if (!file.isDirectory()) {
         reads.add(copies.readWritable(file));
       }
@@ -48,7 +49,7 @@ public final class SnapshotAudit {
     Futures.onDone(
         CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)),
         _ -> done.run(),
-        _ -> retry(() -> read(done)));
+        _ -> client.process.after(RETRY_NANOS, () -> read(done)));
   }
 
   /** Deletes all copies that must still exist, so that their chunks have to be freed. */
@@ -58,22 +59,9 @@ public final class SnapshotAudit {
 
   /** Retries until the copy is gone. It may be within another copy that is being deleted. */
   private CompletableFuture<Void> delete(SnapshotRules.Copy copy) {
-    CompletableFuture<Void> gone = new CompletableFuture<>();
-    Futures.onDone(
-        copies.delete(copy),
-        _ -> gone.complete(null),
-        failure -> {
-          if (Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND) {
-            gone.complete(null);
-          } else {
-            retry(() -> Futures.ignore(delete(copy).thenAccept(gone::complete)));
-          }
-        });
-    return gone;
-  }
-
-  private void retry(Runnable task) {
-    var _ = client.process.after(RETRY_NANOS, task);
+    return Futures.ignoreErrors(copies.delete(copy), ErrorCode.NOT_FOUND)
+        .exceptionallyCompose(
+            _ -> client.process.sleep(RETRY_NANOS).thenCompose(_ -> delete(copy)));
   }
 
   /**
@@ -100,7 +88,7 @@ public final class SnapshotAudit {
         }
       }
     }
-    return view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
+    return ClusterView.chunksIn(view).stream()
         .filter(
             chunk -> !view.references().of(chunk).stream().allMatch(one -> holds(view, one, chunk)))
         .map(chunk -> chunk + " has stale references: " + view.references().of(chunk))

@@ -1,12 +1,12 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.rules.ReplyRules.Request;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,8 +22,6 @@ public final class SnapshotLockRules implements Checks.LogObserver {
 
   /** A clock beyond the drift bound still needs more than this to count a millisecond. */
   private static final long FAST_MILLI_NANOS = 750_000;
-
-  private record Request(ClientId client, long sequence) {}
 
   /** The path is that of a snapshot, or of the directory of a schedule. */
   private record Lock(FilePath path, long endNanos) {}
@@ -95,7 +93,7 @@ public final class SnapshotLockRules implements Checks.LogObserver {
 
   /** A retry that is logged again only repeats the first result. */
   private boolean isFirst(Operation.ClientCall call) {
-    return requests.add(new Request(call.id().client(), call.id().sequence()));
+    return requests.add(new Request(call.id()));
   }
 
   private void add(FilePath path, long millis) {

@@ -1,12 +1,12 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SnapshotSchedule;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.rules.ReplyRules.Request;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,8 +20,6 @@ import java.util.Set;
  */
 public final class SnapshotTierRules implements Checks.LogObserver {
   private static final String NAME = "I17.tiers";
-
-  private record Request(ClientId client, long sequence) {}
 
   private final EventLoop loop;
   private final Set<Request> requests = new HashSet<>();
@@ -81,6 +79,6 @@ public final class SnapshotTierRules implements Checks.LogObserver {
   /** A retry that is logged again only repeats the first result. */
   private boolean isFirst(Operation operation) {
     return !(operation instanceof Operation.NamespaceOperation change)
-        || requests.add(new Request(change.call().id().client(), change.call().id().sequence()));
+        || requests.add(new Request(change.call().id()));
   }
 }

@@ -1,6 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -14,6 +15,7 @@ abstract class SteppedWorkload {
   protected final EventLoop loop;
   protected final ClientStack client;
   protected final Random random;
+  protected final SmallFileClient smallFiles;
   private final String name;
   private final Set<ErrorCode> expected;
   private final long meanPauseNanos;
@@ -31,6 +33,7 @@ abstract class SteppedWorkload {
     this.loop = client.loop;
     this.client = client;
     this.random = random;
+    this.smallFiles = client.newSmallFileClient();
     this.stepsLeft = steps;
     this.expected = expected;
     this.meanPauseNanos = client.swarm.loadNanos() / steps;

@@ -39,7 +39,7 @@ public final class StoredFiles {
 
   public StoredFiles(SimulatedWorld world, ClientStack owner) {
     this.world = world;
-    this.owner = new BulkClient(owner, world.checks().load());
+    this.owner = new BulkClient(owner, world.checks().load);
   }
 
   public List<Entry> entries() {
@@ -65,9 +65,7 @@ public final class StoredFiles {
         .thenCompose(_ -> write(client, streamed))
         .thenCompose(_ -> owner.put(small, FILE_BYTES))
         .thenCompose(_ -> syncAndAdd(client, small, small))
-        .thenCompose(_ ->
-            client.router.change(
-                "snapshot", (master, id) -> master.createSnapshot(id, HOME, "first")))
+        .thenCompose(_ -> client.createSnapshot(HOME, "first"))
         .thenCompose(_ -> syncAndAdd(client, copy, streamed));
   }
 
@@ -81,8 +79,7 @@ public final class StoredFiles {
     ClientStack client = owner.stack;
     var policy = Optional.of(new ErasurePolicy(scheme, 0, 1));
     return BulkClient.repeat(scheme.data(), 1, i -> write(client, CODED.child("file" + i)))
-        .thenCompose(_ ->
-            client.router.askAdmin("policy", 0, admin -> admin.setErasurePolicy(CODED, policy)));
+        .thenCompose(_ -> client.setErasurePolicy(CODED, policy));
   }
 
   /** Leaves one file open for appending, and another for overwriting. */
@@ -144,7 +141,7 @@ public final class StoredFiles {
   }
 
   private CompletableFuture<Entry> write(ClientStack client, FilePath path) {
-    return new BulkClient(client, world.checks().load())
+    return new BulkClient(client, world.checks().load)
         .writeFile(path, FILE_BYTES, CHUNK_BYTES, FILE_BYTES)
         .thenCompose(_ -> syncAndAdd(client, path, path));
   }

@@ -41,13 +41,8 @@ public final class StreamWorkload extends SteppedWorkload {
 
   /** Has sessions of its own, whose end closes any file that a fault has left open. */
   public StreamWorkload(SimulatedWorld world, ClientStack host, Random random) {
-    super(
-        "I27",
-        new ClientStack(world, host.process, host.swarm),
-        random,
-        STEPS,
-        Set.of(ErrorCode.NOT_FOUND));
-    rival = new ClientStack(world, host.process, host.swarm);
+    super("I27", new ClientStack(world, host.process), random, STEPS, Set.of(ErrorCode.NOT_FOUND));
+    rival = new ClientStack(world, host.process);
   }
 
   @Override

@@ -1,5 +1,8 @@
 package io.leasefs.simulator.workload;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
+import static io.leasefs.simulator.runtime.SplitMixRandom.randomBytes;
+
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.Resize;
 import io.leasefs.common.api.HoleChange;
@@ -53,10 +56,8 @@ public final class TreeChurn {
   /** Attempts one change. */
   public CompletableFuture<?> step() {
     entries =
-        world
-            .state()
-            .read(view ->
-                Stream.of(root, OUTSIDE).flatMap(top -> Trees.below(view, top).stream()).toList());
+        world.read(view ->
+            Stream.of(root, OUTSIDE).flatMap(top -> Trees.below(view, top).stream()).toList());
     List<FileStatus> files = entries.stream().filter(Trees::isFile).toList();
     if (files.isEmpty()) {
       return client
@@ -64,21 +65,21 @@ public final class TreeChurn {
           .thenCompose(_ -> client.mkdirs(root))
           .thenCompose(_ -> client.put(anyName(), newBytes()));
     }
-    FileStatus file = pick(files);
-    FilePath any = pick(entries).path();
+    FileStatus file = pick(random, files);
+    FilePath any = pick(random, entries).path();
     return switch (entries.size() > MAX_ENTRIES ? 0 : random.nextInt(20)) {
       case 0 -> change(any, new PathChange.Delete(true, random.nextBoolean(), false));
       case 1, 2 -> change(anyName(), new PathChange.Mkdir(false, 0750));
       case 3, 4 -> client.put(anyName(), newBytes());
       case 5, 6 -> change(any, anyRename());
       case 7 -> change(any, new PathChange.Whiteout(anyRename(), Optional.empty()));
-      case 8 -> change(any, new PathChange.Exchange(pick(entries).path()));
+      case 8 -> change(any, new PathChange.Exchange(pick(random, entries).path()));
       case 9, 10 -> change(anyName(), new PathChange.CreateLink(file.path()));
-      case 11 -> change(anyName(), new PathChange.CreateSymlink(pick(NAMES)));
+      case 11 -> change(anyName(), new PathChange.CreateSymlink(pick(random, NAMES)));
       case 12 -> change(anyName(), new PathChange.Restore());
       case 13 -> clone(any, anyName());
       case 14, 15 -> change(any, anyAttribute());
-      default -> client.edit(file.path(), open -> edit(open, file));
+      default -> client.editAsMount(file.path(), open -> edit(open, file));
     };
   }
 
@@ -89,9 +90,7 @@ public final class TreeChurn {
 
   private CompletableFuture<?> clone(FilePath source, FilePath target) {
     note(source + " is cloned to " + target);
-    return client.stack.router.change(
-        "clone",
-        (master, id) -> master.cloneTree(id, source, target, SnapshotApi.CloneMode.PRESERVE));
+    return client.cloneTree(source, target, SnapshotApi.CloneMode.PRESERVE);
   }
 
   private PathChange anyRename() {
@@ -99,13 +98,13 @@ public final class TreeChurn {
   }
 
   private PathChange anyAttribute() {
-    String name = pick(NAMES);
+    String name = pick(random, NAMES);
     int value = random.nextInt(8);
     return switch (random.nextInt(5)) {
       case 0 ->
           new PathChange.SetAttributes(
               Optional.empty(), Optional.of(0700 + value), Optional.empty());
-      case 1 -> new PathChange.SetOwner(Optional.of(name), Optional.of(pick(NAMES)));
+      case 1 -> new PathChange.SetOwner(Optional.of(name), Optional.of(pick(random, NAMES)));
       case 2 ->
           new PathChange.SetXattr(Xattrs.NONE.with("user." + name, new byte[value]), true, true);
       case 3 -> new PathChange.RemoveXattr("user." + name);
@@ -121,7 +120,7 @@ public final class TreeChurn {
     note(file.path() + " is edited");
     return switch (random.nextInt(12)) {
       case 0, 1 -> open.write(Descriptor.APPEND, newBytes());
-      case 2 -> open.write(Descriptor.APPEND, newBytes(SmallFiles.MAX_FILE_BYTES + 1));
+      case 2 -> open.write(Descriptor.APPEND, randomBytes(random, SmallFiles.MAX_FILE_BYTES + 1));
       case 3, 4 -> open.resize(within, Resize.EXACTLY);
       case 5 -> open.resize(anywhere, Resize.EXACTLY);
       case 6 -> open.write(anywhere, newBytes());
@@ -136,26 +135,17 @@ public final class TreeChurn {
   private FilePath anyName() {
     List<FilePath> directories = new ArrayList<>(List.of(root));
     entries.stream().filter(FileStatus::isDirectory).forEach(one -> directories.add(one.path()));
-    return (random.nextInt(10) == 0 ? OUTSIDE : pick(directories)).child(pick(NAMES));
+    return (random.nextInt(10) == 0 ? OUTSIDE : pick(random, directories))
+        .child(pick(random, NAMES));
   }
 
   /** Half have the same length, so that only the content tells them apart. */
   private ByteBuffer newBytes() {
-    return newBytes(random.nextBoolean() ? 100 : random.nextInt(5_000));
-  }
-
-  private ByteBuffer newBytes(int length) {
-    byte[] bytes = new byte[length];
-    random.nextBytes(bytes);
-    return ByteBuffer.wrap(bytes);
-  }
-
-  private <T> T pick(List<T> choices) {
-    return choices.get(random.nextInt(choices.size()));
+    return randomBytes(random, random.nextBoolean() ? 100 : random.nextInt(5_000));
   }
 
   private void note(String change) {
-    Host host = client.stack.process.host();
+    Host host = client.process.host();
     host.loop().remember(() -> "CHURN " + host + " " + change);
   }
 }

@@ -51,6 +51,9 @@ public record TreeImage(SortedMap<String, Entry> entries) {
     }
   }
 
+  /** Identifies a file's content, wherever its chunks end. */
+  public record Bytes(long length, int checksum) {}
+
   public static TreeImage of(StateView view, FilePath root) {
     List<FileStatus> all = new ArrayList<>(List.of(view.stat(root)));
     all.addAll(Trees.below(view, root));
@@ -88,7 +91,7 @@ public record TreeImage(SortedMap<String, Entry> entries) {
         status.isDirectory(),
         firstName,
         status.isDirectory() ? 0 : status.lengthBytes(),
-        checksum(view, status),
+        bytesOf(view, status).stream().mapToInt(Bytes::checksum).findAny(),
         status.details().linkTarget(),
         status.mode(),
         status.acl(),
@@ -98,15 +101,18 @@ public record TreeImage(SortedMap<String, Entry> entries) {
         Trees.withXattrs(view, status).details().xattrs());
   }
 
-  private static OptionalInt checksum(StateView view, FileStatus file) {
+  /** Empty while a chunk is open. */
+  public static Optional<Bytes> bytesOf(StateView view, FileStatus file) {
+    long length = 0;
     int checksum = 0;
     for (ChunkHandle chunk : Trees.chunks(view, file)) {
       Optional<ChunkSeal> seal = SnapshotRules.seal(view, chunk);
       if (seal.isEmpty() || seal.get().isPlaceholder()) {
-        return OptionalInt.empty();
+        return Optional.empty();
       }
+      length += seal.get().lengthBytes();
       checksum = Crc32c.combine(checksum, seal.get().checksum(), seal.get().lengthBytes());
     }
-    return OptionalInt.of(checksum);
+    return Optional.of(new Bytes(length, checksum));
   }
 }

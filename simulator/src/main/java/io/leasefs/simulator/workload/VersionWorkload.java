@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.client.delegation.DelegationClient;
-import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Versions;
@@ -38,8 +38,6 @@ public final class VersionWorkload extends SteppedWorkload {
 
   private record Entry(long ordinal, File file, boolean mayVanish) {}
 
-  private final SmallFileClient smallFiles;
-
   /** A step of the wall clock can be longer than the trash keeps an entry. */
   private final boolean mayExpire;
 
@@ -54,7 +52,6 @@ public final class VersionWorkload extends SteppedWorkload {
 
   public VersionWorkload(ClientStack client, Random random) {
     super(NAME, client, random, STEPS, Set.of());
-    this.smallFiles = client.newSmallFileClient();
     this.mayExpire = client.swarm.faults().contains(Swarm.Fault.WALL_STEP);
   }
 
@@ -111,7 +108,7 @@ public final class VersionWorkload extends SteppedWorkload {
   private CompletableFuture<?> restore(Entry entry) {
     File file = entry.file();
     CompletableFuture<?> free =
-        present.containsKey(file.path().name()) ? remove(file.path()) : CompletableFuture.allOf();
+        present.containsKey(file.path().name()) ? remove(file.path()) : Futures.done();
     return free.thenCompose(_ ->
         change(
             file.path(),

@@ -53,7 +53,7 @@ final class Victim {
     this.loop = process.host().loop();
     this.random = random;
     this.home = home;
-    this.stack = ClientStack.withHostClock(world, process, world.swarm());
+    this.stack = ClientStack.withHostClock(world, process);
     this.key = ClientKey.of(stack.router.client());
     this.cache = new MetadataCache(stack.edges, stack.router, "victim", 4);
   }

@@ -2,19 +2,22 @@ package io.leasefs.simulator.world;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.rules.DiskSnapshot;
+import io.leasefs.simulator.rules.ReplicaProbe;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SecondDisk;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -79,6 +82,20 @@ public final class ChunkNode {
 
   public String rack() {
     return rack;
+  }
+
+  public boolean isRunning() {
+    return host.process() != null;
+  }
+
+  /** Empty if the server is down or still starting. */
+  public Optional<ChunkServer> server() {
+    return Optional.ofNullable(host.process()).map(process -> process.service(ChunkServer.class));
+  }
+
+  /** Its replica of the chunk in memory. Empty if the server is down. */
+  public Optional<ChunkServer.Copy> copyOf(ChunkHandle chunk) {
+    return server().flatMap(server -> ReplicaProbe.find(server, chunk));
   }
 
   /** The data directories of its newest process. */
@@ -157,11 +174,7 @@ public final class ChunkNode {
   }
 
   private String stateField(String name) {
-    try {
-      String text = new String(disk.bytes(STATE_FILE), StandardCharsets.UTF_8);
-      return text.split("(?m)^" + name + " ", 2)[1].split("\n", 2)[0];
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    String text = new String(disk.bytes(STATE_FILE), StandardCharsets.UTF_8);
+    return text.split("(?m)^" + name + " ", 2)[1].split("\n", 2)[0];
   }
 }

@@ -84,7 +84,7 @@ final class ChunkServerStub implements ChunkApi {
                             if (network.isEnding()) {
                               return;
                             }
-                            watch.acknowledges(server, answer);
+                            watch.acknowledgements.acknowledges(server, answer);
                             if (answer.answer() instanceof FrameAnswer.Applied) {
                               succeeds(observer -> observer.applied(answer.chunk()));
                             }
@@ -97,7 +97,11 @@ final class ChunkServerStub implements ChunkApi {
                   end.onReady(line.toServer()::resume);
                   return new SimulatedNetwork.Accepted<>(end, end::close);
                 });
-    return new FrameStream() {
+    final class Frames extends ClientEnd implements FrameStream {
+      Frames() {
+        super(stream.line());
+      }
+
       @Override
       public void send(Frame frame) {
         stream.send(
@@ -108,31 +112,37 @@ final class ChunkServerStub implements ChunkApi {
               end.send(frame.withPayload(copy(frame.payload())));
             });
       }
+    }
+    return new Frames();
+  }
 
-      @Override
-      public boolean isReady() {
-        return stream.line().toServer().isReady();
-      }
+  /** What the client sides of all streams have in common. */
+  abstract static class ClientEnd {
+    private final SimulatedNetwork.Line line;
 
-      @Override
-      public void onReady(Runnable task) {
-        stream.line().toServer().onReady(task);
-      }
+    ClientEnd(SimulatedNetwork.Line line) {
+      this.line = line;
+    }
 
-      @Override
-      public void close() {
-        stream.line().close();
-      }
+    public boolean isReady() {
+      return line.toServer().isReady();
+    }
 
-      @Override
-      public void abort() {
-        stream.line().abort();
-      }
-    };
+    public void onReady(Runnable task) {
+      line.toServer().onReady(task);
+    }
+
+    public void close() {
+      line.close();
+    }
+
+    public void abort() {
+      line.abort();
+    }
   }
 
   private void succeeds(Consumer<SuccessObserver> report) {
-    watch.replies().observerOf(from.host()).ifPresent(report);
+    watch.replies.observerOf(from.host()).ifPresent(report);
   }
 
   /** A receiver has its own buffer. */
@@ -199,7 +209,11 @@ final class ChunkServerStub implements ChunkApi {
                   end.onReady(line.toServer()::resume);
                   return new SimulatedNetwork.Accepted<>(end, end::close);
                 });
-    return new PeerStream() {
+    final class Messages extends ClientEnd implements PeerStream {
+      Messages() {
+        super(stream.line());
+      }
+
       @Override
       public void introduce(ServerId sender, Map<ServerId, ServerAddress> listening) {
         stream.send("introduction", end -> end.introduce(sender, listening));
@@ -220,27 +234,8 @@ final class ChunkServerStub implements ChunkApi {
               end.send(delivered);
             });
       }
-
-      @Override
-      public boolean isReady() {
-        return stream.line().toServer().isReady();
-      }
-
-      @Override
-      public void onReady(Runnable task) {
-        stream.line().toServer().onReady(task);
-      }
-
-      @Override
-      public void close() {
-        stream.line().close();
-      }
-
-      @Override
-      public void abort() {
-        stream.line().abort();
-      }
-    };
+    }
+    return new Messages();
   }
 
   @Override
@@ -274,7 +269,7 @@ final class ChunkServerStub implements ChunkApi {
       Sink<ReadPart> sink,
       Checks watch,
       BooleanSupplier isEnding) {
-    ReadRules.ReadArrival read = watch.arrives(server, request);
+    ReadRules.ReadArrival read = watch.reads.arrives(server, request);
     return chunks
         .read(request, sink)
         .whenComplete((end, failure) -> {
@@ -282,9 +277,9 @@ final class ChunkServerStub implements ChunkApi {
             return;
           }
           if (failure == null) {
-            watch.served(read, end);
+            watch.reads.served(read, end);
           } else {
-            watch.refused(read, failure);
+            watch.reads.refused(read, failure);
           }
         });
   }

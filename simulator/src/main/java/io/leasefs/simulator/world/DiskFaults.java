@@ -15,8 +15,6 @@ import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.SecondDisk;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -104,8 +102,7 @@ public final class DiskFaults {
 
   /** Sends an operator's request. It stays unanswered if the server is down or dies. */
   public CompletableFuture<Void> change(ChunkNode node, DiskChange change, String path) {
-    SimulatedProcess process = node.host.process();
-    ChunkServer server = process == null ? null : process.service(ChunkServer.class);
+    ChunkServer server = node.server().orElse(null);
     return server == null
         ? new CompletableFuture<>()
         : server
@@ -160,45 +157,37 @@ public final class DiskFaults {
       return;
     }
     String name = names.get(loop.random().nextInt(names.size()));
-    try {
-      int length = node.disk.bytes(name).length;
-      if (length > 0) {
-        int position = loop.random().nextInt(length);
-        List<String> sharers = node.disk.sharers(name, position);
-        if (!names.containsAll(sharers)) {
-          return;
-        }
-        loop.note("FLIP at " + node.host + " in " + String.join(", ", sharers) + " at " + position);
-        sharers.forEach(sharer -> corruptedFiles.put(SecondDisk.relative(sharer), node));
-        node.disk.flipBit(name, position, loop.random().nextInt(8));
-        if (position % 2 == 0) {
-          loop.note("BAD SECTOR there");
-          node.disk.breakSector(name, position);
-        }
+    int length = (int) node.disk.length(name);
+    if (length > 0) {
+      int position = loop.random().nextInt(length);
+      List<String> sharers = node.disk.sharers(name, position);
+      if (!names.containsAll(sharers)) {
+        return;
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      loop.note("FLIP at " + node.host + " in " + String.join(", ", sharers) + " at " + position);
+      sharers.forEach(sharer -> corruptedFiles.put(SecondDisk.relative(sharer), node));
+      node.disk.flipBit(name, position, loop.random().nextInt(8));
+      if (position % 2 == 0) {
+        loop.note("BAD SECTOR there");
+        node.disk.breakSector(name, position);
+      }
     }
   }
 
   /** Corrupts the first byte of a running server's replica, if it has one that is intact. */
   public void corrupt(ChunkNode node, ChunkHandle chunk, boolean badSector) {
-    ChunkServer server = requireNonNull(node.host.process()).service(ChunkServer.class);
+
     ReplicaProbe.Position first =
-        ReplicaProbe.firstByte(requireNonNull(server), node.disk, chunk).orElse(null);
+        ReplicaProbe.firstByte(node.server().orElseThrow(), node.disk, chunk).orElse(null);
     if (first == null) {
       return;
     }
     loop.note("FLIP at " + node.host + " in " + first.file() + " at " + first.offset());
-    try {
-      node.disk.unshare(first.file(), first.offset());
-      node.disk.flipBit(first.file(), first.offset(), 0);
-      // In a pack, the sector also holds other chunks.
-      if (badSector && first.file().endsWith(ChunkNode.CONTENT)) {
-        node.disk.breakSector(first.file(), first.offset());
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    node.disk.unshare(first.file(), first.offset());
+    node.disk.flipBit(first.file(), first.offset(), 0);
+    // In a pack, the sector also holds other chunks.
+    if (badSector && first.file().endsWith(ChunkNode.CONTENT)) {
+      node.disk.breakSector(first.file(), first.offset());
     }
   }
 
@@ -219,21 +208,17 @@ public final class DiskFaults {
     }
     Random random = loop.random();
     String name = names.get(random.nextInt(names.size()));
-    try {
-      int length = node.disk.bytes(name).length;
-      if (length > 0) {
-        boolean head = length <= JOURNAL_HEAD_BYTES || random.nextInt(4) == 0;
-        int position =
-            head
-                ? random.nextInt(Math.min(length, JOURNAL_HEAD_BYTES))
-                : JOURNAL_HEAD_BYTES + random.nextInt(length - JOURNAL_HEAD_BYTES);
-        loop.note("ROT at " + node.host + " in " + name + " at " + position + " of " + length);
-        corruptedFiles.put(name, node);
-        node.disk.flipBit(name, position, random.nextInt(8));
-        checks.replicas.forgetsPromises(node.id);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    int length = (int) node.disk.length(name);
+    if (length > 0) {
+      boolean head = length <= JOURNAL_HEAD_BYTES || random.nextInt(4) == 0;
+      int position =
+          head
+              ? random.nextInt(Math.min(length, JOURNAL_HEAD_BYTES))
+              : JOURNAL_HEAD_BYTES + random.nextInt(length - JOURNAL_HEAD_BYTES);
+      loop.note("ROT at " + node.host + " in " + name + " at " + position + " of " + length);
+      corruptedFiles.put(name, node);
+      node.disk.flipBit(name, position, random.nextInt(8));
+      checks.replicas.forgetsPromises(node.id);
     }
   }
 
@@ -244,7 +229,7 @@ public final class DiskFaults {
     loop.note("EMPTY DISK in " + node.host);
     node.disk.wipe();
     node.snapshot = null;
-    checks.sessions().diskWiped(node.id);
+    checks.sessions.diskWiped(node.id);
     checks.lostDisk(node.id);
   }
 
@@ -269,7 +254,7 @@ public final class DiskFaults {
     loop.note("ROLL BACK of " + node.host);
     node.disk.restore(image);
     node.putBack = true;
-    checks.sessions().diskRolledBack(node.describe(image));
+    checks.sessions.diskRolledBack(node.describe(image));
     checks.lostDisk(node.id);
   }
 }

@@ -52,11 +52,10 @@ final class EventRecorder {
     }
     loop.mix(event.chunk().map(ChunkHandle::value).orElse(0L));
     loop.mix(event.version());
-    checks.load().recorded(event);
+    checks.load.recorded(event);
     if (event.kind() == EventKind.MASTER_READY) {
-      checks
-          .sessions()
-          .leads(event.recorder(), Long.parseLong(requireNonNull(event.fields().get("term"))));
+      checks.sessions.leads(
+          event.recorder(), Long.parseLong(requireNonNull(event.fields().get("term"))));
     }
     loop.remember(() ->
         event.recorder()

@@ -75,7 +75,7 @@ final class MasterStub implements ClusterApi {
         (_, method, arguments) -> {
           Object[] given = arguments == null ? new Object[0] : arguments;
           if (method.getName().equals("layout")) {
-            watch.asksForLayout(from.host());
+            watch.layouts.asks(from.host());
           }
           boolean waits = method.getName().equals("chunkLayout");
           long extra = waits ? (Long) given[given.length - 1] : 0;
@@ -84,19 +84,19 @@ final class MasterStub implements ClusterApi {
                 Object target =
                     api.equals(MasterApi.class) ? services.clients() : services.operators();
                 try {
-                  long term = watch.sessions().newestServingTerm();
+                  long term = watch.sessions.newestServingTerm();
                   CompletableFuture<Object> answer = answer(method.invoke(target, given));
                   if (method.getName().equals("stat") && answer.state() == Future.State.SUCCESS) {
-                    watch.sessions().answeredUnderLease(new ServerId(address.host()), term);
+                    watch.sessions.answeredUnderLease(new ServerId(address.host()), term);
                   }
                   if (given.length > 0 && given[0] instanceof RequestId id) {
                     var _ =
                         answer.whenComplete((reply, failure) -> {
                           if (!ProcessDied.caused(failure)) {
-                            watch.replies().replied(method.getName(), id, reply, failure);
+                            watch.replies.replied(method.getName(), id, reply, failure);
                           }
                           if (failure == null) {
-                            watch.replies().succeeded(from.host(), id);
+                            watch.replies.succeeded(from.host(), id);
                           }
                         });
                   }
@@ -122,7 +122,7 @@ final class MasterStub implements ClusterApi {
 
   @Override
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
-    watch.sessions().registers(request);
+    watch.sessions.registers(request);
     return call("register", REGISTER_NANOS, master -> master.register(request));
   }
 
@@ -149,7 +149,7 @@ final class MasterStub implements ClusterApi {
 
   @Override
   public CompletableFuture<Long> permit(Acknowledgement acknowledgement) {
-    watch.asksForPermit(new ServerId(from.host().name()), acknowledgement);
+    watch.acknowledgements.asksForPermit(new ServerId(from.host().name()), acknowledgement);
     return call("permit", CALL_NANOS, master -> master.permit(acknowledgement));
   }
 
@@ -207,7 +207,7 @@ final class MasterStub implements ClusterApi {
               received.put(
                   request.sequence(),
                   new ReceivedHeartbeat(
-                      request, sentBootNanos, network.now(), watch.given(request.server())));
+                      request, sentBootNanos, network.now(), watch.leases.given(request.server())));
               end.send(request);
             });
       }
@@ -236,16 +236,16 @@ final class MasterStub implements ClusterApi {
     watch.answered(server, incarnation, response);
     boolean renews = response.ttlNanos() > 0;
     if (renews) {
-      watch.renews(response, came.nanos());
-      watch.sessions().renewalLeaves(came.request().session(), came.nanos());
+      watch.leases.renews(response, came.nanos());
+      watch.sessions.renewalLeaves(came.request().session(), came.nanos());
     }
     // A change logged in the meantime reaches the control loop in a later task.
-    Set<ChunkHandle> given = renews ? both(came.given(), watch.given(server)) : null;
+    Set<ChunkHandle> given = renews ? both(came.given(), watch.leases.given(server)) : null;
     line.up(
         "answer",
         () -> {
           if (renews) {
-            watch.sessions().renewalArrives(server, came.sentBootNanos());
+            watch.sessions.renewalArrives(server, came.sentBootNanos());
           }
           watch.heard(server, incarnation, came.sentBootNanos(), response, given);
           responses.accept(response);

@@ -6,6 +6,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.rules.ClusterView;
 import io.leasefs.simulator.runtime.Swarm;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -121,8 +122,7 @@ public final class PowerFailures {
   /** Returns the server's replicas according to the log, both members and learners. */
   private Map<ChunkEntry, Member> replicasOf(ChunkNode node) {
     Map<ChunkEntry, Member> copies = new LinkedHashMap<>();
-    for (ChunkEntry chunk :
-        masters.state().read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE))) {
+    for (ChunkEntry chunk : masters.state().read(ClusterView::chunksIn)) {
       chunk.active().memberAt(node.id).ifPresent(member -> copies.put(chunk, member));
       chunk.learners().stream()
           .map(ChunkEntry.Learner::member)

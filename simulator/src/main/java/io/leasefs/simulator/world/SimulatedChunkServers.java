@@ -1,5 +1,6 @@
 package io.leasefs.simulator.world;
 
+import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
@@ -117,6 +118,10 @@ public final class SimulatedChunkServers {
     return List.copyOf(nodes.values());
   }
 
+  public List<ChunkNode> running() {
+    return nodes.values().stream().filter(ChunkNode::isRunning).toList();
+  }
+
   public ChunkNode node(ServerId id) {
     return requireNonNull(nodes.get(id.name()));
   }
@@ -173,7 +178,7 @@ public final class SimulatedChunkServers {
 
   /** Starts the server unless it is running. */
   public void restart(ChunkNode node) {
-    if (node.host.process() == null) {
+    if (!node.isRunning()) {
       start(node);
     }
   }
@@ -296,28 +301,20 @@ public final class SimulatedChunkServers {
 
   /** Runs a crash check on a random running chunkserver, if there is one. */
   public void checkCrash(CrashCheck crashCheck, Random random) {
-    List<ChunkNode> running =
-        nodes.values().stream().filter(node -> node.host.process() != null).toList();
-    if (running.isEmpty()) {
-      return;
+    List<ChunkNode> running = running();
+    if (!running.isEmpty()) {
+      checkCrash(crashCheck, pick(random, running).id);
     }
-    checkCrash(crashCheck, running.get(random.nextInt(running.size())));
   }
 
   /** Runs a crash check on this chunkserver, if it is running. */
   public void checkCrash(CrashCheck crashCheck, ServerId id) {
-    checkCrash(crashCheck, requireNonNull(nodes.get(id.name())));
-  }
-
-  private static void checkCrash(CrashCheck crashCheck, ChunkNode node) {
-    if (node.host.process() == null) {
-      return;
-    }
-    ChunkServer server = requireNonNull(node.host.process()).service(ChunkServer.class);
+    ChunkNode node = node(id);
+    ChunkServer server = node.server().orElse(null);
     if (server != null) {
-      crashCheck.of(node.id, server, node.host, node.disk, /* second= */ false, node.bootId());
-      if (requireNonNull(node.volumes).all().size() > 1) {
-        crashCheck.of(node.id, server, node.host, node.disk, /* second= */ true, node.bootId());
+      crashCheck.of(id, server, node.host, node.disk, /* second= */ false, node.bootId());
+      if (node.stores().size() > 1) {
+        crashCheck.of(id, server, node.host, node.disk, /* second= */ true, node.bootId());
       }
     }
   }

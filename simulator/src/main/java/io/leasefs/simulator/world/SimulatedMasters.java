@@ -2,6 +2,7 @@ package io.leasefs.simulator.world;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Copies;
 import io.leasefs.common.api.Tolerance;
@@ -52,25 +53,13 @@ public final class SimulatedMasters {
   /** Short enough for a run to wait until every lock in compliance mode has ended. */
   public static final Duration MAX_OBJECT_LOCK = Duration.ofSeconds(12);
 
-  /** A master's machine. */
-  private static final class MasterNode {
-    private final ServerId id;
-    private final Host host;
-    private @Nullable AdminApi operators;
-
-    private MasterNode(ServerId id, Host host) {
-      this.id = id;
-      this.host = host;
-    }
-  }
-
   private final EventLoop loop;
   private final Swarm swarm;
   private final SimulatedNetwork network;
   private final Checks checks;
   private final Machines machines;
   private final EventRecorder events;
-  private final Map<String, MasterNode> nodes = new TreeMap<>();
+  private final Map<ServerId, Host> hosts = new TreeMap<>();
 
   /** Receives each operation that a master proposes. */
   private BiConsumer<Host, Operation> proposed = (master, operation) -> {};
@@ -105,16 +94,16 @@ public final class SimulatedMasters {
 
   /** Adds a master's machine. */
   void add() {
-    ServerId id = new ServerId(machines.qualify("m" + (nodes.size() + 1)));
+    ServerId id = new ServerId(machines.qualify("m" + (hosts.size() + 1)));
     Host host = machines.add(id.name(), Host.Role.MASTER);
     machines.onEnd(host, this::ended);
-    nodes.put(id.name(), new MasterNode(id, host));
-    checks.sessions().addGrantor(host);
+    hosts.put(id, host);
+    checks.sessions.addGrantor(host);
   }
 
   /** Called once, after all machines have been added. */
   void formGroup() {
-    if (nodes.size() > 1) {
+    if (hosts.size() > 1) {
       group = new SimulatedGroup(loop, network, hosts(), swarm.slowLogNanos(), swarm.ttlNanos());
       checks.leases.renewalsNeed(group::hasCommittedSince);
     }
@@ -166,15 +155,15 @@ public final class SimulatedMasters {
   }
 
   public List<ServerAddress> addresses() {
-    return nodes.values().stream().map(node -> new ServerAddress(node.id.name(), 9800)).toList();
+    return hosts.keySet().stream().map(id -> new ServerAddress(id.name(), 9800)).toList();
   }
 
   public List<Host> hosts() {
-    return nodes.values().stream().map(node -> node.host).toList();
+    return List.copyOf(hosts.values());
   }
 
   public Host host(ServerId id) {
-    return requireNonNull(nodes.get(id.name())).host;
+    return requireNonNull(hosts.get(id));
   }
 
   /** Returns the first master's host. */
@@ -263,14 +252,13 @@ public final class SimulatedMasters {
   }
 
   public void start(Host host) {
-    MasterNode node = requireNonNull(nodes.get(host.name()));
-    ServerId self = node.id;
+    ServerId self = new ServerId(host.name());
     SimulatedProcess process = host.begin();
     ReplicatedState fresh = new PausableState(host);
     var watcher =
         new LogWatcher(
             operation -> proposed.accept(host, operation),
-            role -> checks.sessions().told(self, role),
+            role -> checks.sessions.told(self, role),
             () -> peerClocks(host, peer -> peer.process() != null),
             () -> peerClocks(host, _ -> true));
     SimulatedLog alone =
@@ -315,11 +303,13 @@ public final class SimulatedMasters {
             () -> false,
             Optional.empty(),
             1);
-    AdminApi ofThisMaster = master.operators(Endpoints::internal);
+
     process.offer(
         new MasterStub.Services(
-            master.clients(Endpoints::internal), ofThisMaster, master.chunkservers()));
-    node.operators = ofThisMaster;
+            master.clients(Endpoints::internal),
+            master.operators(Endpoints::internal),
+            master.chunkservers()));
+
     log = alone;
     state = fresh;
     if (alone == null) {
@@ -337,11 +327,11 @@ public final class SimulatedMasters {
 
   private Map<ServerId, Long> peerClocks(Host asking, Predicate<Host> included) {
     Map<ServerId, Long> clocks = new TreeMap<>();
-    for (MasterNode node : nodes.values()) {
-      if (comparingClocks && node.host != asking && included.test(node.host)) {
-        clocks.put(node.id, node.host.wallMillis());
+    hosts.forEach((id, host) -> {
+      if (comparingClocks && host != asking && included.test(host)) {
+        clocks.put(id, host.wallMillis());
       }
-    }
+    });
     return clocks;
   }
 
@@ -353,7 +343,7 @@ public final class SimulatedMasters {
     ReplicatedState saved = new ReplicatedState();
     backup.loadInto(saved);
     checks.logReplaced(saved);
-    checks.sessions().backupRestored(saved);
+    checks.sessions.backupRestored(saved);
     start();
   }
 
@@ -368,9 +358,10 @@ public final class SimulatedMasters {
     @Override
     public Committed apply(long index, long term, Operation operation) {
       Committed entry = super.apply(index, term, operation);
-      checks.applied(entry, operation, super::read);
+
       var _ =
           super.read(view -> {
+            checks.applied(entry, operation, view);
             applied.accept(view);
             return true;
           });
@@ -413,23 +404,21 @@ public final class SimulatedMasters {
 
   /** Sends the request to the leader if it is running, and ignores the result. */
   public void drain(ChunkNode node, boolean undo) {
-    Host leader = leader();
-    AdminApi asked = requireNonNull(nodes.get(leader.name())).operators;
-    if (leader.process() != null && asked != null) {
-      var _ = asked.drain(node.id(), undo);
-    }
+    leaderAdmin().ifPresent(admin -> Futures.ignore(admin.drain(node.id(), undo)));
   }
 
   /** What the leader's status calls tolerable; empty if it does not say. */
   public CompletableFuture<Optional<Tolerance>> tolerance() {
-    Host leader = leader();
-    AdminApi asked = requireNonNull(nodes.get(leader.name())).operators;
-    return leader.process() == null || asked == null
-        ? CompletableFuture.completedFuture(Optional.empty())
-        : asked
-            .status()
-            .thenApply(AdminApi.ClusterStatus::tolerance)
-            .exceptionally(_ -> Optional.empty());
+    return leaderAdmin()
+        .map(admin -> admin.status().thenApply(AdminApi.ClusterStatus::tolerance))
+        .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
+        .exceptionally(_ -> Optional.empty());
+  }
+
+  private Optional<AdminApi> leaderAdmin() {
+    return Optional.ofNullable(leader().process())
+        .map(process -> process.service(MasterStub.Services.class))
+        .map(MasterStub.Services::operators);
   }
 
   public boolean isDraining(ChunkNode node) {

@@ -9,18 +9,23 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.Stripe;
 import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.rules.ClusterView;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,9 +162,8 @@ public final class SimulatedWorld {
     };
   }
 
-  public Collection<Host> hosts() {
-    List<Host> all = new ArrayList<>();
-    all.addAll(masters.hosts());
+  public List<Host> hosts() {
+    List<Host> all = new ArrayList<>(masters.hosts());
     chunkServers.nodes().forEach(node -> all.add(node.host));
     all.addAll(clientHosts.values());
     return all;
@@ -170,12 +174,24 @@ public final class SimulatedWorld {
     return masters.state();
   }
 
+  /** Reads that state. */
+  public <R> R read(Function<? super StateView, ? extends R> reader) {
+    return state().read(reader);
+  }
+
+  /** All chunks in the log. */
+  public List<ChunkEntry> chunks() {
+    return read(ClusterView::chunksIn);
+  }
+
+  public Optional<Stripe> stripeOf(ChunkEntry chunk) {
+    return read(view -> view.stripes().of(chunk.handle()));
+  }
+
   /** Returns the number of chunkservers with a session. */
   public int liveServers() {
     return (int)
-        state().read(view -> view.servers()).stream()
-            .filter(server -> server.session().isPresent())
-            .count();
+        read(StateView::servers).stream().filter(server -> server.session().isPresent()).count();
   }
 
   /** Starts every master and chunkserver that is not running. */

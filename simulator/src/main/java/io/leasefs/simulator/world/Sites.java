@@ -1,10 +1,10 @@
 package io.leasefs.simulator.world;
 
 import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 
 /**
  * Two clusters on one event loop, and the hosts that reach both. Each cluster has its own network,
@@ -44,19 +44,10 @@ public final class Sites {
 
   /** Drops all messages between a site and the shared hosts. Its own clients still reach it. */
   public void cutOff(SimulatedWorld site) {
-    forEachLink(site, site.network()::cut);
+    SimulatedNetwork.bothWays(sharedHosts, site.hosts(), site.network()::cut);
   }
 
   public void reconnect(SimulatedWorld site) {
-    forEachLink(site, site.network()::heal);
-  }
-
-  private void forEachLink(SimulatedWorld site, BiConsumer<Host, Host> action) {
-    for (Host shared : sharedHosts) {
-      for (Host host : site.hosts()) {
-        action.accept(shared, host);
-        action.accept(host, shared);
-      }
-    }
+    SimulatedNetwork.bothWays(sharedHosts, site.hosts(), site.network()::heal);
   }
 }

@@ -111,8 +111,7 @@ class ScalingTest {
       runUntil(() -> loop.sinceTheBeginning() > 3 * SECOND);
       assertThat(world.liveServers()).isEqualTo(servers);
       for (Host host : world.clientHosts()) {
-        clients.add(
-            new BulkClient(new ClientStack(world, host.begin(), swarm), world.checks().load()));
+        clients.add(new BulkClient(new ClientStack(world, host.begin()), world.checks().load));
       }
     }
 

@@ -12,7 +12,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -31,19 +30,15 @@ public final class ScriptedMount {
   private final ClientStack stack;
   private final DelegatingClient client;
 
-  public ScriptedMount(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
-    this(world, process, swarm, ClientStack.TIMEOUT_NANOS, true);
+  public ScriptedMount(SimulatedWorld world, SimulatedProcess process) {
+    this(world, process, ClientStack.TIMEOUT_NANOS, true);
   }
 
   public ScriptedMount(
-      SimulatedWorld world,
-      SimulatedProcess process,
-      Swarm swarm,
-      long timeoutNanos,
-      boolean writeBack) {
+      SimulatedWorld world, SimulatedProcess process, long timeoutNanos, boolean writeBack) {
     network = new FaultyNetwork(process, world.clientNetwork(process));
     network.observe((method, _, _) -> calls.add(method));
-    stack = new ClientStack(world, process, swarm, network, new HostClock(process), timeoutNanos);
+    stack = new ClientStack(world, process, network, new HostClock(process), timeoutNanos);
     var mode = writeBack ? DelegationWorkload.Mode.WRITE_BACK : DelegationWorkload.Mode.DEFAULT;
     client = new DelegatingClient(stack, mode, losses::add);
   }

@@ -88,7 +88,7 @@ class SmallOperationCostTest {
         .nodes()
         .forEach(
             node -> node.disk().setHook((_, _) -> diskCalls += ReplicaProbe.isLooking() ? 0 : 1));
-    client = new ClientStack(world, world.clientHosts().getFirst().begin(), swarm);
+    client = new ClientStack(world, world.clientHosts().getFirst().begin());
   }
 
   @AfterEach

@@ -68,7 +68,7 @@ class SpreadReadsTest {
     world.hosts().forEach(host -> host.setRates(RATES));
     world.startAll();
     pass(3 * SECOND);
-    world.checks().load().enforce(3);
+    world.checks().load.enforce(3);
     await(client(0).writeFile(PATH, FILE_BYTES, 4 * MIB, MIB));
     pass(10 * MILLI); // Until its seal is logged, the last chunk is read from its primary.
     assertThat(read(client(1), FILE_BYTES).shares().get(1)).as("same host").isGreaterThan(0.99);
@@ -97,8 +97,7 @@ class SpreadReadsTest {
 
   private BulkClient client(int index) {
     return new BulkClient(
-        new ClientStack(world, world.clientHosts().get(index).begin(), swarm),
-        world.checks().load());
+        new ClientStack(world, world.clientHosts().get(index).begin()), world.checks().load);
   }
 
   private Result read(BulkClient client, int bytes) {

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -139,8 +140,8 @@ public final class SimulatedDisk implements Disk {
   }
 
   /** The names of the files that have the same block as this one at a position, with its own. */
-  public synchronized List<String> sharers(String name, long position) throws IOException {
-    SimulatedContent content = content(name);
+  public synchronized List<String> sharers(String name, long position) {
+    SimulatedContent content = existing(name);
     return files.entrySet().stream()
         .filter(file -> content.sharesWith(file.getValue(), position))
         .map(Map.Entry::getKey)
@@ -148,8 +149,8 @@ public final class SimulatedDisk implements Disk {
   }
 
   /** Gives a file its own block at a position, so that a fault there hits no other file. */
-  public synchronized void unshare(String name, long position) throws IOException {
-    content(name).unshare(position, position + 1);
+  public synchronized void unshare(String name, long position) {
+    existing(name).unshare(position, position + 1);
     usedBytes = UNKNOWN;
   }
 
@@ -222,21 +223,21 @@ public final class SimulatedDisk implements Disk {
   }
 
   /** Flips one bit of a file and its {@link #sharers}, both on the platter and in the cache. */
-  public synchronized void flipBit(String name, long position, int bit) throws IOException {
-    SimulatedContent content = content(name);
+  public synchronized void flipBit(String name, long position, int bit) {
+    SimulatedContent content = existing(name);
     if (position < 0 || position >= content.length()) {
       throw new IllegalArgumentException("not in " + name + ": " + position);
     }
     for (String sharer : sharers(name, position)) {
-      content(sharer).flipBit(position, bit);
+      existing(sharer).flipBit(position, bit);
       hook.damaged(Damage.CORRUPTION, sharer);
     }
   }
 
   /** Makes reads of the sector at this position fail with EIO, until it is written again. */
-  public synchronized void breakSector(String name, long position) throws IOException {
+  public synchronized void breakSector(String name, long position) {
     for (String sharer : sharers(name, position)) {
-      content(sharer).breakSector(position);
+      existing(sharer).breakSector(position);
       hook.damaged(Damage.CORRUPTION, sharer);
     }
   }
@@ -311,8 +312,8 @@ public final class SimulatedDisk implements Disk {
   }
 
   /** Returns a file's bytes as the kernel sees them. */
-  public synchronized byte[] bytes(String name) throws IOException {
-    SimulatedContent content = content(name);
+  public synchronized byte[] bytes(String name) {
+    SimulatedContent content = existing(name);
     byte[] bytes = new byte[(int) content.length()];
     content.read(0, ByteBuffer.wrap(bytes), bytes.length);
     return bytes;
@@ -350,23 +351,21 @@ public final class SimulatedDisk implements Disk {
     return file;
   }
 
-  private DiskFile opened(String name, boolean create) throws IOException {
-    synchronized (this) {
-      SimulatedContent content = files.get(name);
-      if (content == null) {
-        if (!create) {
-          throw new IOException("open " + name + ": no such file");
-        }
-        change("open", name);
-        requireDirectory(name);
-        content = new SimulatedContent();
-        files.put(name, content);
-        namings.add(new Naming(directory(name), "", name, content));
-      } else {
-        check("open", name);
+  private synchronized DiskFile opened(String name, boolean create) throws IOException {
+    SimulatedContent content = files.get(name);
+    if (content == null) {
+      if (!create) {
+        throw new IOException("open " + name + ": no such file");
       }
-      return new File(name, content, generation);
+      change("open", name);
+      requireDirectory(name);
+      content = new SimulatedContent();
+      files.put(name, content);
+      namings.add(new Naming(directory(name), "", name, content));
+    } else {
+      check("open", name);
     }
+    return new File(name, content, generation);
   }
 
   @Override
@@ -623,6 +622,11 @@ public final class SimulatedDisk implements Disk {
       throw new IOException(name + ": no such file");
     }
     return content;
+  }
+
+  /** For faults and checks, which must name a file that exists. */
+  private SimulatedContent existing(String name) {
+    return Objects.requireNonNull(files.get(name), name);
   }
 
   private void check(String operation, String name) throws IOException {
