@@ -10,9 +10,9 @@ import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.FinishedWrites;
 import io.leasefs.simulator.workload.Workload;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +47,7 @@ final class BlackoutRun extends DirectedRun {
         TTL_NANOS,
         /* clientTtlNanos= */ random.nextBoolean() ? 15 * SECOND : 2 * SECOND,
         /* loadNanos= */ 2 * SECOND,
-        Set.of(Swarm.Fault.POWER_CUT, Swarm.Fault.POWER_OUT),
+        EnumSet.of(Swarm.Fault.POWER_CUT, Swarm.Fault.POWER_OUT),
         /* everyNanos= */ 0,
         /* loss= */ 0,
         /* doubling= */ 0,
