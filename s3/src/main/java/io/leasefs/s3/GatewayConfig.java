@@ -42,6 +42,11 @@ public record GatewayConfig(
 
   /** The same, with S3 on this port. */
   public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key, int port) {
+    return onLoopback(cluster, key, port, /* skipTrash= */ false);
+  }
+
+  public static GatewayConfig onLoopback(
+      LeaseFsConfig cluster, AccessKey key, int port, boolean skipTrash) {
     ServerAddress free = new ServerAddress("127.0.0.1", 0);
     return new GatewayConfig(
         cluster,
@@ -51,28 +56,11 @@ public record GatewayConfig(
         Optional.empty(),
         "",
         Duration.ofDays(1),
-        /* skipTrash= */ false,
+        skipTrash,
         /* allowAnonymous= */ false,
         Duration.ofDays(1),
         /* privateBuckets= */ true,
         TrustedProxies.NONE,
         /* encryptedDisks= */ false);
-  }
-
-  public GatewayConfig withSkipTrash() {
-    return new GatewayConfig(
-        cluster,
-        keys,
-        listen,
-        admin,
-        https,
-        domain,
-        uploadExpiry,
-        /* skipTrash= */ true,
-        allowAnonymous,
-        lifecycleDay,
-        privateBuckets,
-        proxies,
-        encryptedDisks);
   }
 }

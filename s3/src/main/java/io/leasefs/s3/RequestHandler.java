@@ -1,7 +1,6 @@
 package io.leasefs.s3;
 
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.s3.api.Encryption;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Response;
@@ -21,19 +20,8 @@ final class RequestHandler extends Handler.Abstract {
   private final RequestRouter.Services services;
   private final GatewayMetrics metrics;
 
-  RequestHandler(
-      GatewayConfig config,
-      AccountTable accounts,
-      GatewayMetrics metrics,
-      Runnable onLifecycleChange) {
-    this.services =
-        new RequestRouter.Services(
-            accounts,
-            new BucketHosts(config),
-            config.proxies(),
-            config.allowAnonymous(),
-            new Encryption(config.encryptedDisks()),
-            onLifecycleChange);
+  RequestHandler(RequestRouter.Services services, GatewayMetrics metrics) {
+    this.services = services;
     this.metrics = metrics;
   }
 

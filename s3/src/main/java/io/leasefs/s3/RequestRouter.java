@@ -30,15 +30,11 @@ import org.jspecify.annotations.Nullable;
 final class RequestRouter {
   /** What all requests share. */
   record Services(
-      AccountTable accounts,
-      BucketHosts hosts,
-      TrustedProxies proxies,
-      boolean allowAnonymous,
-      Encryption encryption,
-      Runnable onLifecycleChange) {}
+      GatewayConfig config, AccountTable accounts, BucketHosts hosts, Runnable onLifecycleChange) {}
 
   private final Services services;
   private final Accounts accounts;
+  private final Encryption encryption;
   private final HttpExchange exchange;
   private String label = "Unknown";
   private @Nullable S3Request request;
@@ -47,6 +43,7 @@ final class RequestRouter {
   RequestRouter(Services services, HttpExchange exchange) {
     this.services = services;
     this.accounts = services.accounts().current();
+    this.encryption = new Encryption(services.config().encryptedDisks());
     this.exchange = exchange;
   }
 
@@ -86,7 +83,7 @@ final class RequestRouter {
     FormUpload upload = new FormUpload(post, form, accounts.authenticator(), Instant.now());
     Authorizer admitted = admit(post, upload.accessKey(), SignatureKind.ofForm(form.fields()));
     label = "PostObject";
-    return upload.execute(admitted, services.encryption(), exchange.origin() + post.rawPath());
+    return upload.execute(admitted, encryption, exchange.origin() + post.rawPath());
   }
 
   private S3Response runOperation(S3Request signed) {
@@ -97,12 +94,7 @@ final class RequestRouter {
     label = operation.label();
     S3Response response =
         S3Call.execute(
-            operation,
-            merged,
-            caller.payload(),
-            admitted,
-            services.encryption(),
-            exchange.origin());
+            operation, merged, caller.payload(), admitted, encryption, exchange.origin());
     if (operation == Operation.PUT_BUCKET_LIFECYCLE_CONFIGURATION) {
       services.onLifecycleChange().run();
     }
@@ -110,7 +102,7 @@ final class RequestRouter {
   }
 
   private Authorizer admit(S3Request parsed, Optional<String> accessKey, SignatureKind signature) {
-    if (accessKey.isEmpty() && !services.allowAnonymous()) {
+    if (accessKey.isEmpty() && !services.config().allowAnonymous()) {
       throw S3Error.ACCESS_DENIED.exception(
           "The request is not signed. Configure an access key and a secret key."
               + " Public access needs a gateway with --allow-anonymous.");
@@ -133,11 +125,12 @@ final class RequestRouter {
 
   private Authorizer authorizer(S3Request parsed, Optional<Account> caller) {
     Map<ConditionKey, String> facts = new EnumMap<>(ConditionKey.class);
+    TrustedProxies proxies = services.config().proxies();
     String peer = exchange.peerAddress();
-    facts.put(ConditionKey.SOURCE_IP, services.proxies().clientAddress(peer, parsed));
+    facts.put(ConditionKey.SOURCE_IP, proxies.clientAddress(peer, parsed));
     facts.put(
         ConditionKey.SECURE_TRANSPORT,
-        Boolean.toString(services.proxies().isSecure(peer, exchange.isSecure(), parsed)));
+        Boolean.toString(proxies.isSecure(peer, exchange.isSecure(), parsed)));
     String now = Long.toString(Instant.now().getEpochSecond());
     facts.put(ConditionKey.CURRENT_TIME, now);
     facts.put(ConditionKey.EPOCH_TIME, now);

@@ -54,10 +54,10 @@ public final class S3Gateway implements AutoCloseable {
       stops.push(accounts::close);
       lifecycle =
           new LifecycleLoop(() -> accounts.current().settings(), config.lifecycleDay(), metrics);
+      var services =
+          new RequestRouter.Services(config, accounts, new BucketHosts(config), lifecycle::wakeUp);
       listener =
-          new HttpListener(
-              config,
-              new RequestHandler(config, accounts, new GatewayMetrics(metrics), lifecycle::wakeUp));
+          new HttpListener(config, new RequestHandler(services, new GatewayMetrics(metrics)));
       stops.push(listener::close);
     } catch (RuntimeException e) {
       close();

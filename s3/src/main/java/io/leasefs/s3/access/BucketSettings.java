@@ -33,26 +33,15 @@ public record BucketSettings(
     Optional<Account> expirer) {
   private static final Logger LOG = LoggerFactory.getLogger(BucketSettings.class);
 
-  static final BucketSettings NONE =
-      new BucketSettings(
-          CorsRules.NONE,
-          PublicAccessBlock.NONE,
-          BucketPolicy.NONE,
-          "",
-          Optional.empty(),
-          LifecycleRules.NONE,
-          Optional.empty());
+  static final BucketSettings NONE = only(PublicAccessBlock.NONE, BucketPolicy.NONE);
 
   /** Stands for settings that this gateway may not read, since they could deny any request. */
-  static final BucketSettings HIDDEN =
-      new BucketSettings(
-          CorsRules.NONE,
-          PublicAccessBlock.ALL,
-          BucketPolicy.DENY_ALL,
-          "",
-          Optional.empty(),
-          LifecycleRules.NONE,
-          Optional.empty());
+  static final BucketSettings HIDDEN = only(PublicAccessBlock.ALL, BucketPolicy.DENY_ALL);
+
+  private static BucketSettings only(PublicAccessBlock block, BucketPolicy policy) {
+    return new BucketSettings(
+        CorsRules.NONE, block, policy, "", Optional.empty(), LifecycleRules.NONE, Optional.empty());
+  }
 
   /** The grantor, unless the public access block suspends what the policy allows. */
   Optional<Account> activeGrantor() {

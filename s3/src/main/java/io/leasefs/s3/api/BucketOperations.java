@@ -60,7 +60,7 @@ final class BucketOperations {
   }
 
   static S3Response create(S3Call call) {
-    byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
+    byte[] document = RequestContent.document(call);
     XmlElement configuration =
         document.length == 0
             ? new XmlElement(CONFIGURATION, "", List.of())

@@ -7,7 +7,6 @@ import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
-import io.leasefs.s3.store.ObjectMetadata;
 import io.leasefs.s3.store.StoredObject;
 import java.util.Arrays;
 import java.util.List;
@@ -66,25 +65,16 @@ final class ChecksumHeaders {
   }
 
   static S3Response add(S3Response response, StoredObject object) {
-    object
-        .metadata()
-        .checksum()
-        .ifPresent(checksum ->
-            response
-                .header(checksum.algorithm().header(), checksum.value())
-                .header(TYPE, checksum.type()));
-    return response;
+    return add(response, object, object.metadata().checksum());
   }
 
-  /** Adds the checksum of one part, if it is known. */
-  static void addOfPart(S3Response response, StoredObject object, int number) {
-    ObjectMetadata metadata = object.metadata();
-    metadata
-        .partChecksum(number)
-        .ifPresent(part ->
-            response
-                .header(part.algorithm().header(), part.value())
-                .header(TYPE, metadata.checksum().orElseThrow().type()));
+  /** Adds the checksum of the object or of one part, if it is known, with the object's type. */
+  static S3Response add(S3Response response, StoredObject object, Optional<Checksum> checksum) {
+    checksum.ifPresent(known ->
+        response
+            .header(known.algorithm().header(), known.value())
+            .header(TYPE, object.metadata().checksum().orElseThrow().type()));
+    return response;
   }
 
   static XmlWriter addWithType(XmlWriter xml, StoredObject object) {

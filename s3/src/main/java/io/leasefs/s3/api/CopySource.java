@@ -3,18 +3,22 @@ package io.leasefs.s3.api;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.policy.Action;
+import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.Content;
 import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectStore;
 import io.leasefs.s3.store.OpenObject;
 import io.leasefs.s3.store.StoredObject;
 import java.util.Optional;
+import java.util.SortedMap;
 
 /** Resolves the x-amz-copy-source headers. */
 final class CopySource {
@@ -57,10 +61,8 @@ final class CopySource {
     request
         .header("x-amz-source-expected-bucket-owner")
         .ifPresent(owner -> call.access().checkOwner(key.bucket(), owner));
-    boolean versioned = version(request).isPresent();
     OpenObject source =
-        Permissions.toRead(
-                versioned ? Action.GET_OBJECT_VERSION : Action.GET_OBJECT, key, call.access())
+        Permissions.toRead(Action.GET_OBJECT.onVersion(version(request)), key, call.access())
             .attempt(store -> open(store, key));
     // A reader holds nothing until its first read.
     call.access().checkSameTags(key, source.object());
@@ -82,14 +84,28 @@ final class CopySource {
     }
   }
 
+  /** A range of the source, for a copy whose ETag or checksum has to be computed. */
+  static Content content(
+      OpenObject source,
+      ByteRange range,
+      Optional<ChecksumAlgorithm> algorithm,
+      SortedMap<String, String> headers,
+      Tags tags) {
+    if (range.length() > RequestContent.MAX_OBJECT_BYTES) {
+      throw S3Error.ENTITY_TOO_LARGE.exception(
+          "A copy that has to read its source has at most 5 GiB.");
+    }
+    ContentDigests digests = new ContentDigests(algorithm);
+    return source.content(range, digests::update, () -> digests.finish(headers).withTags(tags));
+  }
+
   /** The tags of the source, if the caller may read them. */
   static Tags tags(S3Call call, StoredObject source) {
     if (source.metadata().tags().isEmpty()) {
       return Tags.NONE;
     }
     ObjectKey key = key(call);
-    Action action =
-        key.version().isPresent() ? Action.GET_OBJECT_VERSION_TAGGING : Action.GET_OBJECT_TAGGING;
+    Action action = Action.GET_OBJECT_TAGGING.onVersion(key.version());
     var _ = call.access().onObject(action, key).attempt(store -> store.stat(key));
     return source.metadata().tags();
   }

@@ -17,7 +17,6 @@ import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectStore;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /** DeleteObject and DeleteObjects. */
 final class DeleteOperations {
@@ -63,16 +62,7 @@ final class DeleteOperations {
     for (XmlElement object : objects) {
       // After an outage each remaining key would wait for the same timeout, so they share its
       // error.
-      Optional<S3Exception> failure =
-          outage.or(() ->
-              tryDelete(
-                  call,
-                  object,
-                  done -> {
-                    if (!quiet) {
-                      addDeleted(result, object, done);
-                    }
-                  }));
+      Optional<S3Exception> failure = outage.or(() -> tryDelete(call, object, result, quiet));
       failure.ifPresent(error ->
           begin(result, "Error", object)
               .add("Code", error.error().code())
@@ -101,20 +91,23 @@ final class DeleteOperations {
   }
 
   private static Optional<S3Exception> tryDelete(
-      S3Call call, XmlElement object, Consumer<Deletion> onSuccess) {
+      S3Call call, XmlElement object, XmlWriter result, boolean quiet) {
     try {
       DeleteCondition condition =
           condition(object.find("ETag"), object.find("Size"), object.find("LastModifiedTime"));
       Optional<String> version = object.find("VersionId");
       ObjectKey key =
           VersionOperations.key(call.bucket(), object.require("Key"), version, call.access());
-      Action action = version.isPresent() ? Action.DELETE_OBJECT_VERSION : Action.DELETE_OBJECT;
-      onSuccess.accept(
+      Action action = Action.DELETE_OBJECT.onVersion(version);
+      Deletion done =
           call.access().namesOwnDirectory(action, key)
               ? Deletion.of(key)
               : call.access()
                   .onObject(action, key)
-                  .attempt(store -> delete(call, store, key, condition)));
+                  .attempt(store -> delete(call, store, key, condition));
+      if (!quiet) {
+        addDeleted(result, object, done);
+      }
       return Optional.empty();
     } catch (S3Exception failure) {
       return Optional.of(failure);

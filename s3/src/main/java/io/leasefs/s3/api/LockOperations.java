@@ -105,7 +105,7 @@ final class LockOperations {
     return call.access()
         .onObject(Action.PUT_OBJECT_RETENTION, key)
         .attempt(store -> {
-          store.locks().setRetention(key, retention, LockHeaders.bypasses(call, key, store));
+          store.setRetention(key, retention, LockHeaders.bypasses(call, key, store));
           return S3Response.ok();
         });
   }
@@ -119,7 +119,7 @@ final class LockOperations {
     String status = RequestContent.xml(call, "LegalHold").onlyValues("Status").require("Status");
     boolean on = LockHeaders.isOn(status, XmlElement::malformed);
     requireLockable(call);
-    call.store().locks().setLegalHold(call.key(), on);
+    call.store().setLegalHold(call.key(), on);
     return S3Response.ok();
   }
 

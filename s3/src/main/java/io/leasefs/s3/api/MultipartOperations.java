@@ -13,8 +13,10 @@ import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.Content;
 import io.leasefs.s3.store.MultipartUploads;
 import io.leasefs.s3.store.ObjectAcl;
+import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.OpenObject;
 import io.leasefs.s3.store.PartList;
 import io.leasefs.s3.store.StoredObject;
@@ -43,24 +45,23 @@ final class MultipartOperations {
   static S3Response create(S3Call call) {
     S3Request request = call.request();
     Optional<ChecksumAlgorithm> algorithm = ChecksumHeaders.requested(request);
-    Upload upload =
-        call.store()
-            .uploads()
-            .create(
-                call.key(),
-                call.ownPrefix(),
-                ObjectHeaders.of(request),
-                TagOperations.sent(call),
-                LockHeaders.sent(call),
-                ObjectAcl.of(request),
-                algorithm,
-                isFullObject(request, algorithm));
+    ObjectKey key = call.key();
+    String ownPrefix = call.ownPrefix();
+    Upload.Plan plan =
+        new Upload.Plan(
+            ObjectHeaders.of(request),
+            TagOperations.sent(call),
+            LockHeaders.sent(call),
+            ObjectAcl.of(request),
+            algorithm,
+            isFullObject(request, algorithm));
+    Upload upload = call.store().uploads().create(key, ownPrefix, plan);
     S3Response response =
         S3Response.of(begin("InitiateMultipartUploadResult", call).add("UploadId", upload.id()));
     algorithm.ifPresent(used ->
         response
             .header(ChecksumHeaders.ALGORITHM, used)
-            .header(ChecksumHeaders.TYPE, upload.checksumType()));
+            .header(ChecksumHeaders.TYPE, plan.checksumType()));
     return response;
   }
 
@@ -104,9 +105,9 @@ final class MultipartOperations {
               .header(CopySource.HEADER + "-range")
               .map(header -> ByteRange.ofCopySource(header, size))
               .orElse(new ByteRange(0, size));
-      CopiedContent content =
-          new CopiedContent(
-              source, range, upload.algorithm(), Collections.emptySortedMap(), Tags.NONE);
+      Content content =
+          CopySource.content(
+              source, range, upload.plan().algorithm(), Collections.emptySortedMap(), Tags.NONE);
       StoredObject part = call.store().uploads().putPart(upload, number, content);
       XmlWriter xml = ChecksumHeaders.add(WriteOperations.copied("CopyPartResult", part), part);
       return VersionOperations.withSourceVersion(S3Response.of(xml), call, source.object());
@@ -140,8 +141,8 @@ final class MultipartOperations {
   static XmlWriter describe(XmlWriter xml, Upload upload) {
     return Owners.add(xml, upload)
         .add("StorageClass", "STANDARD")
-        .addIfSet("ChecksumAlgorithm", upload.algorithm().map(Enum::name).orElse(""))
-        .addIfSet("ChecksumType", upload.checksumType());
+        .addIfSet("ChecksumAlgorithm", upload.plan().algorithm().map(Enum::name).orElse(""))
+        .addIfSet("ChecksumType", upload.plan().checksumType());
   }
 
   static S3Response complete(S3Call call) {

@@ -3,96 +3,107 @@ package io.leasefs.s3.api;
 import com.google.common.base.CaseFormat;
 import com.google.common.base.Splitter;
 import com.google.common.collect.ImmutableSet;
+import io.leasefs.s3.policy.Action;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The supported operations. A request selects the first one whose method, target and required
- * parameters it has, and is refused if it has a parameter that this one does not know.
+ * parameters it has, and is refused if it has a parameter that this one does not know. Unless it is
+ * given, the target is the resource of the action.
  */
 public enum Operation {
-  LIST_BUCKETS("GET", Target.SERVICE, "", "prefix max-buckets continuation-token bucket-region"),
-  PUT_BUCKET_ACL("PUT", Target.BUCKET, "acl", ""),
-  PUT_BUCKET_CORS("PUT", Target.BUCKET, "cors", ""),
-  PUT_BUCKET_ENCRYPTION("PUT", Target.BUCKET, "encryption", ""),
-  PUT_BUCKET_LIFECYCLE_CONFIGURATION("PUT", Target.BUCKET, "lifecycle", ""),
-  PUT_BUCKET_OWNERSHIP_CONTROLS("PUT", Target.BUCKET, "ownershipControls", ""),
-  PUT_BUCKET_POLICY("PUT", Target.BUCKET, "policy", ""),
-  PUT_BUCKET_TAGGING("PUT", Target.BUCKET, "tagging", ""),
-  PUT_BUCKET_VERSIONING("PUT", Target.BUCKET, "versioning", ""),
-  PUT_OBJECT_LOCK_CONFIGURATION("PUT", Target.BUCKET, "object-lock", ""),
-  PUT_PUBLIC_ACCESS_BLOCK("PUT", Target.BUCKET, "publicAccessBlock", ""),
-  CREATE_BUCKET("PUT", Target.BUCKET, "", ""),
-  HEAD_BUCKET("HEAD", Target.BUCKET, "", ""),
-  DELETE_BUCKET_CORS("DELETE", Target.BUCKET, "cors", ""),
-  DELETE_BUCKET_ENCRYPTION("DELETE", Target.BUCKET, "encryption", ""),
-  DELETE_BUCKET_LIFECYCLE("DELETE", Target.BUCKET, "lifecycle", ""),
-  DELETE_BUCKET_OWNERSHIP_CONTROLS("DELETE", Target.BUCKET, "ownershipControls", ""),
-  DELETE_BUCKET_POLICY("DELETE", Target.BUCKET, "policy", ""),
-  DELETE_BUCKET_TAGGING("DELETE", Target.BUCKET, "tagging", ""),
-  DELETE_PUBLIC_ACCESS_BLOCK("DELETE", Target.BUCKET, "publicAccessBlock", ""),
-  DELETE_BUCKET("DELETE", Target.BUCKET, "", ""),
-  GET_BUCKET_LOCATION("GET", Target.BUCKET, "location", ""),
-  GET_BUCKET_VERSIONING("GET", Target.BUCKET, "versioning", ""),
-  GET_BUCKET_ACL("GET", Target.BUCKET, "acl", ""),
-  GET_BUCKET_REQUEST_PAYMENT("GET", Target.BUCKET, "requestPayment", ""),
-  GET_BUCKET_ACCELERATE_CONFIGURATION("GET", Target.BUCKET, "accelerate", ""),
-  GET_BUCKET_ANALYTICS_CONFIGURATION("GET", Target.BUCKET, "analytics", "id"),
-  GET_BUCKET_CORS("GET", Target.BUCKET, "cors", ""),
-  GET_BUCKET_ENCRYPTION("GET", Target.BUCKET, "encryption", ""),
-  GET_BUCKET_INTELLIGENT_TIERING_CONFIGURATION("GET", Target.BUCKET, "intelligent-tiering", "id"),
-  GET_BUCKET_INVENTORY_CONFIGURATION("GET", Target.BUCKET, "inventory", "id"),
-  GET_BUCKET_LIFECYCLE_CONFIGURATION("GET", Target.BUCKET, "lifecycle", ""),
-  GET_BUCKET_LOGGING("GET", Target.BUCKET, "logging", ""),
-  GET_BUCKET_METRICS_CONFIGURATION("GET", Target.BUCKET, "metrics", "id"),
-  GET_BUCKET_NOTIFICATION_CONFIGURATION("GET", Target.BUCKET, "notification", ""),
-  GET_BUCKET_OWNERSHIP_CONTROLS("GET", Target.BUCKET, "ownershipControls", ""),
-  GET_BUCKET_POLICY("GET", Target.BUCKET, "policy", ""),
-  GET_BUCKET_POLICY_STATUS("GET", Target.BUCKET, "policyStatus", ""),
-  GET_BUCKET_REPLICATION("GET", Target.BUCKET, "replication", ""),
-  GET_BUCKET_TAGGING("GET", Target.BUCKET, "tagging", ""),
-  GET_BUCKET_WEBSITE("GET", Target.BUCKET, "website", ""),
-  GET_OBJECT_LOCK_CONFIGURATION("GET", Target.BUCKET, "object-lock", ""),
-  GET_PUBLIC_ACCESS_BLOCK("GET", Target.BUCKET, "publicAccessBlock", ""),
+  LIST_BUCKETS(
+      "GET",
+      Target.SERVICE,
+      "",
+      /* action= */ null,
+      "prefix max-buckets continuation-token bucket-region"),
+  PUT_BUCKET_ACL("PUT", "acl", Action.PUT_BUCKET_ACL),
+  PUT_BUCKET_CORS("PUT", "cors", Action.PUT_BUCKET_CORS),
+  PUT_BUCKET_ENCRYPTION("PUT", "encryption", Action.PUT_ENCRYPTION_CONFIGURATION),
+  PUT_BUCKET_LIFECYCLE_CONFIGURATION("PUT", "lifecycle", Action.PUT_LIFECYCLE_CONFIGURATION),
+  PUT_BUCKET_OWNERSHIP_CONTROLS("PUT", "ownershipControls", Action.PUT_BUCKET_OWNERSHIP_CONTROLS),
+  PUT_BUCKET_POLICY("PUT", "policy", Action.PUT_BUCKET_POLICY),
+  PUT_BUCKET_TAGGING("PUT", "tagging", Action.PUT_BUCKET_TAGGING),
+  PUT_BUCKET_VERSIONING("PUT", "versioning", Action.PUT_BUCKET_VERSIONING),
+  PUT_OBJECT_LOCK_CONFIGURATION("PUT", "object-lock", Action.PUT_BUCKET_OBJECT_LOCK_CONFIGURATION),
+  PUT_PUBLIC_ACCESS_BLOCK("PUT", "publicAccessBlock", Action.PUT_BUCKET_PUBLIC_ACCESS_BLOCK),
+  CREATE_BUCKET("PUT", "", Action.CREATE_BUCKET),
+  HEAD_BUCKET("HEAD", "", Action.HEAD_BUCKET),
+  DELETE_BUCKET_CORS("DELETE", "cors", Action.DELETE_BUCKET_CORS),
+  DELETE_BUCKET_ENCRYPTION("DELETE", "encryption", Action.PUT_ENCRYPTION_CONFIGURATION),
+  DELETE_BUCKET_LIFECYCLE("DELETE", "lifecycle", Action.PUT_LIFECYCLE_CONFIGURATION),
+  DELETE_BUCKET_OWNERSHIP_CONTROLS(
+      "DELETE", "ownershipControls", Action.PUT_BUCKET_OWNERSHIP_CONTROLS),
+  DELETE_BUCKET_POLICY("DELETE", "policy", Action.DELETE_BUCKET_POLICY),
+  DELETE_BUCKET_TAGGING("DELETE", "tagging", Action.PUT_BUCKET_TAGGING),
+  DELETE_PUBLIC_ACCESS_BLOCK("DELETE", "publicAccessBlock", Action.PUT_BUCKET_PUBLIC_ACCESS_BLOCK),
+  DELETE_BUCKET("DELETE", "", Action.DELETE_BUCKET),
+  GET_BUCKET_LOCATION("GET", "location", Action.GET_BUCKET_LOCATION),
+  GET_BUCKET_VERSIONING("GET", "versioning", Action.GET_BUCKET_VERSIONING),
+  GET_BUCKET_ACL("GET", "acl", Action.GET_BUCKET_ACL),
+  GET_BUCKET_REQUEST_PAYMENT("GET", "requestPayment", Action.GET_BUCKET_REQUEST_PAYMENT),
+  GET_BUCKET_ACCELERATE_CONFIGURATION("GET", "accelerate", Action.GET_ACCELERATE_CONFIGURATION),
+  GET_BUCKET_ANALYTICS_CONFIGURATION("GET", "analytics", Action.GET_ANALYTICS_CONFIGURATION, "id"),
+  GET_BUCKET_CORS("GET", "cors", Action.GET_BUCKET_CORS),
+  GET_BUCKET_ENCRYPTION("GET", "encryption", Action.GET_ENCRYPTION_CONFIGURATION),
+  GET_BUCKET_INTELLIGENT_TIERING_CONFIGURATION(
+      "GET", "intelligent-tiering", Action.GET_INTELLIGENT_TIERING_CONFIGURATION, "id"),
+  GET_BUCKET_INVENTORY_CONFIGURATION("GET", "inventory", Action.GET_INVENTORY_CONFIGURATION, "id"),
+  GET_BUCKET_LIFECYCLE_CONFIGURATION("GET", "lifecycle", Action.GET_LIFECYCLE_CONFIGURATION),
+  GET_BUCKET_LOGGING("GET", "logging", Action.GET_BUCKET_LOGGING),
+  GET_BUCKET_METRICS_CONFIGURATION("GET", "metrics", Action.GET_METRICS_CONFIGURATION, "id"),
+  GET_BUCKET_NOTIFICATION_CONFIGURATION("GET", "notification", Action.GET_BUCKET_NOTIFICATION),
+  GET_BUCKET_OWNERSHIP_CONTROLS("GET", "ownershipControls", Action.GET_BUCKET_OWNERSHIP_CONTROLS),
+  GET_BUCKET_POLICY("GET", "policy", Action.GET_BUCKET_POLICY),
+  GET_BUCKET_POLICY_STATUS("GET", "policyStatus", Action.GET_BUCKET_POLICY_STATUS),
+  GET_BUCKET_REPLICATION("GET", "replication", Action.GET_REPLICATION_CONFIGURATION),
+  GET_BUCKET_TAGGING("GET", "tagging", Action.GET_BUCKET_TAGGING),
+  GET_BUCKET_WEBSITE("GET", "website", Action.GET_BUCKET_WEBSITE),
+  GET_OBJECT_LOCK_CONFIGURATION("GET", "object-lock", Action.GET_BUCKET_OBJECT_LOCK_CONFIGURATION),
+  GET_PUBLIC_ACCESS_BLOCK("GET", "publicAccessBlock", Action.GET_BUCKET_PUBLIC_ACCESS_BLOCK),
   LIST_MULTIPART_UPLOADS(
       "GET",
-      Target.BUCKET,
       "uploads",
+      Action.LIST_BUCKET_MULTIPART_UPLOADS,
       "prefix delimiter encoding-type key-marker upload-id-marker max-uploads"),
   LIST_OBJECT_VERSIONS(
       "GET",
-      Target.BUCKET,
       "versions",
+      Action.LIST_BUCKET_VERSIONS,
       "prefix delimiter encoding-type max-keys key-marker version-id-marker"),
   LIST_OBJECTS_V2(
       "GET",
-      Target.BUCKET,
       "list-type",
+      Action.LIST_BUCKET,
       "prefix delimiter encoding-type max-keys continuation-token start-after fetch-owner"),
-  LIST_OBJECTS("GET", Target.BUCKET, "", "prefix delimiter encoding-type max-keys marker"),
-  DELETE_OBJECTS("POST", Target.BUCKET, "delete", ""),
-  CREATE_MULTIPART_UPLOAD("POST", Target.OBJECT, "uploads", ""),
-  COMPLETE_MULTIPART_UPLOAD("POST", Target.OBJECT, "uploadId", ""),
-  ABORT_MULTIPART_UPLOAD("DELETE", Target.OBJECT, "uploadId", ""),
-  LIST_PARTS("GET", Target.OBJECT, "uploadId", "max-parts part-number-marker"),
-  UPLOAD_PART("PUT", Target.OBJECT, "uploadId", "partNumber"),
-  UPLOAD_PART_COPY("PUT", Target.COPY, "uploadId", "partNumber"),
-  PUT_OBJECT_ACL("PUT", Target.OBJECT, "acl", "versionId"),
-  PUT_OBJECT_LEGAL_HOLD("PUT", Target.OBJECT, "legal-hold", "versionId"),
-  PUT_OBJECT_RETENTION("PUT", Target.OBJECT, "retention", "versionId"),
-  PUT_OBJECT_TAGGING("PUT", Target.OBJECT, "tagging", "versionId"),
-  PUT_OBJECT("PUT", Target.OBJECT, "", ""),
-  COPY_OBJECT("PUT", Target.COPY, "", ""),
-  GET_OBJECT_ATTRIBUTES("GET", Target.OBJECT, "attributes", "versionId"),
-  GET_OBJECT_TAGGING("GET", Target.OBJECT, "tagging", "versionId"),
-  GET_OBJECT_ACL("GET", Target.OBJECT, "acl", "versionId"),
-  GET_OBJECT_LEGAL_HOLD("GET", Target.OBJECT, "legal-hold", "versionId"),
-  GET_OBJECT_RETENTION("GET", Target.OBJECT, "retention", "versionId"),
-  GET_OBJECT("GET", Target.OBJECT, "", "versionId partNumber response-"),
-  HEAD_OBJECT("HEAD", Target.OBJECT, "", "versionId partNumber response-"),
-  DELETE_OBJECT_TAGGING("DELETE", Target.OBJECT, "tagging", "versionId"),
-  DELETE_OBJECT("DELETE", Target.OBJECT, "", "versionId");
+  LIST_OBJECTS("GET", "", Action.LIST_BUCKET, "prefix delimiter encoding-type max-keys marker"),
+  DELETE_OBJECTS("POST", Target.BUCKET, "delete", /* action= */ null, ""),
+  CREATE_MULTIPART_UPLOAD("POST", "uploads", Action.PUT_OBJECT),
+  COMPLETE_MULTIPART_UPLOAD("POST", "uploadId", Action.PUT_OBJECT),
+  ABORT_MULTIPART_UPLOAD("DELETE", "uploadId", Action.ABORT_MULTIPART_UPLOAD),
+  LIST_PARTS("GET", "uploadId", Action.LIST_MULTIPART_UPLOAD_PARTS, "max-parts part-number-marker"),
+  UPLOAD_PART("PUT", "uploadId", Action.PUT_OBJECT, "partNumber"),
+  UPLOAD_PART_COPY("PUT", Target.COPY, "uploadId", Action.PUT_OBJECT, "partNumber"),
+  PUT_OBJECT_ACL("PUT", "acl", Action.PUT_OBJECT_ACL, "versionId"),
+  PUT_OBJECT_LEGAL_HOLD("PUT", "legal-hold", Action.PUT_OBJECT_LEGAL_HOLD, "versionId"),
+  PUT_OBJECT_RETENTION("PUT", "retention", Action.PUT_OBJECT_RETENTION, "versionId"),
+  PUT_OBJECT_TAGGING("PUT", "tagging", Action.PUT_OBJECT_TAGGING, "versionId"),
+  PUT_OBJECT("PUT", "", Action.PUT_OBJECT),
+  COPY_OBJECT("PUT", Target.COPY, "", Action.PUT_OBJECT, ""),
+  GET_OBJECT_ATTRIBUTES("GET", "attributes", Action.GET_OBJECT_ATTRIBUTES, "versionId"),
+  GET_OBJECT_TAGGING("GET", "tagging", Action.GET_OBJECT_TAGGING, "versionId"),
+  GET_OBJECT_ACL("GET", "acl", Action.GET_OBJECT_ACL, "versionId"),
+  GET_OBJECT_LEGAL_HOLD("GET", "legal-hold", Action.GET_OBJECT_LEGAL_HOLD, "versionId"),
+  GET_OBJECT_RETENTION("GET", "retention", Action.GET_OBJECT_RETENTION, "versionId"),
+  GET_OBJECT("GET", "", Action.GET_OBJECT, "versionId partNumber response-"),
+  HEAD_OBJECT("HEAD", "", Action.GET_OBJECT, "versionId partNumber response-"),
+  DELETE_OBJECT_TAGGING("DELETE", "tagging", Action.DELETE_OBJECT_TAGGING, "versionId"),
+  DELETE_OBJECT("DELETE", "", Action.DELETE_OBJECT, "versionId");
 
   private enum Target {
     SERVICE,
@@ -116,13 +127,29 @@ public enum Operation {
   private final String method;
   private final Target target;
   private final String required;
+  private final @Nullable Action action;
   private final ImmutableSet<String> optional;
   private final String label = CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, name());
 
-  Operation(String method, Target target, String required, String optional) {
+  Operation(String method, String required, Action action) {
+    this(method, required, action, "");
+  }
+
+  Operation(String method, String required, Action action, String optional) {
+    this(
+        method,
+        action.kind() == Action.Kind.OBJECT ? Target.OBJECT : Target.BUCKET,
+        required,
+        action,
+        optional);
+  }
+
+  Operation(
+      String method, Target target, String required, @Nullable Action action, String optional) {
     this.method = method;
     this.target = target;
     this.required = required;
+    this.action = action;
     this.optional = ImmutableSet.copyOf(Splitter.on(' ').omitEmptyStrings().split(optional));
   }
 
@@ -165,6 +192,11 @@ public enum Operation {
       throw S3Error.NOT_IMPLEMENTED.exception(
           method + " with the parameter '" + name + "' is not implemented.");
     }
+  }
+
+  /** What a policy must allow. Fails for the two operations that no single action describes. */
+  Action action(S3Request request) {
+    return Objects.requireNonNull(action, label).onVersion(request.parameter("versionId"));
   }
 
   boolean isRead() {

@@ -70,16 +70,14 @@ final class ReadOperations {
       if (range.isEmpty() || (byPart && parts.size() <= 1)) {
         ChecksumHeaders.add(response, object);
       } else if (byPart) {
-        ChecksumHeaders.addOfPart(response, object, MultipartOperations.partNumber(request));
+        int number = MultipartOperations.partNumber(request);
+        ChecksumHeaders.add(response, object, object.metadata().partChecksum(number));
       }
     }
     Tags tags = object.metadata().tags();
     if (!tags.isEmpty()
         && call.access()
-            .allows(
-                Permissions.actionOf(Operation.GET_OBJECT_TAGGING, request),
-                call.key(),
-                call.store())) {
+            .allows(Operation.GET_OBJECT_TAGGING.action(request), call.key(), call.store())) {
       response.header("x-amz-tagging-count", tags.values().size());
     }
     LockHeaders.add(response, call, object.status().objectLock());

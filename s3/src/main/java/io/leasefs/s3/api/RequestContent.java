@@ -75,7 +75,7 @@ final class RequestContent implements Content {
   }
 
   static RequestContent ofPart(S3Call call, Upload upload) {
-    return ofBytes(call, upload.algorithm(), Collections.emptySortedMap());
+    return ofBytes(call, upload.plan().algorithm(), Collections.emptySortedMap());
   }
 
   private static RequestContent ofBytes(
@@ -90,7 +90,11 @@ final class RequestContent implements Content {
 
   /** Reads, verifies and parses an XML body. */
   static XmlElement xml(S3Call call, String root) {
-    return XmlElement.parse(document(call, ChecksumHeaders.sent(call.request())), root);
+    return XmlElement.parse(document(call), root);
+  }
+
+  static byte[] document(S3Call call) {
+    return document(call, ChecksumHeaders.sent(call.request()));
   }
 
   /** Reads and verifies an XML body, which {@code checksum} covers if it is present. */

@@ -78,7 +78,8 @@ final class SettingOperations {
   }
 
   static S3Response putLifecycle(S3Call call) {
-    XmlElement rules = LifecycleRules.withIds(body(call), () -> UUID.randomUUID().toString());
+    XmlElement rules =
+        LifecycleRules.withIds(RequestContent.document(call), () -> UUID.randomUUID().toString());
     return putXml(call, Setting.LIFECYCLE, rules, LifecycleRules::parse);
   }
 
@@ -88,7 +89,7 @@ final class SettingOperations {
   }
 
   static S3Response putTags(S3Call call) {
-    Tags tags = Tags.ofDocument(body(call), Tags.MAX_OF_BUCKET);
+    Tags tags = Tags.ofDocument(RequestContent.document(call), Tags.MAX_OF_BUCKET);
     if (tags.isEmpty()) {
       return delete(call, Setting.TAGS);
     }
@@ -97,7 +98,7 @@ final class SettingOperations {
   }
 
   static S3Response putPolicy(S3Call call) {
-    byte[] document = body(call);
+    byte[] document = RequestContent.document(call);
     BucketPolicy policy =
         BucketPolicy.parse(
             StrictJson.text(document, S3Error.MALFORMED_POLICY), call.bucket().name());
@@ -119,7 +120,7 @@ final class SettingOperations {
   }
 
   static S3Response putAcl(S3Call call) {
-    if (!hasPrivateAcl(call) || body(call).length > 0) {
+    if (!hasPrivateAcl(call) || RequestContent.document(call).length > 0) {
       throw DefaultSettings.noAcls(call);
     }
     call.store().buckets().makePrivate(directory(call));
@@ -180,9 +181,5 @@ final class SettingOperations {
   /** The directory whose owner and policy have been checked, even if another has its name now. */
   static FileStatus directory(S3Call call) {
     return call.access().view(call.bucket()).directory().orElseThrow(call.bucket()::missing);
-  }
-
-  private static byte[] body(S3Call call) {
-    return RequestContent.document(call, ChecksumHeaders.sent(call.request()));
   }
 }

@@ -18,9 +18,8 @@ final class TagOperations {
   }
 
   static S3Response put(S3Call call) {
-    byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
-    Tags tags = Tags.ofDocument(document, Tags.MAX_OF_OBJECT);
-    require(call, Permissions.actionOf(Operation.PUT_OBJECT_TAGGING, call.request()), tags);
+    Tags tags = Tags.ofDocument(RequestContent.document(call), Tags.MAX_OF_OBJECT);
+    require(call, Operation.PUT_OBJECT_TAGGING.action(call.request()), tags);
     return VersionOperations.withVersion(
         S3Response.ok(), call, call.store().setTags(call.key(), tags));
   }

@@ -32,9 +32,7 @@ final class VersionOperations {
   }
 
   static S3Response putState(S3Call call) {
-    XmlElement xml =
-        XmlElement.parse(RequestContent.document(call, ChecksumHeaders.sent(call.request())), ROOT)
-            .only("Status", "MfaDelete");
+    XmlElement xml = RequestContent.xml(call, ROOT).only("Status", "MfaDelete");
     if (!xml.value("MfaDelete").orElse("Disabled").equals("Disabled")) {
       throw S3Error.NOT_IMPLEMENTED.exception("MFA delete is not implemented. Use object lock.");
     }

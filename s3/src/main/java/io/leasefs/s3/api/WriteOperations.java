@@ -71,7 +71,7 @@ final class WriteOperations {
               ? call.store()
                   .put(
                       call.key(),
-                      new CopiedContent(
+                      CopySource.content(
                           open,
                           new ByteRange(0, source.size()),
                           algorithm.or(() -> metadata.checksum().map(Checksum::algorithm)),

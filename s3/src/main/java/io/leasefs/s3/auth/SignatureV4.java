@@ -57,26 +57,17 @@ public final class SignatureV4 {
       Map<String, String> query,
       SortedMap<String, String> headers,
       String payloadHash) {
-    StringBuilder canonical = new StringBuilder(512);
-    canonical
-        .append(method)
-        .append('\n')
-        .append(encodedPath)
-        .append('\n')
-        .append(canonicalQuery(query))
-        .append('\n');
+    StringBuilder lines = new StringBuilder(512);
     headers.forEach((name, value) ->
-        canonical
+        lines
             .append(name)
             .append(':')
             .append(CharMatcher.anyOf(" \t").trimAndCollapseFrom(value, ' '))
             .append('\n'));
-    canonical
-        .append('\n')
-        .append(String.join(";", headers.keySet()))
-        .append('\n')
-        .append(payloadHash);
-    return sign(ALGORITHM, hash(canonical.toString()));
+    String names = String.join(";", headers.keySet());
+    String canonical =
+        String.join("\n", method, encodedPath, canonicalQuery(query), lines, names, payloadHash);
+    return sign(ALGORITHM, hash(canonical));
   }
 
   String signForm(String policy) {

@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import com.google.common.collect.ImmutableList;
 import io.leasefs.s3.protocol.Wildcards;
 import java.util.Arrays;
+import java.util.Optional;
 
 /** What a request does, as policies name it: {@code GET_OBJECT} is {@code s3:GetObject}. */
 public enum Action {
@@ -116,6 +117,23 @@ public enum Action {
 
   public boolean onlyReads() {
     return kind == Kind.LISTING || this == LIST_MULTIPART_UPLOAD_PARTS || name().startsWith("GET_");
+  }
+
+  /** The variant of this action for a request that names a version, if it does. */
+  public Action onVersion(Optional<?> version) {
+    if (version.isEmpty()) {
+      return this;
+    }
+    return switch (this) {
+      case DELETE_OBJECT -> DELETE_OBJECT_VERSION;
+      case DELETE_OBJECT_TAGGING -> DELETE_OBJECT_VERSION_TAGGING;
+      case GET_OBJECT -> GET_OBJECT_VERSION;
+      case GET_OBJECT_ACL -> GET_OBJECT_VERSION_ACL;
+      case GET_OBJECT_ATTRIBUTES -> GET_OBJECT_VERSION_ATTRIBUTES;
+      case GET_OBJECT_TAGGING -> GET_OBJECT_VERSION_TAGGING;
+      case PUT_OBJECT_TAGGING -> PUT_OBJECT_VERSION_TAGGING;
+      default -> this;
+    };
   }
 
   public boolean setsTags() {

@@ -14,7 +14,6 @@ import io.leasefs.common.model.NameOrder;
 import io.leasefs.common.model.Versioning;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Error;
-import io.leasefs.s3.protocol.S3Exception;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -41,33 +40,18 @@ public final class Buckets {
 
   /** Succeeds if the bucket exists and the caller may write to it, as S3 does in us-east-1. */
   public void create(Bucket bucket, String location, boolean isPrivate, boolean withLock) {
-    if (!isHostName(bucket.name())) {
-      // Tools create a bucket to make sure that it exists.
-      if (Lookups.find(fs, bucket.path()).isEmpty()) {
-        throw S3Error.INVALID_BUCKET_NAME.exception(
-            "A new bucket's name has 3 to 63 lower-case letters, digits, hyphens and dots, in the form of a host name.");
-      }
+    // Tools create a bucket to make sure that it exists.
+    if (!isHostName(bucket.name()) && Lookups.find(fs, bucket.path()).isEmpty()) {
+      throw S3Error.INVALID_BUCKET_NAME.exception(
+          "A new bucket's name has 3 to 63 lower-case letters, digits, hyphens and dots, in the form of a host name.");
     }
-    try {
-      if (Lookups.find(fs, bucket.path()).isEmpty()) {
-        int mode = isPrivate ? InheritedModes.PRIVATE_DIRECTORY : InheritedModes.DEFAULT_DIRECTORY;
-        Xattrs attribute = location.isEmpty() ? Xattrs.NONE : S3Attributes.ofBucket(location);
-        if (withLock) {
-          createWithLock(bucket, mode, attribute);
-        } else if (location.isEmpty() && !isPrivate) {
-          fs.mkdir(bucket.path());
-        } else {
-          Staging.createDirectory(fs, FilePath.ROOT, bucket.path(), mode, attribute);
-        }
-        return;
-      }
-    } catch (LeaseFsException failure) {
-      if (!Lookups.isOccupied(failure)) {
-        throw failure;
-      }
+    if (Lookups.find(fs, bucket.path()).isEmpty()
+        && Lookups.tryCreate(() -> createNew(bucket, location, isPrivate, withLock))) {
+      return;
     }
     if (!exists(bucket) || !Lookups.permits(fs, bucket.path(), FileMode.WRITE)) {
-      throw taken(bucket);
+      throw S3Error.BUCKET_ALREADY_EXISTS.exception(
+          bucket.path() + " is a file or another user's directory.");
     }
     if (withLock && !require(bucket).versioning().objectLock()) {
       throw S3Error.BUCKET_ALREADY_OWNED_BY_YOU.exception(
@@ -75,14 +59,21 @@ public final class Buckets {
     }
   }
 
-  /** In one step, so that a refusal leaves no bucket. */
-  private void createWithLock(Bucket bucket, int mode, Xattrs attribute) {
-    FilePath path = FilePath.parse(bucket.path());
-    List<PathChange.At> changes = new ArrayList<>();
-    changes.add(new PathChange.Mkdir(/* parents= */ false, mode).at(path));
-    if (!attribute.isEmpty()) {
-      changes.add(S3Attributes.set(attribute).at(path));
+  private void createNew(Bucket bucket, String location, boolean isPrivate, boolean withLock) {
+    int mode = isPrivate ? InheritedModes.PRIVATE_DIRECTORY : InheritedModes.DEFAULT_DIRECTORY;
+    Xattrs attribute = location.isEmpty() ? Xattrs.NONE : S3Attributes.ofBucket(location);
+    if (withLock) {
+      createWithLock(FilePath.parse(bucket.path()), mode, attribute);
+    } else if (location.isEmpty() && !isPrivate) {
+      fs.mkdir(bucket.path());
+    } else {
+      Staging.createDirectory(fs, FilePath.ROOT, bucket.path(), mode, attribute);
     }
+  }
+
+  /** In one step, so that a refusal leaves no bucket. */
+  private void createWithLock(FilePath path, int mode, Xattrs attribute) {
+    List<PathChange.At> changes = Staging.toCreate(path, mode, attribute);
     changes.add(
         new PathChange.SetVersioning(
                 Optional.of(Versioning.State.ENABLED), /* enableLock= */ true, Optional.empty())
@@ -178,11 +169,6 @@ public final class Buckets {
   /** Returns all buckets that pass a test. */
   public static List<FileStatus> matching(LeaseFs fs, Predicate<FileStatus> test) {
     return list(fs, test, Integer.MAX_VALUE);
-  }
-
-  private static S3Exception taken(Bucket bucket) {
-    return S3Error.BUCKET_ALREADY_EXISTS.exception(
-        bucket.path() + " is a file or another user's directory.");
   }
 
   /** Returns the region with which a bucket was created, or S3's default. */

@@ -47,6 +47,23 @@ final class Lookups {
     return Tolerated.get(lookup, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
   }
 
+  /** Returns false if the path is missing. */
+  static boolean runIfPresent(Runnable call) {
+    return Tolerated.run(call, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
+  }
+
+  /** Runs a call on an object, and reports a missing path as a missing key. */
+  static void runOn(ObjectKey key, Runnable call) {
+    if (!runIfPresent(call)) {
+      throw key.missing();
+    }
+  }
+
+  /** Returns false if a file or directory is in the way of a new one. */
+  static boolean tryCreate(Runnable creation) {
+    return Tolerated.run(creation, ErrorCode.ALREADY_EXISTS, ErrorCode.IS_A_DIRECTORY);
+  }
+
   static Optional<FileStatus> find(LeaseFs fs, String path) {
     return ifPresent(() -> fs.stat(path));
   }
@@ -68,9 +85,6 @@ final class Lookups {
 
   /** Deletes a file or a tree permanently, if it exists. */
   static void discard(LeaseFs fs, String path) {
-    Tolerated.run(
-        () -> fs.delete(path, /* recursive= */ true, /* skipTrash= */ true),
-        ErrorCode.NOT_FOUND,
-        ErrorCode.NOT_A_DIRECTORY);
+    runIfPresent(() -> fs.delete(path, /* recursive= */ true, /* skipTrash= */ true));
   }
 }

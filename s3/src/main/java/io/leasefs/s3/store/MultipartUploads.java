@@ -2,18 +2,13 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.ObjectLock;
-import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
-import io.leasefs.s3.protocol.Tags;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 
 /**
  * Keeps each multipart upload in a {@link Staging} directory, so that any gateway can continue it.
@@ -32,15 +27,7 @@ public final class MultipartUploads {
   }
 
   /** Begins an upload whose parts stay inside {@code ownPrefix}, a directory above the key. */
-  public Upload create(
-      ObjectKey key,
-      String ownPrefix,
-      SortedMap<String, String> headers,
-      Tags tags,
-      ObjectLock lock,
-      ObjectAcl acl,
-      Optional<ChecksumAlgorithm> algorithm,
-      boolean fullObject) {
+  public Upload create(ObjectKey key, String ownPrefix, Upload.Plan plan) {
     if (key.isDirectory()) {
       throw ObjectStore.directoryWithContent();
     }
@@ -48,17 +35,10 @@ public final class MultipartUploads {
         publisher.inNearestDirectory(
             key,
             nearest -> {
-              Durability durability = nearest.fileDefaults().durability();
-              Fields fields =
-                  Upload.toFields(key, headers, tags, lock, algorithm, fullObject, durability);
-              return Staging.create(
-                  fs,
-                  key,
-                  ownPrefix,
-                  nearest,
-                  S3Attributes.ofUpload(fields.put("acl", acl.name())));
+              Fields fields = plan.toFields(key, nearest.fileDefaults().durability());
+              return Staging.create(fs, key, ownPrefix, nearest, S3Attributes.ofUpload(fields));
             });
-    return new Upload(key, directory, headers, tags, lock, algorithm, fullObject);
+    return new Upload(key, directory, plan);
   }
 
   /** Fails with NoSuchUpload or NoSuchBucket. */
@@ -136,7 +116,7 @@ public final class MultipartUploads {
                 publisher.publish(
                     joined.status(),
                     key,
-                    joined.metadata().withTags(upload.tags()),
+                    joined.metadata().withTags(upload.plan().tags()),
                     condition.completing(upload, Instant.now())));
       }
       Staging.abandon(fs, key, upload.directory());

@@ -2,7 +2,6 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
@@ -23,16 +22,11 @@ final class ObjectDeletion {
 
   /** Deletes the object, or whichever has replaced it. */
   void delete(FileStatus object) {
-    try {
-      if (object.isDirectory()) {
-        deleteDirectory(object);
-      } else {
-        fs.apply(List.of(fileDeletion.at(directories.prepareDelete(object))));
-      }
-    } catch (LeaseFsException failure) {
-      if (!Lookups.isMissing(failure)) {
-        throw failure;
-      }
+    if (object.isDirectory()) {
+      Lookups.runIfPresent(() -> deleteDirectory(object));
+    } else {
+      Lookups.runIfPresent(
+          () -> fs.apply(List.of(fileDeletion.at(directories.prepareDelete(object)))));
     }
     directories.prune(object.path().parent());
   }

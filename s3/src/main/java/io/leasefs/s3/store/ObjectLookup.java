@@ -113,11 +113,7 @@ final class ObjectLookup {
     StoredObject object = StoredObject.of(fs, key.text(), found);
     // The master shows extended attributes and checksums only to readers.
     if (object.status().details().xattrs().isEmpty() && object.formerEtag().isEmpty()) {
-      try {
-        fs.checkAccess(key.address(found).text(), FileMode.READ);
-      } catch (LeaseFsException failure) {
-        throw Lookups.isMissing(failure) ? key.missing() : failure;
-      }
+      Lookups.runOn(key, () -> fs.checkAccess(key.address(found).text(), FileMode.READ));
     }
     if (object.status().lengthIncomplete()) {
       throw S3Error.SERVICE_UNAVAILABLE.exception(

@@ -8,9 +8,13 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
+import io.leasefs.common.model.Retention;
+import io.leasefs.common.model.RetentionMode;
+import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.Tags;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,8 +22,6 @@ import java.util.function.Supplier;
 
 /** The objects of a cluster as one identity sees them. It keeps no state. Thread-safe. */
 public final class ObjectStore {
-  private static final int MAX_ATTEMPTS = 32;
-
   private final LeaseFs fs;
   private final String user;
   private final ObjectLookup lookup;
@@ -49,10 +51,6 @@ public final class ObjectStore {
 
   public Buckets buckets() {
     return new Buckets(fs, directories);
-  }
-
-  public ObjectLocks locks() {
-    return new ObjectLocks(fs, lookup);
   }
 
   public MultipartUploads uploads() {
@@ -132,9 +130,11 @@ public final class ObjectStore {
     if (key.isDirectory()) {
       throw directoryWithContent();
     }
+    ByteRange all = new ByteRange(0, source.object().size());
     return publisher
         .clone(source.object(), key, ownPrefix, metadata, condition)
-        .orElseGet(() -> publisher.put(key, source.content(metadata), condition));
+        .orElseGet(
+            () -> publisher.put(key, source.content(all, (_, _) -> {}, () -> metadata), condition));
   }
 
   static S3Exception directoryWithContent() {
@@ -185,6 +185,31 @@ public final class ObjectStore {
     return edits.isEmpty() || GuardedChanges.apply(fs, changes);
   }
 
+  /**
+   * Sets or removes the retention. In S3, leaving governance mode also needs a bypass. Fails as
+   * {@link #stat} does.
+   */
+  public void setRetention(ObjectKey key, Optional<Retention> retention, boolean bypassGovernance) {
+    Optional<Retention> old = stat(key).status().objectLock().retention();
+    if (!bypassGovernance
+        && old.filter(
+                it -> it.mode() == RetentionMode.GOVERNANCE && it.until().isAfter(Instant.now()))
+            .isPresent()
+        && retention.filter(it -> it.mode() == RetentionMode.COMPLIANCE).isPresent()) {
+      throw S3Error.ACCESS_DENIED.exception(
+          "Changing the mode of a retention needs x-amz-bypass-governance-retention.");
+    }
+    Lookups.runOn(
+        key,
+        () -> fs.versions().setRetention(key.path(), key.version(), retention, bypassGovernance));
+  }
+
+  /** Fails as {@link #stat} does. */
+  public void setLegalHold(ObjectKey key, boolean on) {
+    var _ = stat(key);
+    Lookups.runOn(key, () -> fs.versions().setLegalHold(key.path(), key.version(), on));
+  }
+
   /** Deletes an object if it exists. The objects below a directory stay. */
   public void delete(ObjectKey key, DeleteCondition condition) {
     var _ = repeat(() -> Optional.of(key).filter(_ -> tryDelete(key, condition)));
@@ -215,15 +240,9 @@ public final class ObjectStore {
     return deletion.deleteIfUnchanged(object.status());
   }
 
-  /** Repeats a guarded change until no other request has come in between. */
   private static <T> T repeat(Supplier<Optional<T>> change) {
-    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      Optional<T> result = change.get();
-      if (result.isPresent()) {
-        return result.get();
-      }
-    }
-    throw S3Error.CONDITIONAL_REQUEST_CONFLICT.exception(
+    return GuardedChanges.repeat(
+        change,
         "The object is being written, or keeps being changed by other requests. Try again.");
   }
 }

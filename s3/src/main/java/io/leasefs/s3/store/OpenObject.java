@@ -11,6 +11,8 @@ import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -106,28 +108,35 @@ public final class OpenObject implements AutoCloseable {
     return checksum.getValue();
   }
 
-  /** Returns the whole object as the content of a copy with this metadata. */
-  Content content(ObjectMetadata metadata) {
-    S3Response.Body body = body(new ByteRange(0, object.size()));
+  /**
+   * Returns a range as the content of a copy.
+   *
+   * @param observer is given each buffer that has been filled, and its number of bytes
+   * @param metadata is called after the last of them
+   */
+  public Content content(
+      ByteRange range, ObjIntConsumer<byte[]> observer, Supplier<ObjectMetadata> metadata) {
+    S3Response.Body body = body(range);
     return new Content() {
-      private long left = object.size();
+      private long left = range.length();
 
       @Override
       public OptionalLong length() {
-        return OptionalLong.of(object.size());
+        return OptionalLong.of(range.length());
       }
 
       @Override
       public int read(byte[] buffer) {
         int count = (int) Math.min(buffer.length, left);
         body.fill(ByteBuffer.wrap(buffer, 0, count));
+        observer.accept(buffer, count);
         left -= count;
         return count;
       }
 
       @Override
       public ObjectMetadata verify() {
-        return metadata;
+        return metadata.get();
       }
     };
   }

@@ -81,7 +81,7 @@ public record PartList(List<Part> parts, Optional<Checksum> checksum, OptionalLo
           "The parts have " + total + " bytes, not " + size.getAsLong() + ".");
     }
     Optional<Checksum> combined =
-        upload.algorithm().map(_ -> combine(selected, upload.fullObject()));
+        upload.plan().algorithm().map(_ -> combine(selected, upload.plan().fullObject()));
     if (checksum.isPresent() && combined.isEmpty()) {
       combined = combineUndeclared(selected, checksum.get().algorithm());
     }
@@ -103,11 +103,11 @@ public record PartList(List<Part> parts, Optional<Checksum> checksum, OptionalLo
     return new ObjectMetadata(
         etag(),
         actual,
-        upload.headers(),
+        upload.plan().headers(),
         PartSizes.of(sizes),
         upload.id(),
         partChecksums,
-        upload.tags());
+        upload.plan().tags());
   }
 
   /** A client may check a CRC of the whole object that it did not announce with the upload. */

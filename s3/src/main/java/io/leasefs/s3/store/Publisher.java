@@ -6,6 +6,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -28,7 +29,6 @@ import java.util.function.Supplier;
  * version of that file. If it has changed meanwhile, the condition is evaluated again.
  */
 final class Publisher {
-  private static final int MAX_ATTEMPTS = 32;
   private static final int BUFFER_BYTES = BulkWriter.MAX_FILE_BYTES + 1;
 
   /** One attempt to place a file, which takes its mode from the nearest existing directory. */
@@ -151,21 +151,16 @@ final class Publisher {
    */
   private boolean tryClone(FileStatus source, String path) {
     String byId = FilePath.ofId(source.id()).text();
-    try {
-      fs.clone(byId, path);
-      if (fs.stat(byId).details().contentVersion() != source.details().contentVersion()) {
-        throw S3Error.SERVICE_UNAVAILABLE.exception(
-            "The source was modified while it was being copied.");
-      }
-      return true;
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.QUOTA_EXCEEDED
-          || failure.code() == ErrorCode.PERMISSION
-          || failure.code() == ErrorCode.NOT_FOUND) {
-        return false;
-      }
-      throw failure;
-    }
+    Runnable clone =
+        () -> {
+          fs.clone(byId, path);
+          if (fs.stat(byId).details().contentVersion() != source.details().contentVersion()) {
+            throw S3Error.SERVICE_UNAVAILABLE.exception(
+                "The source was modified while it was being copied.");
+          }
+        };
+    return Tolerated.run(
+        clone, ErrorCode.QUOTA_EXCEEDED, ErrorCode.PERMISSION, ErrorCode.NOT_FOUND);
   }
 
   /** Stores the metadata of a key that ends in a slash. */
@@ -294,16 +289,12 @@ final class Publisher {
 
   /** Runs a step again whenever another request has changed the key or pruned its directories. */
   <T> T inNearestDirectory(ObjectKey key, Function<FileStatus, T> step) {
-    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      try {
-        return step.apply(directories.nearest(key));
-      } catch (LeaseFsException failure) {
-        if (failure.code() != ErrorCode.ALREADY_EXISTS && failure.code() != ErrorCode.NOT_FOUND) {
-          throw failure;
-        }
-      }
-    }
-    throw S3Error.CONDITIONAL_REQUEST_CONFLICT.exception(
+    return GuardedChanges.repeat(
+        () ->
+            Tolerated.get(
+                () -> step.apply(directories.nearest(key)),
+                ErrorCode.ALREADY_EXISTS,
+                ErrorCode.NOT_FOUND),
         "The key keeps being changed by other requests. Try again.");
   }
 

@@ -124,17 +124,23 @@ final class Staging {
     String staged = StagingName.newDirectory(parent);
     try {
       FilePath at = FilePath.parse(staged);
-      List<PathChange.At> changes = new ArrayList<>();
-      changes.add(new PathChange.Mkdir(/* parents= */ false, mode).at(at));
-      if (!attribute.isEmpty()) {
-        changes.add(S3Attributes.set(attribute).at(at));
-      }
+      List<PathChange.At> changes = toCreate(at, mode, attribute);
       changes.add(new PathChange.Rename(FilePath.parse(path), /* replace= */ false).at(at));
       return fs.apply(changes).orElseThrow();
     } catch (LeaseFsException failure) {
       abandon(fs, staged);
       throw renamed(failure, staged, path);
     }
+  }
+
+  /** The changes that create a directory with at most one attribute. The caller may add more. */
+  static List<PathChange.At> toCreate(FilePath path, int mode, Xattrs attribute) {
+    List<PathChange.At> changes = new ArrayList<>();
+    changes.add(new PathChange.Mkdir(/* parents= */ false, mode).at(path));
+    if (!attribute.isEmpty()) {
+      changes.add(S3Attributes.set(attribute).at(path));
+    }
+    return changes;
   }
 
   /** Makes a failure name a path that the user knows. */

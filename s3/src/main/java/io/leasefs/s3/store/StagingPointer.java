@@ -2,7 +2,6 @@ package io.leasefs.s3.store;
 
 import com.google.common.primitives.Longs;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -41,14 +40,9 @@ record StagingPointer(ObjectKey key, String id, FileId directory) {
             .put("key", PercentEncoding.encodePath(key.text()))
             .put("id", id)
             .put("directory", Long.toString(directory.value()));
-    try {
-      Staging.createDirectory(
-          fs, parent, StagingName.pointer(parent, id), 0700, S3Attributes.ofPointer(fields));
-    } catch (LeaseFsException failure) {
-      if (!Lookups.isOccupied(failure)) {
-        throw failure;
-      }
-    }
+    String path = StagingName.pointer(parent, id);
+    Lookups.tryCreate(
+        () -> Staging.createDirectory(fs, parent, path, 0700, S3Attributes.ofPointer(fields)));
   }
 
   /** Returns the staging directory if requests for its key still reach it. */

@@ -20,18 +20,61 @@ import java.util.SortedMap;
  * A multipart upload in progress.
  *
  * @param directory holds the parts, and belongs to the identity that began the upload
- * @param headers those of the future object
- * @param algorithm the checksum that each part has
- * @param fullObject whether the object's checksum covers its bytes instead of its parts' checksums
  */
-public record Upload(
-    ObjectKey key,
-    FileStatus directory,
-    SortedMap<String, String> headers,
-    Tags tags,
-    ObjectLock lock,
-    Optional<ChecksumAlgorithm> algorithm,
-    boolean fullObject) {
+public record Upload(ObjectKey key, FileStatus directory, Plan plan) {
+  /**
+   * What the first request has asked for.
+   *
+   * @param headers those of the future object
+   * @param algorithm the checksum that each part has
+   * @param fullObject whether the object's checksum covers its bytes instead of its parts'
+   *     checksums
+   */
+  public record Plan(
+      SortedMap<String, String> headers,
+      Tags tags,
+      ObjectLock lock,
+      ObjectAcl acl,
+      Optional<ChecksumAlgorithm> algorithm,
+      boolean fullObject) {
+    private static Plan of(Fields fields) {
+      return new Plan(
+          fields.headers(),
+          S3Attributes.parseTags(fields.get("tags")),
+          lockIn(fields),
+          Enums.getIfPresent(ObjectAcl.class, fields.get("acl")).or(ObjectAcl.INHERITED),
+          Optional.of(fields.get("algorithm"))
+              .filter(name -> !name.isEmpty())
+              .map(ChecksumAlgorithm::parse),
+          fields.get("type").equals(Checksum.FULL_OBJECT));
+    }
+
+    Fields toFields(ObjectKey key, Durability durability) {
+      return new Fields()
+          .put("durability", durability.name())
+          .put("key", PercentEncoding.encodePath(key.text()))
+          .putHeaders(headers)
+          .put("tags", tags.toHeader())
+          .put("lock-mode", lock.retention().map(it -> it.mode().name()).orElse(""))
+          .put("lock-until", lock.retention().map(it -> Timestamps.exactXml(it.until())).orElse(""))
+          .put("legal-hold", lock.legalHold() ? "ON" : "")
+          .put("acl", acl.name())
+          .put("algorithm", algorithm.map(Enum::name).orElse(""))
+          .put("type", checksumType());
+    }
+
+    /** The value of x-amz-checksum-type; empty without an algorithm. */
+    public String checksumType() {
+      return algorithm.map(_ -> fullObject ? Checksum.FULL_OBJECT : Checksum.COMPOSITE).orElse("");
+    }
+
+    /** The lock of the object, without a retention that has ended during the upload. */
+    ObjectLock lockAt(Instant now) {
+      return new ObjectLock(
+          lock.retention().filter(it -> it.until().isAfter(now)), lock.legalHold());
+    }
+  }
+
   /** Returns empty if the entry is not the directory of an upload. */
   static Optional<Upload> of(Bucket bucket, FileStatus directory) {
     return S3Attributes.upload(directory)
@@ -40,13 +83,7 @@ public record Upload(
             new Upload(
                 new ObjectKey(bucket, PercentEncoding.decode(fields.get("key"))),
                 directory,
-                fields.headers(),
-                S3Attributes.parseTags(fields.get("tags")),
-                lockIn(fields),
-                Optional.of(fields.get("algorithm"))
-                    .filter(name -> !name.isEmpty())
-                    .map(ChecksumAlgorithm::parse),
-                fields.get("type").equals(Checksum.FULL_OBJECT)));
+                Plan.of(fields)));
   }
 
   private static ObjectLock lockIn(Fields fields) {
@@ -67,46 +104,6 @@ public record Upload(
     return S3Attributes.upload(directory)
         .map(fields ->
             Enums.getIfPresent(Durability.class, fields.get("durability")).or(Durability.ON_CLOSE));
-  }
-
-  ObjectAcl acl() {
-    return S3Attributes.upload(directory)
-        .flatMap(fields -> Enums.getIfPresent(ObjectAcl.class, fields.get("acl")).toJavaUtil())
-        .orElse(ObjectAcl.INHERITED);
-  }
-
-  static Fields toFields(
-      ObjectKey key,
-      SortedMap<String, String> headers,
-      Tags tags,
-      ObjectLock lock,
-      Optional<ChecksumAlgorithm> algorithm,
-      boolean fullObject,
-      Durability durability) {
-    return new Fields()
-        .put("durability", durability.name())
-        .put("key", PercentEncoding.encodePath(key.text()))
-        .putHeaders(headers)
-        .put("tags", tags.toHeader())
-        .put("lock-mode", lock.retention().map(it -> it.mode().name()).orElse(""))
-        .put("lock-until", lock.retention().map(it -> Timestamps.exactXml(it.until())).orElse(""))
-        .put("legal-hold", lock.legalHold() ? "ON" : "")
-        .put("algorithm", algorithm.map(Enum::name).orElse(""))
-        .put("type", checksumType(algorithm, fullObject));
-  }
-
-  /** The value of x-amz-checksum-type; empty without an algorithm. */
-  public String checksumType() {
-    return checksumType(algorithm, fullObject);
-  }
-
-  private static String checksumType(Optional<ChecksumAlgorithm> algorithm, boolean fullObject) {
-    return algorithm.map(_ -> fullObject ? Checksum.FULL_OBJECT : Checksum.COMPOSITE).orElse("");
-  }
-
-  /** The lock of the object, without a retention that has ended during the upload. */
-  ObjectLock lockAt(Instant now) {
-    return new ObjectLock(lock.retention().filter(it -> it.until().isAfter(now)), lock.legalHold());
   }
 
   public String id() {

@@ -19,7 +19,13 @@ public record VersionListing(List<Item> items, Optional<VersionMarker> next) {
     String key();
 
     /** An id that cannot pass to another version, as "null" can. */
-    VersionId lastingId();
+    default VersionId lastingId() {
+      return switch (this) {
+        case Version version -> VersionId.of(version.object().status().id());
+        case Marker marker -> marker.version().lastingId();
+        case Prefix _ -> VersionId.NULL;
+      };
+    }
   }
 
   /** A version that has content, or a directory. */
@@ -32,28 +38,13 @@ public record VersionListing(List<Item> items, Optional<VersionMarker> next) {
     public String key() {
       return object.key();
     }
-
-    @Override
-    public VersionId lastingId() {
-      return VersionId.of(object.status().id());
-    }
   }
 
   /** A delete marker. */
-  public record Marker(String key, ObjectVersion version) implements Item {
-    @Override
-    public VersionId lastingId() {
-      return version.lastingId();
-    }
-  }
+  public record Marker(String key, ObjectVersion version) implements Item {}
 
   /** A common prefix. */
-  public record Prefix(String key) implements Item {
-    @Override
-    public VersionId lastingId() {
-      return VersionId.NULL;
-    }
-  }
+  public record Prefix(String key) implements Item {}
 
   /** Shows each current object as its key's only version. */
   public static VersionListing of(ObjectListing page) {

@@ -31,7 +31,10 @@ public record WriteCondition(
   /** Adds what was asked for when an upload began. */
   WriteCondition completing(Upload upload, Instant now) {
     return new WriteCondition(
-        ifMatch, ifNoneMatch, upload.lockAt(now), acl == ObjectAcl.PRIVATE ? acl : upload.acl());
+        ifMatch,
+        ifNoneMatch,
+        upload.plan().lockAt(now),
+        acl == ObjectAcl.PRIVATE ? acl : upload.plan().acl());
   }
 
   /** Whether the write does not depend on the current object. */

@@ -95,7 +95,7 @@ public final class S3BenchCommand extends BaseCommand {
       AccessKey key = AccessKey.random();
       try (S3Gateway gateway =
           S3Gateway.start(
-              GatewayConfig.onLoopback(settings().clientConfig(), key).withSkipTrash())) {
+              GatewayConfig.onLoopback(settings().clientConfig(), key, 0, /* skipTrash= */ true))) {
         measure(gateway.endpoint(), key, largeBytes, client());
       }
     }
