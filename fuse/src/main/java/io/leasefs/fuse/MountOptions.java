@@ -3,7 +3,6 @@ package io.leasefs.fuse;
 import io.leasefs.fuse.fs.LocalOwner;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 
 /**
  * What to mount and how, as the flags of {@code leasefs mount} describe it.
@@ -18,64 +17,6 @@ public record MountOptions(
     boolean writeBack,
     boolean skipTrash,
     LocalOwner owner) {
-  public static MountOptions of(String root) {
-    return new MountOptions(
-        root,
-        /* readOnly= */ false,
-        /* noExec= */ false,
-        /* allowOther= */ false,
-        /* writeBack= */ false,
-        /* skipTrash= */ false,
-        LocalOwner.DEFAULT);
-  }
-
-  public MountOptions withReadOnly(boolean value) {
-    return new MountOptions(root, value, noExec, allowOther, writeBack, skipTrash, owner);
-  }
-
-  public MountOptions withNoExec(boolean value) {
-    return new MountOptions(root, readOnly, value, allowOther, writeBack, skipTrash, owner);
-  }
-
-  public MountOptions withAllowOther(boolean value) {
-    return new MountOptions(root, readOnly, noExec, value, writeBack, skipTrash, owner);
-  }
-
-  public MountOptions withWriteBack(boolean value) {
-    return new MountOptions(root, readOnly, noExec, allowOther, value, skipTrash, owner);
-  }
-
-  public MountOptions withSkipTrash(boolean value) {
-    return new MountOptions(root, readOnly, noExec, allowOther, writeBack, value, owner);
-  }
-
-  public MountOptions withUid(int uid) {
-    return new MountOptions(
-        root,
-        readOnly,
-        noExec,
-        allowOther,
-        writeBack,
-        skipTrash,
-        new LocalOwner(OptionalInt.of(uid), owner.gid(), owner.seesAcls()));
-  }
-
-  public MountOptions withGid(int gid) {
-    return new MountOptions(
-        root,
-        readOnly,
-        noExec,
-        allowOther,
-        writeBack,
-        skipTrash,
-        new LocalOwner(owner.uid(), OptionalInt.of(gid), owner.seesAcls()));
-  }
-
-  public MountOptions withAcls(boolean value) {
-    LocalOwner local = new LocalOwner(owner.uid(), owner.gid(), value);
-    return new MountOptions(root, readOnly, noExec, allowOther, writeBack, skipTrash, local);
-  }
-
   /** In secure mode the master checks access. The kernel must too if users share the identity. */
   List<String> forKernel(boolean secure) {
     List<String> options = new ArrayList<>(List.of("fsname=leasefs", "subtype=leasefs"));

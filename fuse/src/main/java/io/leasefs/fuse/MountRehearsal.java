@@ -10,7 +10,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.ErrnoException;
-import io.leasefs.fuse.kernel.KernelCache;
+import io.leasefs.fuse.kernel.FuseSession;
 import io.leasefs.fuse.kernel.LocalAccounts;
 import io.leasefs.fuse.kernel.Operations;
 import java.nio.ByteBuffer;
@@ -61,7 +61,7 @@ public final class MountRehearsal implements AutoCloseable {
             Optional.empty(),
             LocalOwner.DEFAULT,
             Runtime.getRuntime()::maxMemory,
-            new NoKernel());
+            FuseSession.neverMounted());
     while (page.hasRemaining()) {
       page.putInt(page.position());
     }
@@ -101,33 +101,24 @@ public final class MountRehearsal implements AutoCloseable {
         fs.create(caller, directory, name, 0600, Operations.OpenFlags.WRITE_NEW_FILE);
     long inode = file.stat().inode();
     long handle = file.opened().handle();
-    fs.pageWaits().beforeOpened(handle).join();
+    fs.file(handle).beforeOpened().join();
     refused(() -> fs.getXattr(inode, "security.capability"));
     fs.write(handle, 0, page.clear(), WRITE);
     ExactTimes times = new ExactTimes(Optional.empty(), Optional.of(Instant.EPOCH));
-    set(
-        inode,
-        new Operations.Changes(
-            SAME, SAME, SAME, OptionalLong.empty(), OptionalLong.of(0), /* touch= */ false, times));
-    var owner = changes(OptionalInt.of(caller.uid()), OptionalInt.of(caller.gid()));
+    set(inode, changes(SAME, SAME, times));
+    var owner =
+        changes(OptionalInt.of(caller.uid()), OptionalInt.of(caller.gid()), ExactTimes.NONE);
     set(inode, fs.withoutPrivileges(inode, owner, caller, 0));
-    set(inode, changes(SAME, SAME).withMode(0644));
+    set(inode, changes(SAME, SAME, ExactTimes.NONE).withMode(0644));
     closeFile(handle);
   }
 
-  private static Operations.Changes changes(OptionalInt uid, OptionalInt gid) {
-    return new Operations.Changes(
-        SAME,
-        uid,
-        gid,
-        OptionalLong.empty(),
-        OptionalLong.empty(),
-        /* touch= */ false,
-        ExactTimes.NONE);
+  private static Operations.Changes changes(OptionalInt uid, OptionalInt gid, ExactTimes times) {
+    return new Operations.Changes(SAME, uid, gid, OptionalLong.empty(), /* touch= */ false, times);
   }
 
   private void set(long inode, Operations.Changes changes) {
-    fs.pageWaits().beforeShowing(fs.setAttributes(inode, changes, 0)).join();
+    fs.beforeShowing(fs.setAttributes(inode, changes, 0)).join();
   }
 
   private List<String> list(long directory) {
@@ -142,7 +133,7 @@ public final class MountRehearsal implements AutoCloseable {
   private void read(long directory, String name) {
     long handle =
         fs.open(fs.lookUp(directory, name).inode(), Operations.OpenFlags.READ_ONLY).handle();
-    fs.read(handle, 0, page.clear(), PAGED);
+    fs.file(handle).read(0, page.clear(), PAGED);
     closeFile(handle);
   }
 
@@ -170,30 +161,5 @@ public final class MountRehearsal implements AutoCloseable {
     try (client) {
       fs.close();
     }
-  }
-
-  /** Caches nothing, so there is nothing to correct. */
-  private static final class NoKernel implements KernelCache {
-    @Override
-    public boolean mapsDirectOpenings() {
-      return true;
-    }
-
-    @Override
-    public void invalidateAttributes(long inode) {}
-
-    @Override
-    public void invalidateContent(long inode, long from, long end) {}
-
-    @Override
-    public void raiseLength(long inode, long length) {}
-
-    @Override
-    public boolean prune(List<Long> inodes) {
-      return true;
-    }
-
-    @Override
-    public void invalidateEntry(long directory, String name) {}
   }
 }

@@ -7,12 +7,14 @@ import io.leasefs.common.text.Printable;
 import io.leasefs.fuse.Mount;
 import io.leasefs.fuse.MountOptions;
 import io.leasefs.fuse.MountPoint;
+import io.leasefs.fuse.fs.LocalOwner;
 import io.leasefs.fuse.kernel.FuseSession;
 import io.leasefs.fuse.kernel.KernelVersion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -106,23 +108,15 @@ final class MountCommand extends BaseCommand {
   }
 
   private MountOptions mountOptions() {
-    MountOptions options =
-        MountOptions.of(root)
-            .withReadOnly(readOnly)
-            .withNoExec(noExec)
-            .withAllowOther(allowOther)
-            .withWriteBack(writeBack)
-            .withSkipTrash(skipTrash)
-            .withAcls(!noAcls);
-    options = uid == null ? options : options.withUid(checkedId("--uid", uid));
-    return gid == null ? options : options.withGid(checkedId("--gid", gid));
+    LocalOwner owner = new LocalOwner(checkedId("--uid", uid), checkedId("--gid", gid), !noAcls);
+    return new MountOptions(root, readOnly, noExec, allowOther, writeBack, skipTrash, owner);
   }
 
-  private int checkedId(String flag, long id) {
-    if (id < 0 || id > MAX_ID) {
+  private OptionalInt checkedId(String flag, @Nullable Long id) {
+    if (id != null && (id < 0 || id > MAX_ID)) {
       throw usageError(flag + " must be between 0 and " + MAX_ID);
     }
-    return (int) id;
+    return id == null ? OptionalInt.empty() : OptionalInt.of(id.intValue());
   }
 
   private void announce(Path target, String path) {

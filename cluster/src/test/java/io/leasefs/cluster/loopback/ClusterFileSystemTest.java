@@ -18,6 +18,7 @@ import io.leasefs.client.meta.LentNames;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Quota;
 import io.leasefs.fuse.MountRehearsal;
 import io.leasefs.fuse.fs.ClusterFileSystem;
@@ -30,8 +31,10 @@ import io.leasefs.fuse.kernel.Operations.Changes;
 import io.leasefs.fuse.kernel.Operations.XattrMode;
 import io.leasefs.fuse.kernel.Stat;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -168,7 +171,8 @@ class ClusterFileSystemTest {
 
   @Test
   void identityAppearsAsTheChosenUserAndGroup() {
-    LocalOwner owner = new LocalOwner(OptionalInt.of(1234), OptionalInt.of(5678));
+    LocalOwner owner =
+        new LocalOwner(OptionalInt.of(1234), OptionalInt.of(5678), /* seesAcls= */ true);
     try (KernelStandIn mapped = new KernelStandIn(cluster, false, path, owner)) {
       Stat made = mapped.fs.makeDirectory(new Operations.Caller(1234, 5678), ROOT, "d", 0755);
       assertThat(List.of(made.uid(), made.gid())).containsExactly(1234, 5678);
@@ -264,7 +268,7 @@ class ClusterFileSystemTest {
     assertThat(other.get(dir, "f")).isEqualTo("Hello there!");
 
     mount.write(file, 14, "x");
-    fs.sync(file.handle());
+    fs.file(file.handle()).sync();
     assertThat(other.get(dir, "f")).isEqualTo("Hello there!\0\0x");
     mount.close(file);
     assertThat(mount.errno(() -> mount.read(file))).isEqualTo(Errno.EBADF);
@@ -334,8 +338,8 @@ class ClusterFileSystemTest {
     OpenFile file = mount.create(dir, "f", READ_WRITE);
     mount.write(file, 0, "abcdef");
     assertThat(fs.setAttributes(file.inode(), length(2), 0).lengthBytes()).isEqualTo(2);
-    fs.allocate(file.handle(), 3);
-    fs.allocate(file.handle(), 1);
+    fs.file(file.handle()).allocate(3);
+    fs.file(file.handle()).allocate(1);
     mount.close(file);
     assertThat(other.get(dir, "f")).isEqualTo("ab\0");
 
@@ -494,18 +498,12 @@ class ClusterFileSystemTest {
     fs.setAttributes(
         file.inode(),
         new Changes(
-            OptionalInt.of(0400),
-            none,
-            none,
-            OptionalLong.empty(),
-            OptionalLong.of(5_000),
-            false,
-            ExactTimes.NONE),
+            OptionalInt.of(0400), none, none, OptionalLong.empty(), false, modifiedAt(5_000)),
         0);
     mount.close(file);
 
     Stat stat = other.fs.lookUp(dir, "f");
-    assertThat(stat.modifiedMillis()).isEqualTo(5_000);
+    assertThat(stat.modified().toEpochMilli()).isEqualTo(5_000);
     assertThat(stat.mode()).isEqualTo(Stat.REGULAR | 0400);
   }
 
@@ -513,12 +511,12 @@ class ClusterFileSystemTest {
   void timeThatAnotherMountSetsAfterTheLastWriteSurvivesTheClose() {
     for (OpenFile file : writtenInEveryWay()) {
       setTimeInOtherMount(file, 5_000);
-      assertThat(fs.getAttributes(file.inode()).modifiedMillis()).isEqualTo(5_000);
+      assertThat(fs.getAttributes(file.inode()).modified().toEpochMilli()).isEqualTo(5_000);
 
-      fs.sync(file.handle());
+      fs.file(file.handle()).sync();
       mount.close(file);
 
-      assertThat(other.fs.getAttributes(file.inode()).modifiedMillis()).isEqualTo(5_000);
+      assertThat(other.fs.getAttributes(file.inode()).modified().toEpochMilli()).isEqualTo(5_000);
     }
   }
 
@@ -529,11 +527,12 @@ class ClusterFileSystemTest {
       long before = System.currentTimeMillis();
 
       mount.write(file, fs.getAttributes(file.inode()).lengthBytes(), "later");
-      assertThat(fs.getAttributes(file.inode()).modifiedMillis()).isGreaterThanOrEqualTo(before);
+      assertThat(fs.getAttributes(file.inode()).modified().toEpochMilli())
+          .isGreaterThanOrEqualTo(before);
       mount.close(file);
 
       Stat closed = other.fs.getAttributes(file.inode());
-      assertThat(closed.modifiedMillis()).isGreaterThanOrEqualTo(before);
+      assertThat(closed.modified().toEpochMilli()).isGreaterThanOrEqualTo(before);
     }
   }
 
@@ -550,20 +549,24 @@ class ClusterFileSystemTest {
     for (OpenFile file : files) {
       other.fs.lookUp(file.inode(), ".");
       mount.write(file, 0, "new");
-      fs.sync(file.handle());
+      fs.file(file.handle()).sync();
     }
-    fs.setAttributes(truncated.inode(), lengthOrTime(OptionalLong.of(1), OptionalLong.empty()), 0);
+    fs.setAttributes(truncated.inode(), lengthOrTime(OptionalLong.of(1), ExactTimes.NONE), 0);
     return files;
   }
 
   private void setTimeInOtherMount(OpenFile file, long millis) {
-    Changes time = lengthOrTime(OptionalLong.empty(), OptionalLong.of(millis));
+    Changes time = lengthOrTime(OptionalLong.empty(), modifiedAt(millis));
     other.fs.setAttributes(file.inode(), time, 0);
   }
 
-  private static Changes lengthOrTime(OptionalLong length, OptionalLong modifiedMillis) {
+  private static Changes lengthOrTime(OptionalLong length, ExactTimes times) {
     OptionalInt none = OptionalInt.empty();
-    return new Changes(none, none, none, length, modifiedMillis, false, ExactTimes.NONE);
+    return new Changes(none, none, none, length, false, times);
+  }
+
+  private static ExactTimes modifiedAt(long millis) {
+    return new ExactTimes(Optional.empty(), Optional.of(Instant.ofEpochMilli(millis)));
   }
 
   @Test
@@ -608,13 +611,15 @@ class ClusterFileSystemTest {
     mount.put(dir, "f", "x");
     OpenFile here = mount.open(dir, "f", READ_WRITE);
     OpenFile there = other.open(dir, "f", READ_WRITE);
-    FileLock held = new FileLock(Family.FCNTL, PROCESS, FileLock.Type.EXCLUSIVE, 0, 9, 42);
-    FileLock overlapping = new FileLock(Family.FCNTL, PROCESS, FileLock.Type.SHARED, 9, 20, 43);
+    FileLock held =
+        new FileLock(Family.FCNTL, new LockRange(PROCESS, 42, LockRange.Mode.EXCLUSIVE, 0, 9));
+    FileLock overlapping =
+        new FileLock(Family.FCNTL, new LockRange(PROCESS, 43, LockRange.Mode.SHARED, 9, 20));
     fs.setLock(here.handle(), held, PATIENT);
 
     assertThat(other.fs.testLock(there.handle(), overlapping).orElseThrow())
-        .extracting(FileLock::type, FileLock::first, FileLock::last)
-        .containsExactly(FileLock.Type.EXCLUSIVE, 0L, 9L);
+        .extracting(LockRange::mode, LockRange::first, LockRange::last)
+        .containsExactly(LockRange.Mode.EXCLUSIVE, 0L, 9L);
     assertThat(other.errno(() -> other.fs.setLock(there.handle(), overlapping, PATIENT)))
         .isEqualTo(Errno.EAGAIN);
     assertThat(
@@ -624,9 +629,10 @@ class ClusterFileSystemTest {
     assertThat(
             other.fs.testLock(
                 there.handle(),
-                new FileLock(Family.FCNTL, PROCESS, FileLock.Type.EXCLUSIVE, 10, 20, 43)))
+                new FileLock(
+                    Family.FCNTL, new LockRange(PROCESS, 43, LockRange.Mode.EXCLUSIVE, 10, 20))))
         .isEmpty();
-    assertThat(other.fs.testLock(there.handle(), flock(FileLock.Type.EXCLUSIVE))).isEmpty();
+    assertThat(other.fs.testLock(there.handle(), flock(LockRange.Mode.EXCLUSIVE))).isEmpty();
 
     fs.flush(here.handle(), PROCESS).join();
     assertThat(other.fs.testLock(there.handle(), overlapping)).isEmpty();
@@ -639,25 +645,27 @@ class ClusterFileSystemTest {
     mount.put(dir, "f", "old");
     OpenFile here = mount.open(dir, "f", READ_WRITE);
     OpenFile there = other.open(dir, "f", READ_WRITE);
-    other.fs.read(
-        there.handle(), 0, ByteBuffer.allocate(1), PAGED); // The mount reads the rest ahead.
-    fs.setLock(here.handle(), flock(FileLock.Type.EXCLUSIVE), PATIENT);
+    other
+        .fs
+        .file(there.handle())
+        .read(0, ByteBuffer.allocate(1), PAGED); // The mount reads the rest ahead.
+    fs.setLock(here.handle(), flock(LockRange.Mode.EXCLUSIVE), PATIENT);
     CompletableFuture<String> next =
         CompletableFuture.supplyAsync(() -> {
-          other.fs.awaitLock(there.handle(), flock(FileLock.Type.EXCLUSIVE), PATIENT);
+          other.fs.awaitLock(there.handle(), flock(LockRange.Mode.EXCLUSIVE), PATIENT);
           ByteBuffer rest = ByteBuffer.allocate(2);
-          other.fs.read(there.handle(), 1, rest, PAGED);
+          other.fs.file(there.handle()).read(1, rest, PAGED);
           return UTF_8.decode(rest.flip()).toString();
         });
     mount.write(here, 0, "new");
-    fs.setLock(here.handle(), flock(FileLock.Type.UNLOCKED), PATIENT);
+    fs.setLock(here.handle(), flock(LockRange.Mode.UNLOCKED), PATIENT);
 
     assertThat(next.join()).isEqualTo("ew");
     assertThat(other.invalidatedContent(there)).contains(there.inode());
     other.fs.flush(there.handle(), PROCESS).join();
-    assertThat(fs.testLock(here.handle(), flock(FileLock.Type.SHARED))).isPresent();
+    assertThat(fs.testLock(here.handle(), flock(LockRange.Mode.SHARED))).isPresent();
     other.fs.release(there.handle());
-    assertThat(fs.testLock(here.handle(), flock(FileLock.Type.SHARED))).isEmpty();
+    assertThat(fs.testLock(here.handle(), flock(LockRange.Mode.SHARED))).isEmpty();
     mount.close(here);
   }
 
@@ -665,8 +673,8 @@ class ClusterFileSystemTest {
   void lockOfAKilledWaiterIsUndone() {
     OpenFile here = mount.create(dir, "f", READ_WRITE);
     OpenFile there = other.open(dir, "f", READ);
-    fs.awaitLock(here.handle(), flock(FileLock.Type.EXCLUSIVE), new Waiter(false, true));
-    assertThat(other.fs.testLock(there.handle(), flock(FileLock.Type.SHARED))).isEmpty();
+    fs.awaitLock(here.handle(), flock(LockRange.Mode.EXCLUSIVE), new Waiter(false, true));
+    assertThat(other.fs.testLock(there.handle(), flock(LockRange.Mode.SHARED))).isEmpty();
     mount.close(here);
     other.close(there);
   }
@@ -692,8 +700,7 @@ class ClusterFileSystemTest {
 
   private static Changes length(long bytes) {
     OptionalInt none = OptionalInt.empty();
-    return new Changes(
-        none, none, none, OptionalLong.of(bytes), OptionalLong.empty(), false, ExactTimes.NONE);
+    return new Changes(none, none, none, OptionalLong.of(bytes), false, ExactTimes.NONE);
   }
 
   private static Changes ownerAndMode(int uid, int mode) {
@@ -703,13 +710,12 @@ class ClusterFileSystemTest {
         OptionalInt.of(uid),
         OptionalInt.empty(),
         none,
-        none,
         false,
         ExactTimes.NONE);
   }
 
-  private static FileLock flock(FileLock.Type type) {
-    return new FileLock(Family.FLOCK, 7, type, 0, Long.MAX_VALUE, 42);
+  private static FileLock flock(LockRange.Mode type) {
+    return new FileLock(Family.FLOCK, new LockRange(7, 42, type, 0, Long.MAX_VALUE));
   }
 
   private List<String> names(long directory) {

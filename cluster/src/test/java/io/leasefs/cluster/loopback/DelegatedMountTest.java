@@ -17,12 +17,15 @@ import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Quota;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -193,7 +196,7 @@ class DelegatedMountTest {
 
     OpenFile file = mount.create(dir, "second", EXCLUSIVE);
     mount.write(file, 0, "2");
-    mount.fs.sync(file.handle());
+    mount.fs.file(file.handle()).sync();
     assertThat(contentWithoutRecall(file.inode())).isEqualTo("2");
     mount.close(file);
 
@@ -213,7 +216,7 @@ class DelegatedMountTest {
       for (int i = 0; i < 4; i++) {
         mount.write(file, (long) i * part.length(), part);
         if (syncs) {
-          mount.fs.sync(file.handle());
+          mount.fs.file(file.handle()).sync();
         }
         assertThat(mount.fs.getAttributes(file.inode()).lengthBytes())
             .isEqualTo((i + 1L) * part.length());
@@ -333,9 +336,9 @@ class DelegatedMountTest {
   }
 
   private String readLocked(OpenFile file) {
-    mount.fs.setLock(file.handle(), lock(1, FileLock.Type.SHARED), PATIENT);
+    mount.fs.setLock(file.handle(), lock(1, LockRange.Mode.SHARED), PATIENT);
     String content = mount.read(file);
-    mount.fs.setLock(file.handle(), lock(1, FileLock.Type.UNLOCKED), PATIENT);
+    mount.fs.setLock(file.handle(), lock(1, LockRange.Mode.UNLOCKED), PATIENT);
     return content;
   }
 
@@ -348,23 +351,23 @@ class DelegatedMountTest {
       OpenFile theirs = other.open(dir, "db", KernelStandIn.READ);
       OpenFile ours = mount.open(dir, "db", READ_WRITE);
       while (!isDelegated()) {
-        mount.fs.setLock(ours.handle(), lock(1, FileLock.Type.SHARED), PATIENT);
-        mount.fs.setLock(ours.handle(), lock(1, FileLock.Type.UNLOCKED), PATIENT);
+        mount.fs.setLock(ours.handle(), lock(1, LockRange.Mode.SHARED), PATIENT);
+        mount.fs.setLock(ours.handle(), lock(1, LockRange.Mode.UNLOCKED), PATIENT);
       }
-      mount.fs.setLock(ours.handle(), lock(1, FileLock.Type.EXCLUSIVE), PATIENT);
+      mount.fs.setLock(ours.handle(), lock(1, LockRange.Mode.EXCLUSIVE), PATIENT);
       assertThat(
               mount.errno(
-                  () -> mount.fs.setLock(ours.handle(), lock(2, FileLock.Type.SHARED), PATIENT)))
+                  () -> mount.fs.setLock(ours.handle(), lock(2, LockRange.Mode.SHARED), PATIENT)))
           .isEqualTo(Errno.EAGAIN);
       assertThat(isDelegated()).isTrue();
 
       assertThat(
               other.errno(
-                  () -> other.fs.setLock(theirs.handle(), lock(1, FileLock.Type.SHARED), PATIENT)))
+                  () -> other.fs.setLock(theirs.handle(), lock(1, LockRange.Mode.SHARED), PATIENT)))
           .isEqualTo(Errno.EAGAIN);
 
       mount.close(ours);
-      other.fs.setLock(theirs.handle(), lock(1, FileLock.Type.SHARED), PATIENT);
+      other.fs.setLock(theirs.handle(), lock(1, LockRange.Mode.SHARED), PATIENT);
       other.close(theirs);
     }
   }
@@ -388,8 +391,8 @@ class DelegatedMountTest {
     }
   }
 
-  private static FileLock lock(long owner, FileLock.Type type) {
-    return new FileLock(FileLock.Family.FCNTL, owner, type, 0, 9, 1);
+  private static FileLock lock(long owner, LockRange.Mode type) {
+    return new FileLock(FileLock.Family.FCNTL, new LockRange(owner, 1, type, 0, 9));
   }
 
   private static Operations.Changes modeAndTime(int mode, long millis) {
@@ -398,9 +401,8 @@ class DelegatedMountTest {
         OptionalInt.empty(),
         OptionalInt.empty(),
         OptionalLong.empty(),
-        OptionalLong.of(millis),
         false,
-        ExactTimes.NONE);
+        new ExactTimes(Optional.empty(), Optional.of(Instant.ofEpochMilli(millis))));
   }
 
   private static Operations.Changes length(long bytes) {
@@ -409,7 +411,6 @@ class DelegatedMountTest {
         OptionalInt.empty(),
         OptionalInt.empty(),
         OptionalLong.of(bytes),
-        OptionalLong.empty(),
         false,
         ExactTimes.NONE);
   }
@@ -418,7 +419,7 @@ class DelegatedMountTest {
     assertThat(logged.id()).isEqualTo(idOf(shown.inode()));
     assertThat(logged.mode()).isEqualTo(shown.mode() & Stat.PERMISSION_MASK);
     assertThat(logged.lengthBytes()).isEqualTo(shown.lengthBytes());
-    assertThat(logged.modifiedMillis()).isEqualTo(shown.modifiedMillis());
+    assertThat(logged.modifiedMillis()).isEqualTo(shown.modified().toEpochMilli());
     assertThat(logged.details().changedMillis()).isEqualTo(shown.changedMillis());
   }
 

@@ -11,7 +11,6 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.fuse.Mount;
-import io.leasefs.fuse.MountOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +61,7 @@ class EvictCommandTest {
     log.start();
     logger.addAppender(log);
     LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress()));
-    try (Mount _ = Mount.open(config, mountPoint, MountOptions.of("/"))) {
+    try (Mount _ = Mount.open(config, mountPoint, TestMountOptions.of("/"))) {
       String script =
           "exec 3>\"$0\"; echo a >&3; sync \"$0\"; echo; read -r; echo b >&3; exec 3>&-;"
               + " mkdir \"$0.d\"; chmod 600 \"$0\"; echo c >>\"$0\"; mv \"$0\" \"$0.old\"";

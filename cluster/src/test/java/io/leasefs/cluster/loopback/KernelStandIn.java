@@ -152,7 +152,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
 
   /** The inodes whose pages have been invalidated, once those of this file are. */
   List<Long> invalidatedContent(OpenFile file) {
-    fs.pageWaits().invalidations(file.inode()).join();
+    fs.invalidations(file.inode()).join();
     return invalidatedContent;
   }
 
@@ -162,7 +162,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
 
   String read(OpenFile file, Route route) {
     ByteBuffer target = ByteBuffer.allocate(1 << 20);
-    fs.read(file.handle(), 0, target, route);
+    fs.file(file.handle()).read(0, target, route);
     return UTF_8.decode(target.flip()).toString();
   }
 

@@ -43,7 +43,8 @@ import org.junit.jupiter.api.condition.OS;
 @Tag("slow")
 class MountAccessTest {
   private static final Caller AS_ROOT = new Caller(0, 0);
-  private static final LocalOwner ROOT_OWNS = new LocalOwner(OptionalInt.of(0), OptionalInt.of(0));
+  private static final LocalOwner ROOT_OWNS =
+      new LocalOwner(OptionalInt.of(0), OptionalInt.of(0), /* seesAcls= */ true);
   private static final String ACCESS = "system.posix_acl_access";
   private static final String DEFAULT = "system.posix_acl_default";
   private static final byte[] VALUE = {1, 2, 3};

@@ -184,8 +184,8 @@ class MountLookupsTest {
     assertLookups(
         0,
         () -> {
-          mount.fs.punchHole(file.handle(), end, CLUSTER_BYTES);
-          mount.fs.allocate(file.handle(), end + CLUSTER_BYTES);
+          mount.fs.file(file.handle()).punchHole(end, CLUSTER_BYTES);
+          mount.fs.file(file.handle()).allocate(end + CLUSTER_BYTES);
           mount.writeDirectly(file, end, "b");
           end += CLUSTER_BYTES;
         });
@@ -196,7 +196,7 @@ class MountLookupsTest {
   @Test
   void repeatedAllocationNeedsNoLookup() throws IOException {
     OpenFile file = mount.open(dir, "f", READ_WRITE);
-    assertLookups(0, () -> mount.fs.allocate(file.handle(), end += 8192));
+    assertLookups(0, () -> mount.fs.file(file.handle()).allocate(end += 8192));
     assertThat(other.stat(path).lengthBytes()).isEqualTo(end);
 
     mount.close(file);
@@ -210,9 +210,9 @@ class MountLookupsTest {
         0,
         () -> {
           mount.writeDirectly(file, CLUSTER_BYTES, "b");
-          mount.fs.punchHole(file.handle(), CLUSTER_BYTES, CLUSTER_BYTES);
-          assertThat(mount.fs.seek(file.handle(), 0, true)).isEqualTo(CLUSTER_BYTES);
-          assertThat(mount.fs.seek(file.handle(), CLUSTER_BYTES, false))
+          mount.fs.file(file.handle()).punchHole(CLUSTER_BYTES, CLUSTER_BYTES);
+          assertThat(mount.fs.file(file.handle()).seek(0, true)).isEqualTo(CLUSTER_BYTES);
+          assertThat(mount.fs.file(file.handle()).seek(CLUSTER_BYTES, false))
               .isEqualTo(2 * CLUSTER_BYTES);
         });
   }
@@ -221,21 +221,21 @@ class MountLookupsTest {
   void allocationAndHolesUseTheLengthThatAnotherClientHasSet() {
     OpenFile file = mount.open(dir, "f", READ_WRITE);
     mount.writeDirectly(file, 0, "a");
-    mount.fs.allocate(file.handle(), LENGTH + 10);
+    mount.fs.file(file.handle()).allocate(LENGTH + 10);
 
     other.truncate(path, 2);
-    mount.fs.punchHole(file.handle(), 1, 100);
+    mount.fs.file(file.handle()).punchHole(1, 100);
     assertThat(read(file, 0, DIRECT)).isEqualTo("a\0");
 
-    mount.fs.allocate(file.handle(), 100);
+    mount.fs.file(file.handle()).allocate(100);
     assertThat(mount.fs.getAttributes(file.inode()).lengthBytes()).isEqualTo(100);
 
     other.extend(path, 5 << 20);
     try (FileHandle writer = other.handles().open(other.stat(path))) {
       writer.writeThrough(5 << 20, UTF_8.encode("bb"));
     }
-    mount.fs.punchHole(file.handle(), 5 << 20, 1);
-    mount.fs.allocate(file.handle(), 200);
+    mount.fs.file(file.handle()).punchHole(5 << 20, 1);
+    mount.fs.file(file.handle()).allocate(200);
     assertThat(read(file, 5 << 20, DIRECT)).isEqualTo("\0b");
     assertThat(mount.fs.getAttributes(file.inode()).lengthBytes()).isEqualTo((5 << 20) + 2);
   }
@@ -284,7 +284,7 @@ class MountLookupsTest {
 
   private String read(OpenFile file, long offset, Route route) {
     ByteBuffer target = ByteBuffer.allocate(4);
-    mount.fs.read(file.handle(), offset, target, route);
+    mount.fs.file(file.handle()).read(offset, target, route);
     return UTF_8.decode(target.flip()).toString();
   }
 

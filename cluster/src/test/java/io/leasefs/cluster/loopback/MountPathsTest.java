@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.fuse.Mount;
-import io.leasefs.fuse.MountOptions;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +23,9 @@ class MountPathsTest {
     try (InProcessCluster cluster = InProcessCluster.start(1, "--replication", "1");
         Mount _ =
             Mount.open(
-                LeaseFsConfig.of(List.of(cluster.masterAddress())), point, MountOptions.of("/"))) {
+                LeaseFsConfig.of(List.of(cluster.masterAddress())),
+                point,
+                TestMountOptions.of("/"))) {
       Shell shell = cluster.shell();
       String x = point + "/x";
       String hint = point + " is a mount, so give the path in the cluster: /x,";

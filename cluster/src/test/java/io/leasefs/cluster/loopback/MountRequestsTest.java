@@ -6,7 +6,6 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.meta.LentNames;
 import io.leasefs.fuse.Mount;
-import io.leasefs.fuse.MountOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,7 +57,7 @@ class MountRequestsTest {
     try (LeaseFs client = LeaseFs.connect(config)) {
       client.mkdirs(root + "/a/b/c");
     }
-    mount = Mount.open(config, mountPoint, MountOptions.of(root).withWriteBack(true));
+    mount = Mount.open(config, mountPoint, TestMountOptions.withWriteBack(root));
     shell("cd $LOCAL; for i in $(seq $N); do echo text >f$i; done; tar -cf files.tar f*");
   }
 

@@ -87,7 +87,7 @@ class MountTest {
   @CsvSource({"false, false", "true, false", "true, true"})
   void removingATreeCanBeUndoneUnlessTheTrashIsSkipped(boolean writeBack, boolean skipTrash)
       throws Exception {
-    MountOptions options = MountOptions.of("/").withWriteBack(writeBack).withSkipTrash(skipTrash);
+    MountOptions options = TestMountOptions.of("/", writeBack, skipTrash);
     try (InProcessCluster cluster = InProcessCluster.start(3);
         LeaseFs fs = LeaseFs.connect(LeaseFsConfig.of(List.of(cluster.masterAddress())));
         Mount mount =
@@ -121,7 +121,7 @@ class MountTest {
 
   private Mount open(InProcessCluster cluster, Duration timeout) throws IOException {
     LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress())).withTimeout(timeout);
-    return Mount.open(config, directory, MountOptions.of("/").withWriteBack(true));
+    return Mount.open(config, directory, TestMountOptions.withWriteBack("/"));
   }
 
   /** tee writes to its files in order, so the echo follows the write. */

@@ -13,7 +13,6 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.SigningClient;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.fuse.Mount;
-import io.leasefs.fuse.MountOptions;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
@@ -74,8 +73,8 @@ class TopTest {
     List.of("/data/train", "/build", "/logs", "/photos").forEach(client::mkdirs);
     AccessKey key = AccessKey.random();
     AtomicBoolean done = new AtomicBoolean();
-    try (Mount _ = Mount.open(config, first, MountOptions.of("/"));
-        Mount _ = Mount.open(config, second, MountOptions.of("/"));
+    try (Mount _ = Mount.open(config, first, TestMountOptions.of("/"));
+        Mount _ = Mount.open(config, second, TestMountOptions.of("/"));
         S3Gateway gateway = S3Gateway.start(GatewayConfig.onLoopback(config, key))) {
       var writer =
           CompletableFuture.supplyAsync(
@@ -141,8 +140,8 @@ class TopTest {
   void aMountsWaitsForALockAndForARecallAreNamed() throws Exception {
     MountTest.requireFuse();
     client.mkdirs("/shared");
-    try (Mount _ = Mount.open(config, first, MountOptions.of("/shared"));
-        Mount _ = Mount.open(config, second, MountOptions.of("/shared"))) {
+    try (Mount _ = Mount.open(config, first, TestMountOptions.of("/shared"));
+        Mount _ = Mount.open(config, second, TestMountOptions.of("/shared"))) {
       Process holder = start(first, "exec 9>lock; flock 9; ls -l >/dev/null; echo; read -r");
       assertThat(holder.getInputStream().read()).isEqualTo('\n');
       Process waiter = start(second, "mkdir -p own; touch lock; exec 9<lock; flock 9");

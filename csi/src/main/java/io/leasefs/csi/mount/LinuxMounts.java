@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.fuse.Mount;
 import io.leasefs.fuse.MountOptions;
 import io.leasefs.fuse.MountPoint;
+import io.leasefs.fuse.fs.LocalOwner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,11 +32,14 @@ public final class LinuxMounts implements HostMounts {
   @Override
   public FuseMount open(String directory, Path mountPoint, MountFlags flags) throws IOException {
     MountOptions options =
-        MountOptions.of(directory)
-            .withAllowOther(true)
-            .withReadOnly(flags.readOnly())
-            .withWriteBack(flags.writeBack())
-            .withSkipTrash(flags.skipTrash());
+        new MountOptions(
+            directory,
+            flags.readOnly(),
+            /* noExec= */ false,
+            /* allowOther= */ true,
+            flags.writeBack(),
+            flags.skipTrash(),
+            LocalOwner.DEFAULT);
     Mount mount = Mount.open(config, mountPoint, options);
     return new FuseMount() {
       @Override

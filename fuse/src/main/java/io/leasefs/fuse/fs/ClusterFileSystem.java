@@ -12,14 +12,15 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
+import io.leasefs.fuse.kernel.FileOperations;
 import io.leasefs.fuse.kernel.KernelCache;
 import io.leasefs.fuse.kernel.Operations;
-import io.leasefs.fuse.kernel.PageWaits;
 import io.leasefs.fuse.kernel.Stat;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -52,7 +53,6 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final InodeEvictor evictor;
   private final Lookups lookups;
   private final PageInvalidator pages;
-  private final PageWaits pageWaits;
   private final OpenFileTable openFiles;
   private final InodeAttributes attributes;
   private final PrivilegeBits privileges;
@@ -104,7 +104,6 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.xattrs = new ExtendedAttributes(fs, lookups, owners);
     this.acls = new InodeAcls(InternalAccess.namespace(fs), lookups, leases, owners);
     this.locks = new FileLocks(fs, delegations);
-    this.pageWaits = new OpenFileWaits(inodes, openFiles, pages);
     this.clones = new FileClones(fs, delegations, lookups);
     this.mirrors =
         new ReadOnlyMirrors(
@@ -139,8 +138,19 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public PageWaits pageWaits() {
-    return pageWaits;
+  public FileOperations file(long handle) {
+    return openFiles.get(handle);
+  }
+
+  @Override
+  public CompletableFuture<Void> beforeShowing(Stat stat) {
+    PageCache cache = inodes.get(stat.inode()).pages;
+    return cache == null ? PageInvalidator.DONE : cache.beforeShowing(stat.lengthBytes());
+  }
+
+  @Override
+  public CompletableFuture<Void> invalidations(long inode) {
+    return pages.pending(inode);
   }
 
   @Override
@@ -310,11 +320,6 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public void read(long handle, long offset, ByteBuffer target, Route route) {
-    openFiles.get(handle).read(offset, target, route);
-  }
-
-  @Override
   public void write(long number, long offset, ByteBuffer source, WriteCall call) {
     OpenHandle handle = openFiles.get(number);
     xattrs.removeCapabilities(handle.file.inode);
@@ -341,11 +346,6 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public void sync(long handle) {
-    openFiles.get(handle).sync();
-  }
-
-  @Override
   public void release(long number) {
     OpenHandle handle = openFiles.get(number);
     try {
@@ -353,21 +353,6 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     } finally {
       openFiles.release(handle);
     }
-  }
-
-  @Override
-  public void allocate(long handle, long lengthBytes) {
-    openFiles.get(handle).extend(lengthBytes);
-  }
-
-  @Override
-  public void punchHole(long handle, long offset, long bytes) {
-    openFiles.get(handle).punchHole(offset, bytes);
-  }
-
-  @Override
-  public long seek(long handle, long offset, boolean toHole) {
-    return openFiles.get(handle).seek(offset, toHole);
   }
 
   @Override
@@ -460,7 +445,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public Optional<FileLock> testLock(long handle, FileLock lock) {
+  public Optional<LockRange> testLock(long handle, FileLock lock) {
     return locks.test(openFiles.get(handle), lock);
   }
 

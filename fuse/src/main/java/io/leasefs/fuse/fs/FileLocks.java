@@ -46,21 +46,13 @@ final class FileLocks implements AutoCloseable {
     this.delegations = delegations;
   }
 
-  Optional<FileLock> test(OpenHandle handle, FileLock lock) {
+  Optional<LockRange> test(OpenHandle handle, FileLock lock) {
     awaitReleases(handle, lock);
-    return conflict(handle, lock, Duration.ZERO)
-        .map(held ->
-            new FileLock(
-                lock.family(),
-                held.owner(),
-                FileLock.Type.valueOf(held.mode().name()),
-                held.first(),
-                held.last(),
-                held.process()));
+    return conflict(handle, lock, Duration.ZERO);
   }
 
   void set(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
-    if (lock.type() == FileLock.Type.UNLOCKED) {
+    if (lock.unlocks()) {
       handle.data.share(); // Every unlock sends the earlier writes, even if it finds no lock.
     }
     awaitReleases(handle, lock);
@@ -78,7 +70,7 @@ final class FileLocks implements AutoCloseable {
   void await(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
     awaitReleases(handle, lock);
     if (!trySet(handle, lock)) {
-      HeldLocks.Owner owner = new HeldLocks.Owner(lock.family(), lock.owner());
+      HeldLocks.Owner owner = HeldLocks.Owner.of(lock);
       if (lock.family() == FileLock.Family.FLOCK) {
         giveUpOldLock(handle, lock);
       }
@@ -105,31 +97,27 @@ final class FileLocks implements AutoCloseable {
 
   /** As on Linux, a conversion that cannot succeed at once loses the lock, so none deadlocks. */
   private void giveUpOldLock(OpenHandle handle, FileLock lock) {
-    unlock(handle, new HeldLocks.Owner(lock.family(), lock.owner()));
+    unlock(handle, HeldLocks.Owner.of(lock));
   }
 
   private static void awaitReleases(OpenHandle handle, FileLock lock) {
-    if (lock.type() != FileLock.Type.UNLOCKED) {
-      handle.file.locks.awaitReleases(
-          handle.number, new HeldLocks.Owner(lock.family(), lock.owner()), rangeOf(lock));
+    if (!lock.unlocks()) {
+      handle.file.locks.awaitReleases(handle.number, HeldLocks.Owner.of(lock), lock.range());
     }
   }
 
   /** A process that was killed while it waited has closed its files already. */
   private void undoIfGone(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
     if (waiter.isGone()) {
-      trySet(
-          handle,
-          new FileLock(
-              lock.family(), lock.owner(), FileLock.Type.UNLOCKED, lock.first(), lock.last(), 0));
+      LockRange got = lock.range();
+      var freed = new LockRange(got.owner(), 0, LockRange.Mode.UNLOCKED, got.first(), got.last());
+      trySet(handle, new FileLock(lock.family(), freed));
     }
   }
 
   /** Removes all locks of one owner. */
   void unlock(OpenHandle handle, HeldLocks.Owner owner) {
-    trySet(
-        handle,
-        new FileLock(owner.family(), owner.id(), FileLock.Type.UNLOCKED, 0, Long.MAX_VALUE, 0));
+    trySet(handle, FileLock.ofWholeFile(owner.family(), owner.id(), LockRange.Mode.UNLOCKED));
   }
 
   /** Removes the locks that belong to an open file. */
@@ -147,8 +135,8 @@ final class FileLocks implements AutoCloseable {
 
   private boolean trySet(OpenHandle handle, FileLock lock) {
     OpenInode file = handle.file;
-    HeldLocks.Owner owner = new HeldLocks.Owner(lock.family(), lock.owner());
-    boolean unlocks = lock.type() == FileLock.Type.UNLOCKED;
+    HeldLocks.Owner owner = HeldLocks.Owner.of(lock);
+    boolean unlocks = lock.unlocks();
     if (unlocks && !file.locks.byOwner.containsKey(owner)) {
       return true;
     }
@@ -156,7 +144,7 @@ final class FileLocks implements AutoCloseable {
     synchronized (file.locks) {
       HeldLocks.Holding held = file.locks.byOwner.get(owner);
       RangeLocks locks = held == null ? session() : held.session();
-      LockRange range = rangeOf(lock);
+      LockRange range = lock.range();
       Inode inode = file.inode;
       String name = Delegating.lockName(familyOf(lock), inode.id);
       LockLimits.checkRange(range);
@@ -178,7 +166,7 @@ final class FileLocks implements AutoCloseable {
   private Optional<LockRange> conflict(OpenHandle handle, FileLock lock, Duration wait) {
     FileId id = handle.file.inode.id;
     String name = Delegating.lockName(familyOf(lock), id);
-    LockRange range = rangeOf(lock);
+    LockRange range = lock.range();
     LockLimits.checkRange(range);
     return call(
         session(),
@@ -227,10 +215,5 @@ final class FileLocks implements AutoCloseable {
 
   private static String familyOf(FileLock lock) {
     return lock.family().name().toLowerCase(Locale.ROOT);
-  }
-
-  private static LockRange rangeOf(FileLock lock) {
-    LockRange.Mode mode = LockRange.Mode.valueOf(lock.type().name());
-    return new LockRange(lock.owner(), lock.pid(), mode, lock.first(), lock.last());
   }
 }

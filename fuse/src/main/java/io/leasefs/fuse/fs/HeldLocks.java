@@ -15,7 +15,11 @@ final class HeldLocks {
   private static final long RELEASE_NANOS = 250_000_000L;
 
   /** A process or an open file, as the kernel identifies it. */
-  record Owner(FileLock.Family family, long id) {}
+  record Owner(FileLock.Family family, long id) {
+    static Owner of(FileLock lock) {
+      return new Owner(lock.family(), lock.range().owner());
+    }
+  }
 
   /**
    * An owner's ranges.
@@ -31,8 +35,8 @@ final class HeldLocks {
 
   /** Whether the request is an unlock, or may weaken a lock of its owner. */
   boolean mayBeGivenUpBy(FileLock request) {
-    Holding held = byOwner.get(new Owner(request.family(), request.owner()));
-    return switch (request.type()) {
+    Holding held = byOwner.get(Owner.of(request));
+    return switch (request.range().mode()) {
       case UNLOCKED -> true;
       case SHARED -> holds(held, LockRange.Mode.EXCLUSIVE);
       // A flock that meets another gives up the shared lock first.

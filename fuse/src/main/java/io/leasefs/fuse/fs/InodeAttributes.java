@@ -16,6 +16,7 @@ import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -178,11 +179,9 @@ final class InodeAttributes {
       }
     }
     // The kernel leaves the time of a truncation to the file system, also if the length stays.
-    boolean touch =
-        changes.touch()
-            || (changes.lengthBytes().isPresent() && changes.modifiedMillis().isEmpty());
-    OptionalLong modified =
-        touch && !resized ? OptionalLong.of(System.currentTimeMillis()) : changes.modifiedMillis();
+    Optional<Long> given = changes.times().modified().map(Instant::toEpochMilli);
+    boolean touch = changes.touch() || (changes.lengthBytes().isPresent() && given.isEmpty());
+    Optional<Long> modified = touch && !resized ? Optional.of(System.currentTimeMillis()) : given;
     if (modified.isPresent() && pending(inode).isPresent()) {
       // Closing a writer sets the time, so that must come first.
       openFiles.withHandle(inode, lookups.status(inode), handle -> handle.data.finishWrites());
@@ -201,9 +200,7 @@ final class InodeAttributes {
     // The mode goes first, so that the new owner's file never has the setuid bit.
     List<PathChange> steps = new ArrayList<>();
     if (mode.isPresent() || modified.isPresent() || changes.times().exceedsMillis()) {
-      Optional<Long> millis =
-          modified.isPresent() ? Optional.of(modified.getAsLong()) : Optional.empty();
-      steps.add(new PathChange.SetAttributes(Optional.empty(), mode, millis));
+      steps.add(new PathChange.SetAttributes(Optional.empty(), mode, modified));
     }
     if (changes.times().exceedsMillis()) {
       steps.add(new PathChange.SetTimes(changes.times()));

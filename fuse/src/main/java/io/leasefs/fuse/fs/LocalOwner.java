@@ -8,9 +8,6 @@ import java.util.OptionalInt;
  * @param seesAcls if false, a file with an ACL appears with a mode that grants nobody more
  */
 public record LocalOwner(OptionalInt uid, OptionalInt gid, boolean seesAcls) {
-  public static final LocalOwner DEFAULT = new LocalOwner(OptionalInt.empty(), OptionalInt.empty());
-
-  public LocalOwner(OptionalInt uid, OptionalInt gid) {
-    this(uid, gid, /* seesAcls= */ true);
-  }
+  public static final LocalOwner DEFAULT =
+      new LocalOwner(OptionalInt.empty(), OptionalInt.empty(), /* seesAcls= */ true);
 }

@@ -1,5 +1,6 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.common.model.LockRange;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import java.time.Duration;
@@ -13,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * watches the lock, so a thousand waiters cost the master as much as one. Thread-safe.
  */
 final class LockQueue {
-  private record Wanted(FileLock.Family family, FileLock.Type type, long first, long last) {}
+  private record Wanted(FileLock.Family family, LockRange.Mode mode, long first, long last) {}
 
   private static final class Line {
     final Semaphore front = new Semaphore(1, /* fair= */ true);
@@ -59,7 +60,8 @@ final class LockQueue {
   private final Map<Wanted, Line> lines = new HashMap<>();
 
   synchronized Place join(FileLock lock) {
-    Wanted wanted = new Wanted(lock.family(), lock.type(), lock.first(), lock.last());
+    LockRange range = lock.range();
+    Wanted wanted = new Wanted(lock.family(), range.mode(), range.first(), range.last());
     Line line = lines.computeIfAbsent(wanted, _ -> new Line());
     line.waiters++;
     return new Place(wanted, line);

@@ -7,6 +7,9 @@ import io.leasefs.common.model.DataRange;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.FileLock;
+import io.leasefs.fuse.kernel.FileOperations;
+import io.leasefs.fuse.kernel.KernelCache;
 import io.leasefs.fuse.kernel.Operations;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -17,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * One opening of a file by the kernel. It turns requests into calls of the client's handle, and
  * reports them to the file's {@link PageCache}.
  */
-final class OpenHandle {
+final class OpenHandle implements FileOperations {
   final long number;
   final OpenInode file;
   final FileHandle data;
@@ -43,7 +46,8 @@ final class OpenHandle {
     this.knownSparse = data.status().isSparse();
   }
 
-  void read(long offset, ByteBuffer target, Operations.Route route) {
+  @Override
+  public void read(long offset, ByteBuffer target, Operations.Route route) {
     checkLocks();
     file.pages.used(opening);
     if (route.paged()) {
@@ -171,18 +175,20 @@ final class OpenHandle {
         });
   }
 
-  void extend(long length) {
+  @Override
+  public void allocate(long length) {
     file.pages.change(() -> data.extend(length));
     file.inode.grownTo(length);
   }
 
-  void punchHole(long offset, long bytes) {
+  @Override
+  public void punchHole(long offset, long bytes) {
     checkLocks();
     file.pages.change(() -> hidingLostBytes(() -> data.punchHole(offset, bytes)));
   }
 
   /** A file that has once had a hole stays sparse. */
-  boolean isSparse() {
+  private boolean isSparse() {
     if (!knownSparse && lookups.status(file.inode).isSparse()) {
       knownSparse = true;
     }
@@ -190,7 +196,8 @@ final class OpenHandle {
   }
 
   /** The end of the file counts as a hole. */
-  long seek(long offset, boolean toHole) {
+  @Override
+  public long seek(long offset, boolean toHole) {
     checkLocks();
     long length = data.length();
     if (offset < 0 || offset >= length) {
@@ -209,6 +216,32 @@ final class OpenHandle {
       next = data.findData(at);
     }
     return at;
+  }
+
+  @Override
+  public CompletableFuture<Void> beforeBypassing(long offset, long bytes) {
+    return file.pages.beforeBypassing(opening, offset, bytes);
+  }
+
+  @Override
+  public CompletableFuture<Void> beforeOpened() {
+    return file.pages.beforeOpened(opening);
+  }
+
+  /** A file that is not sparse has no holes that a mapping could have filled. */
+  @Override
+  public CompletableFuture<Void> beforeSeek() {
+    return writeBackIf(file.pages.mayBeMapped() && isSparse());
+  }
+
+  /** The next holder must find what a mapping has changed. */
+  @Override
+  public CompletableFuture<Void> beforeLock(FileLock lock) {
+    return writeBackIf(file.locks.mayBeGivenUpBy(lock));
+  }
+
+  private CompletableFuture<Void> writeBackIf(boolean needed) {
+    return needed ? file.pages.writeBack(0, KernelCache.END) : PageInvalidator.DONE;
   }
 
   /** A reader must find the end that the file had when it was opened. */
@@ -234,7 +267,8 @@ final class OpenHandle {
         });
   }
 
-  void sync() {
+  @Override
+  public void sync() {
     hidingLostBytes(data::sync);
   }
 
@@ -262,7 +296,8 @@ final class OpenHandle {
 
   /** Waits while a lock on the file is in doubt, and fails while a process holds a lost one. */
   void checkLocks() {
-    if (file.hasLostLocks()) {
+    file.whenLocksAreCertain().join();
+    if (file.locks.areLost()) {
       throw Errno.EIO.exception();
     }
   }

@@ -29,12 +29,6 @@ final class OpenInode {
     this.delegations = delegations;
   }
 
-  /** Whether a lock has been lost. Waits while that is in doubt. */
-  boolean hasLostLocks() {
-    whenLocksAreCertain().join();
-    return locks.areLost();
-  }
-
   /** The mount opens a lock session only after it has lost the last, so at most one is in doubt. */
   CompletableFuture<Void> whenLocksAreCertain() {
     for (HeldLocks.Holding holding : locks.byOwner.values()) {

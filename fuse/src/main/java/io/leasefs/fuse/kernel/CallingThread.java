@@ -68,15 +68,11 @@ public final class CallingThread {
 
   /** Whether the thread is in a call of chown. False if this process may not trace it. */
   public static boolean isChangingOwner(int thread) {
-    try {
-      return CHOWNS.contains(systemCall(thread).split(" ", -1)[0]);
-    } catch (IOException notPermitted) {
-      return false;
-    }
+    return CHOWNS.contains(systemCall(thread).split(" ", -1)[0]);
   }
 
   /** The kernel shows the call only once the thread has gone to sleep. */
-  private static String systemCall(int thread) throws IOException {
+  private static String systemCall(int thread) {
     String call = read(thread, "syscall");
     for (int i = 0; i < MAX_ATTEMPTS && call.startsWith("running"); i++) {
       LockSupport.parkNanos(PAUSE_NANOS);
@@ -106,11 +102,8 @@ public final class CallingThread {
 
   /** Whether the thread is in this group or has CAP_FSETID. True if nothing is known about it. */
   public static boolean mayKeepSetgid(int thread, int gid) {
-    try {
-      return mayKeepSetgid(read(thread, "status"), gid);
-    } catch (IOException unknown) {
-      return true;
-    }
+    String status = read(thread, "status");
+    return status.isEmpty() || mayKeepSetgid(status, gid);
   }
 
   /** The last of the four numbers after "Gid" is the one that counts for files. */
@@ -122,22 +115,14 @@ public final class CallingThread {
 
   /** Whether the thread's process has this name. False if nothing is known about it. */
   public static boolean belongsTo(int thread, String program) {
-    try {
-      Matcher process = PROCESS.matcher(read(thread, "status"));
-      return process.find()
-          && read(Integer.parseInt(process.group(1)), "comm").strip().equals(program);
-    } catch (IOException unknown) {
-      return false;
-    }
+    Matcher process = PROCESS.matcher(read(thread, "status"));
+    return process.find()
+        && read(Integer.parseInt(process.group(1)), "comm").strip().equals(program);
   }
 
   /** Whether a signal is ending the thread's process. */
   static boolean isBeingKilled(int thread) {
-    try {
-      return hasFatalSignal(read(thread, "status"));
-    } catch (IOException unknown) {
-      return false;
-    }
+    return hasFatalSignal(read(thread, "status"));
   }
 
   /** A fatal signal stays pending for the process while it closes its files. */
@@ -152,7 +137,12 @@ public final class CallingThread {
     return line.find() ? Long.parseUnsignedLong(line.group(1), 16) : 0;
   }
 
-  private static String read(int thread, String file) throws IOException {
-    return Files.readString(Path.of("/proc/" + thread + "/" + file), StandardCharsets.ISO_8859_1);
+  /** Returns the empty string if the thread is unknown, or this process may not trace it. */
+  private static String read(int thread, String file) {
+    try {
+      return Files.readString(Path.of("/proc/" + thread + "/" + file), StandardCharsets.ISO_8859_1);
+    } catch (IOException unknown) {
+      return "";
+    }
   }
 }

@@ -46,7 +46,6 @@ final class Dispatcher {
     void handle(Request request);
   }
 
-  private final Libfuse fuse;
   private final Operations fs;
   private final MemorySegment table;
   private final Arena arena;
@@ -54,9 +53,7 @@ final class Dispatcher {
   private final WaitingRequests waiting;
   private final OpenFileRequests files;
 
-  private Dispatcher(
-      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, WaitingRequests waiting) {
-    this.fuse = fuse;
+  private Dispatcher(Operations fs, Arena arena, RunningRequests running, WaitingRequests waiting) {
     this.fs = fs;
     this.arena = arena;
     this.running = running;
@@ -67,8 +64,8 @@ final class Dispatcher {
 
   /** Returns the address of a {@code struct fuse_lowlevel_ops} that serves this file system. */
   static long tableOf(
-      Libfuse fuse, Operations fs, Arena arena, RunningRequests running, WaitingRequests waiting) {
-    Dispatcher dispatcher = new Dispatcher(fuse, fs, arena, running, waiting);
+      Operations fs, Arena arena, RunningRequests running, WaitingRequests waiting) {
+    Dispatcher dispatcher = new Dispatcher(fs, arena, running, waiting);
     dispatcher.table.setAtIndex(
         JAVA_LONG,
         0,
@@ -103,7 +100,7 @@ final class Dispatcher {
     add(Slot.OPENDIR, this::openDirectory);
     ListingRequests listings = new ListingRequests(fs);
     add(Slot.READDIR, listings::read);
-    add(Slot.READDIRPLUS, listings::readWithAttributes);
+    add(Slot.READDIRPLUS, listings::read);
     addAction(Slot.RELEASEDIR, r -> fs.releaseDirectory(r.handleAt(2)));
     addAction(Slot.FSYNCDIR, r -> fs.syncDirectory(r.inode()));
   }
@@ -145,7 +142,7 @@ final class Dispatcher {
   private void add(Slot slot, Handler handler) {
     NativeFunction.Callback callback =
         arguments -> {
-          Request request = new Request(fuse, fs, slot, arguments);
+          Request request = new Request(fs, slot, arguments);
           running.count(slot);
           running.serve(
               request, () -> OverflowThreads.inTurn(request, () -> handler.handle(request)), fs);
@@ -173,7 +170,7 @@ final class Dispatcher {
 
   /** The kernel starts a timeout when it gets the reply, so a delayed one must have none. */
   private void show(Request request, Stat stat, Consumer<Stat> reply) {
-    CompletableFuture<Void> ready = fs.pageWaits().beforeShowing(stat);
+    CompletableFuture<Void> ready = fs.beforeShowing(stat);
     Stat shown = ready.isDone() ? stat : stat.uncached();
     waiting.after(ready, request, () -> reply.accept(shown));
   }
@@ -270,7 +267,7 @@ final class Dispatcher {
         name.equals(UNNAMED)
             ? fs.createUnnamed(request.caller(), request.inode(), mode(request), flags)
             : fs.create(request.caller(), request.inode(), name, mode(request), flags);
-    CompletableFuture<Void> ready = fs.pageWaits().beforeOpened(created.opened().handle());
+    CompletableFuture<Void> ready = fs.file(created.opened().handle()).beforeOpened();
     Stat shown = ready.isDone() ? created.stat() : created.stat().uncached();
     waiting.after(
         ready,
@@ -286,7 +283,7 @@ final class Dispatcher {
   private void open(Request request) {
     Operations.Opened opened = fs.open(request.inode(), Structs.getFlags(request.longAt(2)));
     waiting.after(
-        fs.pageWaits().beforeOpened(opened.handle()),
+        fs.file(opened.handle()).beforeOpened(),
         request,
         () -> {
           if (!request.replyOpened(opened)) {

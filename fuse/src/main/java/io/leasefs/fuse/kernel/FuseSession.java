@@ -73,7 +73,6 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private static final String INSTALL =
       "install the package fuse3, for example with 'apt-get install fuse3' or 'dnf install fuse3'";
 
-  private final Libfuse fuse;
   private final ThreadPolicy policy = new ThreadPolicy(SHARED_THREADS);
   private final OverflowThreads overflow = new OverflowThreads();
   private final ReceiverGate gate = new ReceiverGate(BLOCKED_CHECK);
@@ -105,8 +104,11 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   /** Whether the kernel has ended the connection. */
   private volatile boolean disconnected;
 
-  private FuseSession(Libfuse fuse) {
-    this.fuse = fuse;
+  private FuseSession() {}
+
+  /** Returns a cache that has nothing to correct. It needs neither libfuse nor any privilege. */
+  public static KernelCache neverMounted() {
+    return new FuseSession();
   }
 
   /** Returns a session that is not mounted yet, or fails with what this machine lacks. */
@@ -115,7 +117,9 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     if (!List.of("Linux on amd64", "Linux on aarch64").contains(system)) {
       throw invalid("cannot mount under " + system, "use Linux on x86-64 or AArch64");
     }
-    Libfuse fuse = Libfuse.load().orElseThrow(() -> invalid("libfuse 3 is not installed", INSTALL));
+    if (!Libfuse.Library.isInstalled()) {
+      throw invalid("libfuse 3 is not installed", INSTALL);
+    }
     if (!Files.exists(DEVICE)) {
       throw invalid(
           DEVICE + " does not exist",
@@ -127,7 +131,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
           DEVICE + ": permission denied",
           "ask an administrator to give it its usual mode, 666");
     }
-    return new FuseSession(fuse);
+    return new FuseSession();
   }
 
   /** Mounts the file system with these options of mount.fuse3, and starts to serve it. */
@@ -140,12 +144,12 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     }
     MemorySegment arguments = memory.allocateFrom(JAVA_LONG, words.size(), vector.address(), 0);
     var waiting = new WaitingRequests(running, fs, this::startWaiting, this::withReference);
-    long table = Dispatcher.tableOf(fuse, fs, memory, running, waiting);
-    long created = fuse.newSession.call(arguments.address(), table, Dispatcher.TABLE_BYTES, 0);
+    long table = Dispatcher.tableOf(fs, memory, running, waiting);
+    long created = Libfuse.NEW_SESSION.call(arguments.address(), table, Dispatcher.TABLE_BYTES, 0);
     long path = memory.allocateFrom(mountPoint.toString()).address();
-    if (created == 0 || fuse.mount.callForInt(created, path) != 0) {
+    if (created == 0 || Libfuse.MOUNT.callForInt(created, path) != 0) {
       if (created != 0) {
-        fuse.destroy.call(created);
+        Libfuse.DESTROY.call(created);
       }
       throw invalid(
           mountPoint + ": libfuse could not mount it, for the reason above",
@@ -202,13 +206,13 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   @Override
   public void invalidateAttributes(long inode) {
-    notifyKernel(() -> fuse.invalidateInode.call(session, inode, -1, 0));
+    notifyKernel(() -> Libfuse.INVALIDATE_INODE.call(session, inode, -1, 0));
   }
 
   @Override
   public void invalidateContent(long inode, long from, long end) {
     long bytes = end == END ? 0 : end - from;
-    notifyKernel(() -> fuse.invalidateInode.call(session, inode, from, bytes));
+    notifyKernel(() -> Libfuse.INVALIDATE_INODE.call(session, inode, from, bytes));
   }
 
   /**
@@ -220,7 +224,8 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   public void raiseLength(long inode, long length) {
     ByteBuffer fields = notification(NOTIFY_STORE, STORE_HEADER_BYTES + 1);
     fields.putLong(inode).putLong(length - 1).putInt(1).putInt(0).flip();
-    notifyKernel(() -> Libc.writeWithUnreadableByte(fuse.descriptor.callForInt(session), fields));
+    notifyKernel(
+        () -> Libc.writeWithUnreadableByte(Libfuse.DESCRIPTOR.callForInt(session), fields));
   }
 
   /** Writes {@code fuse_out_header} and {@code fuse_notify_prune_out}, which libfuse 3.14 lacks. */
@@ -243,7 +248,8 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       MemorySegment message = arena.allocate(notification.capacity(), Long.BYTES);
       message.asByteBuffer().put(notification.clear());
       AtomicBoolean supported = new AtomicBoolean(true);
-      notifyKernel(() -> supported.set(Libc.write(fuse.descriptor.callForInt(session), message)));
+      notifyKernel(
+          () -> supported.set(Libc.write(Libfuse.DESCRIPTOR.callForInt(session), message)));
       return supported.get();
     }
   }
@@ -252,8 +258,8 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   public void invalidateEntry(long directory, String name) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment text = arena.allocateFrom(name);
-      notifyKernel(
-          () -> fuse.invalidateEntry.call(session, directory, text.address(), text.byteSize() - 1));
+      notifyKernel(() ->
+          Libfuse.INVALIDATE_ENTRY.call(session, directory, text.address(), text.byteSize() - 1));
     }
   }
 
@@ -289,10 +295,10 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       timer.shutdown();
       if (disconnected) {
         // This only frees the path. With a connection, it would unmount whatever is there now.
-        fuse.unmount.call(session);
+        Libfuse.UNMOUNT.call(session);
       }
       if (session != 0) {
-        fuse.destroy.call(session);
+        Libfuse.DESTROY.call(session);
       }
       memory.close();
       freed.countDown();
@@ -407,7 +413,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   private int next(NativeThread self, long buffer) {
     gate.enter();
     receiving.add(self);
-    int received = fuse.receive.callForInt(session, buffer);
+    int received = Libfuse.RECEIVE.callForInt(session, buffer);
     receiving.remove(self);
     leaveGate(buffer, received > 0);
     return received;
@@ -432,17 +438,26 @@ public final class FuseSession implements KernelCache, AutoCloseable {
       mapsDirectOpenings = Handshake.offersDirectMappings(header);
       hasLongSetxattr = Handshake.offersLongSetxattr(header);
       ByteBuffer reply = Handshake.takeOver(header, checksAccess);
-      fuse.process.call(session, buffer);
+      Libfuse.PROCESS.call(session, buffer);
       var _ = send(reply);
       return;
     }
-    refuseStatx(header);
-    passTmpfileAsCreate(header);
-    passRemovalOfPrivileges(header);
-    if (hasLongSetxattr) {
-      shortenSetxattr(header);
+    adaptToLibfuse(header);
+    Libfuse.PROCESS.call(session, buffer);
+  }
+
+  private void adaptToLibfuse(long header) {
+    switch (NativeMemory.getInt(header + HEADER_OPCODE)) {
+      // A libfuse 3.18 that was built without statx never answers that request. Every version
+      // answers an unknown one with ENOSYS, after which the kernel uses getattr.
+      case OPCODE_STATX -> NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_UNKNOWN);
+      // libfuse 3.14 does not know this request, which has the same arguments and reply as a
+      // create.
+      case OPCODE_TMPFILE -> NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_CREATE);
+      case OPCODE_SETATTR -> passRemovalOfPrivileges(header);
+      case OPCODE_SETXATTR -> shortenSetxattr(header);
+      default -> {}
     }
-    fuse.process.call(session, buffer);
   }
 
   /**
@@ -450,43 +465,22 @@ public final class FuseSession implements KernelCache, AutoCloseable {
    * only with its write-back cache.
    */
   private static void passRemovalOfPrivileges(long header) {
-    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_SETATTR) {
-      int bits = NativeMemory.getInt(header + HEADER_BYTES) & ~Dispatcher.REMOVES_PRIVILEGES;
-      int mark = (bits & SETATTR_KILL_SUIDGID) == 0 ? 0 : Dispatcher.REMOVES_PRIVILEGES;
-      NativeMemory.putInt(header + HEADER_BYTES, bits | mark);
-    }
+    int bits = NativeMemory.getInt(header + HEADER_BYTES) & ~Dispatcher.REMOVES_PRIVILEGES;
+    int mark = (bits & SETATTR_KILL_SUIDGID) == 0 ? 0 : Dispatcher.REMOVES_PRIVILEGES;
+    NativeMemory.putInt(header + HEADER_BYTES, bits | mark);
   }
 
   /**
    * libfuse expects the short {@code fuse_setxattr_in}. So the name and the value move forward, and
    * the long form's only flag joins the others.
    */
-  private static void shortenSetxattr(long header) {
-    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_SETXATTR) {
+  private void shortenSetxattr(long header) {
+    if (hasLongSetxattr) {
       if ((NativeMemory.getInt(header + SETXATTR_EXTENSION) & SETXATTR_KILL_SGID) != 0) {
         NativeMemory.putInt(header + SETXATTR_FLAGS, Dispatcher.XATTR_CLEARS_SETGID);
       }
       MemorySegment request = NativeMemory.slice(header, NativeMemory.getInt(header));
       request.asSlice(SETXATTR_EXTENSION).copyFrom(request.asSlice(SETXATTR_NAME));
-    }
-  }
-
-  /**
-   * A libfuse 3.18 that was built without statx never answers that request. Every version answers
-   * an unknown one with ENOSYS, after which the kernel uses getattr.
-   */
-  private static void refuseStatx(long header) {
-    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_STATX) {
-      NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_UNKNOWN);
-    }
-  }
-
-  /**
-   * libfuse 3.14 does not know this request, which has the same arguments and reply as a create.
-   */
-  private static void passTmpfileAsCreate(long header) {
-    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_TMPFILE) {
-      NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_CREATE);
     }
   }
 }

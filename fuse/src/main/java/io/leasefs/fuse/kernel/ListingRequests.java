@@ -11,6 +11,9 @@ final class ListingRequests {
   /** The size of a {@code struct fuse_direntplus} without its name, which is padded to 8 bytes. */
   private static final int ENTRY_BYTES = 152;
 
+  /** Likewise, of a {@code struct fuse_dirent}. */
+  private static final int PLAIN_ENTRY_BYTES = 24;
+
   /** An entry with attributes counts as a lookup. */
   record Entry(String name, long inode, int type, long nextOffset, Optional<Stat> stat) {}
 
@@ -20,14 +23,10 @@ final class ListingRequests {
     this.fs = fs;
   }
 
-  void read(Request request) {
-    request.replyEntries(
-        bufferFor(request),
-        entries -> fs.readDirectory(request.handleAt(4), request.longAt(3), entries));
-  }
-
   /** The names come first, because fetching them may block or fail. */
-  void readWithAttributes(Request request) {
+  void read(Request request) {
+    boolean withAttributes = request.slot == Slot.READDIRPLUS;
+    int entryBytes = withAttributes ? ENTRY_BYTES : PLAIN_ENTRY_BYTES;
     MemorySegment buffer = bufferFor(request);
     List<Entry> entries = new ArrayList<>();
     long[] room = {buffer.byteSize()};
@@ -36,11 +35,13 @@ final class ListingRequests {
         request.longAt(3),
         (name, inode, type, nextOffset) -> {
           room[0] -=
-              ENTRY_BYTES + Math.ceilDiv(Utf8.encodedLength(name), Long.BYTES) * (long) Long.BYTES;
+              entryBytes + Math.ceilDiv(Utf8.encodedLength(name), Long.BYTES) * (long) Long.BYTES;
           return room[0] >= 0
               && entries.add(new Entry(name, inode, type, nextOffset, Optional.empty()));
         });
-    entries.replaceAll(entry -> withAttributes(request.inode(), entry));
+    if (withAttributes) {
+      entries.replaceAll(entry -> withAttributes(request.inode(), entry));
+    }
     if (!request.replyListing(buffer, entries)) {
       entries.forEach(entry -> entry.stat.ifPresent(stat -> fs.forget(stat.inode(), 1)));
     }
@@ -48,7 +49,7 @@ final class ListingRequests {
 
   private Entry withAttributes(long directory, Entry entry) {
     Optional<Stat> stat = fs.lookUpListed(directory, entry.name);
-    if (stat.isPresent() && !fs.pageWaits().beforeShowing(stat.get()).isDone()) {
+    if (stat.isPresent() && !fs.beforeShowing(stat.get()).isDone()) {
       fs.forget(stat.get().inode(), 1);
       return entry;
     }

@@ -2,6 +2,7 @@ package io.leasefs.fuse.kernel;
 
 import static io.leasefs.fuse.kernel.Dispatcher.REPLY_BUFFER;
 
+import io.leasefs.common.model.LockRange;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -10,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Decodes and answers the requests for the data and the locks of an open file. These are the ones
- * that may have to wait for the kernel's pages; see {@link PageWaits}.
+ * that may have to wait for the kernel's pages; see {@link FileOperations}.
  */
 final class OpenFileRequests {
   private static final int LOCK_SH = 1;
@@ -22,12 +23,10 @@ final class OpenFileRequests {
   private static final int FALLOC_ZERO_RANGE = 16;
 
   private final Operations fs;
-  private final PageWaits pages;
   private final WaitingRequests waiting;
 
   OpenFileRequests(Operations fs, WaitingRequests waiting) {
     this.fs = fs;
-    this.pages = fs.pageWaits();
     this.waiting = waiting;
   }
 
@@ -40,7 +39,7 @@ final class OpenFileRequests {
       return;
     }
     waiting.after(
-        pages.beforeBypassing(handle, request.longAt(3), bytes),
+        fs.file(handle).beforeBypassing(request.longAt(3), bytes),
         request,
         () -> {
           if (REPLY_BUFFER.isBound()) {
@@ -56,7 +55,7 @@ final class OpenFileRequests {
 
   private void read(Request request, long handle, Operations.Route route, MemorySegment buffer) {
     ByteBuffer target = buffer.asSlice(0, request.longAt(2)).asByteBuffer();
-    fs.read(handle, request.longAt(3), target, route);
+    fs.file(handle).read(request.longAt(3), target, route);
     request.replyBytes(buffer, target.position());
   }
 
@@ -75,19 +74,14 @@ final class OpenFileRequests {
     CompletableFuture<Void> ready =
         call.append()
             ? CompletableFuture.completedFuture(null)
-            : pages.beforeBypassing(handle, offset, bytes.byteSize());
+            : fs.file(handle).beforeBypassing(offset, bytes.byteSize());
     ByteBuffer source =
         ready.isDone()
             ? bytes.asByteBuffer()
             : ByteBuffer.wrap(bytes.toArray(ValueLayout.JAVA_BYTE));
+    Runnable write = () -> fs.write(handle, offset, source, call);
     waiting.after(
-        ready,
-        request,
-        () -> {
-          if (succeeds(request, () -> fs.write(handle, offset, source, call))) {
-            afterInvalidations(request, reply);
-          }
-        });
+        ready, request, () -> change(request, write, () -> afterInvalidations(request, reply)));
   }
 
   void flush(Request request) {
@@ -103,9 +97,7 @@ final class OpenFileRequests {
   }
 
   void sync(Request request) {
-    if (succeeds(request, () -> fs.sync(request.handleAt(3)))) {
-      request.succeed();
-    }
+    change(request, () -> fs.file(request.handleAt(3)).sync(), request::succeed);
   }
 
   void allocate(Request request) {
@@ -118,24 +110,23 @@ final class OpenFileRequests {
     Runnable change =
         () -> {
           if (zeroes) {
-            fs.punchHole(request.handleAt(5), request.longAt(3), request.longAt(4));
+            fs.file(request.handleAt(5)).punchHole(request.longAt(3), request.longAt(4));
           }
           if ((mode & FALLOC_KEEP_SIZE) == 0) {
-            fs.allocate(request.handleAt(5), request.longAt(3) + request.longAt(4));
+            fs.file(request.handleAt(5)).allocate(request.longAt(3) + request.longAt(4));
           }
         };
-    if (succeeds(request, change)) {
-      request.succeed();
-    }
+    change(request, change, request::succeed);
   }
 
   void seek(Request request) {
     long handle = request.handleAt(4);
     waiting.after(
-        pages.beforeSeek(handle),
+        fs.file(handle).beforeSeek(),
         request,
         () ->
-            request.replyOffset(fs.seek(handle, request.longAt(2), request.intAt(3) == SEEK_HOLE)));
+            request.replyOffset(
+                fs.file(handle).seek(request.longAt(2), request.intAt(3) == SEEK_HOLE)));
   }
 
   void testRangeLock(Request request) {
@@ -147,16 +138,16 @@ final class OpenFileRequests {
   }
 
   void setWholeFileLock(Request request) {
-    FileLock.Type type =
+    LockRange.Mode mode =
         switch (request.intAt(3) & ~LOCK_NB) {
-          case LOCK_SH -> FileLock.Type.SHARED;
-          case LOCK_EX -> FileLock.Type.EXCLUSIVE;
-          default -> FileLock.Type.UNLOCKED;
+          case LOCK_SH -> LockRange.Mode.SHARED;
+          case LOCK_EX -> LockRange.Mode.EXCLUSIVE;
+          default -> LockRange.Mode.UNLOCKED;
         };
     long owner = Structs.getLockOwner(request.longAt(2));
     lock(
         request,
-        new FileLock(FileLock.Family.FLOCK, owner, type, 0, Long.MAX_VALUE, 0),
+        FileLock.ofWholeFile(FileLock.Family.FLOCK, owner, mode),
         (request.intAt(3) & LOCK_NB) == 0);
   }
 
@@ -167,10 +158,10 @@ final class OpenFileRequests {
   private void lock(Request request, FileLock lock, boolean wait) {
     long handle = request.handleAt(2);
     waiting.after(
-        pages.beforeLock(handle, lock),
+        fs.file(handle).beforeLock(lock),
         request,
         () -> {
-          if (lock.type() == FileLock.Type.UNLOCKED) {
+          if (lock.unlocks()) {
             fs.setLock(handle, lock, request);
             request.succeed();
           } else if (wait) {
@@ -188,18 +179,18 @@ final class OpenFileRequests {
   }
 
   /** Runs a call. If it fails, the process is told only once it cannot read the lost bytes. */
-  private boolean succeeds(Request request, Runnable call) {
+  private void change(Request request, Runnable call, Runnable onSuccess) {
     try {
       call.run();
-      return true;
     } catch (RuntimeException failure) {
       Errno errno = fs.errnoOf(failure);
       afterInvalidations(request, () -> request.fail(errno));
-      return false;
+      return;
     }
+    onSuccess.run();
   }
 
   private void afterInvalidations(Request request, Runnable reply) {
-    waiting.after(pages.invalidations(request.inode()), request, reply);
+    waiting.after(fs.invalidations(request.inode()), request, reply);
   }
 }

@@ -1,6 +1,7 @@
 package io.leasefs.fuse.kernel;
 
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.LockRange;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +34,6 @@ public interface Operations {
       OptionalInt uid,
       OptionalInt gid,
       OptionalLong lengthBytes,
-      OptionalLong modifiedMillis,
       boolean touch,
       ExactTimes times) {
     public boolean isEmpty() {
@@ -49,8 +49,7 @@ public interface Operations {
     }
 
     public Changes withMode(int newMode) {
-      return new Changes(
-          OptionalInt.of(newMode), uid, gid, lengthBytes, modifiedMillis, touch, times);
+      return new Changes(OptionalInt.of(newMode), uid, gid, lengthBytes, touch, times);
     }
   }
 
@@ -64,20 +63,9 @@ public interface Operations {
             /* append= */ false,
             /* exclusive= */ false,
             /* truncate= */ false);
-    public static final OpenFlags READ_ONLY =
-        new OpenFlags(
-            /* read= */ true,
-            /* write= */ false,
-            /* append= */ false,
-            /* exclusive= */ false,
-            /* truncate= */ false);
+    public static final OpenFlags READ_ONLY = Structs.toFlags(Structs.O_RDONLY);
     public static final OpenFlags WRITE_NEW_FILE =
-        new OpenFlags(
-            /* read= */ false,
-            /* write= */ true,
-            /* append= */ false,
-            /* exclusive= */ true,
-            /* truncate= */ false);
+        Structs.toFlags(Structs.O_WRONLY | Structs.O_EXCL);
   }
 
   /**
@@ -145,8 +133,17 @@ public interface Operations {
   /** Returns the error with which a failure is reported. */
   Errno errnoOf(Throwable failure);
 
-  /** What the caller must await around these calls. None of them waits for the kernel itself. */
-  PageWaits pageWaits();
+  /** Fails with EBADF unless the handle is open. */
+  FileOperations file(long handle);
+
+  /** Like the waits of {@link FileOperations}. Precedes a reply that has these attributes. */
+  CompletableFuture<Void> beforeShowing(Stat stat);
+
+  /**
+   * Likewise precedes a reply after which the process must not see the pages that were invalidated
+   * for it: that of a lock, of a write that bypasses the pages, or one that reports lost bytes.
+   */
+  CompletableFuture<Void> invalidations(long inode);
 
   /**
    * Like every call that returns a new name's attributes, adds one reference to the inode. To
@@ -205,26 +202,13 @@ public interface Operations {
 
   Opened open(long inode, OpenFlags flags);
 
-  /** Fills the buffer, unless the file ends first. */
-  void read(long handle, long offset, ByteBuffer target, Route route);
-
   void write(long handle, long offset, ByteBuffer source, WriteCall call);
 
   /** Called for each {@code close} of a descriptor, whose result it decides. */
   CompletableFuture<?> flush(long handle, long lockOwner);
 
-  void sync(long handle);
-
   /** Called some time after the last descriptor and mapping of an open file are gone. */
   void release(long handle);
-
-  /** Makes a file at least this long. */
-  void allocate(long handle, long lengthBytes);
-
-  void punchHole(long handle, long offset, long bytes);
-
-  /** Returns where the next hole or the next data begins, or fails with ENXIO. */
-  long seek(long handle, long offset, boolean toHole);
 
   /** Returns the number of bytes copied. After EOPNOTSUPP the kernel copies them itself. */
   long copyRange(long source, long sourceOffset, long target, long targetOffset, long bytes);
@@ -252,7 +236,7 @@ public interface Operations {
   void removeXattr(long inode, String name);
 
   /** Returns a lock of another owner that conflicts with this one. */
-  Optional<FileLock> testLock(long handle, FileLock lock);
+  Optional<LockRange> testLock(long handle, FileLock lock);
 
   /** Sets or removes a lock, or fails with EAGAIN. */
   void setLock(long handle, FileLock lock, Waiter waiter);

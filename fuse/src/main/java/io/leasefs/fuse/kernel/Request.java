@@ -1,5 +1,6 @@
 package io.leasefs.fuse.kernel;
 
+import io.leasefs.common.model.LockRange;
 import io.leasefs.server.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -7,7 +8,6 @@ import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 
@@ -23,7 +23,6 @@ final class Request implements Operations.Waiter {
 
   final Slot slot;
   final long receivedNanos = System.nanoTime();
-  private final Libfuse fuse;
   private final Operations fs;
   private final long[] arguments;
   private final long id;
@@ -34,13 +33,12 @@ final class Request implements Operations.Waiter {
   // Guarded by this.
   private boolean answered;
 
-  Request(Libfuse fuse, Operations fs, Slot slot, long[] arguments) {
+  Request(Operations fs, Slot slot, long[] arguments) {
     this.fs = fs;
     this.slot = slot;
-    this.fuse = fuse;
     this.arguments = arguments;
     this.id = arguments[0];
-    long context = fuse.context.call(id);
+    long context = Libfuse.CONTEXT.call(id);
     this.caller = Structs.getCaller(context);
     this.thread = Structs.getThread(context);
     this.umask = Structs.getUmask(context);
@@ -88,7 +86,7 @@ final class Request implements Operations.Waiter {
 
   @Override
   public synchronized boolean isInterrupted() {
-    return answered || fuse.interrupted.callForInt(id) != 0;
+    return answered || Libfuse.INTERRUPTED.callForInt(id) != 0;
   }
 
   @Override
@@ -97,20 +95,21 @@ final class Request implements Operations.Waiter {
   }
 
   void fail(Errno errno) {
-    reply(fuse.replyError, id, errno.number);
+    reply(Libfuse.REPLY_ERROR, id, errno.number);
   }
 
   void succeed() {
-    reply(fuse.replyError, id, 0);
+    reply(Libfuse.REPLY_ERROR, id, 0);
   }
 
   void replyNothing() {
-    reply(fuse.replyNone, id);
+    reply(Libfuse.REPLY_NONE, id);
   }
 
   /** Returns false if the kernel has abandoned the request, and so took no reference. */
   boolean replyEntry(Stat stat) {
-    return withStruct(at -> Structs.putEntry(at, timely(stat)), at -> fuse.replyEntry.call(id, at));
+    return withStruct(
+        at -> Structs.putEntry(at, timely(stat)), at -> Libfuse.REPLY_ENTRY.call(id, at));
   }
 
   /** Returns false if the kernel has abandoned the request, and so will not release the file. */
@@ -119,20 +118,20 @@ final class Request implements Operations.Waiter {
       long file = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
       Structs.putOpened(file, opened);
       return withStruct(
-          at -> Structs.putEntry(at, timely(stat)), at -> fuse.replyCreate.call(id, at, file));
+          at -> Structs.putEntry(at, timely(stat)), at -> Libfuse.REPLY_CREATE.call(id, at, file));
     }
   }
 
   /** Returns false if the kernel has abandoned the request, and so will not release the file. */
   boolean replyOpened(Operations.Opened opened) {
-    return withStruct(at -> Structs.putOpened(at, opened), at -> fuse.replyOpen.call(id, at));
+    return withStruct(at -> Structs.putOpened(at, opened), at -> Libfuse.REPLY_OPEN.call(id, at));
   }
 
   /** Answers a lookup with ENOENT, which the kernel may remember for this long. */
   void replyMissing(Duration valid) {
     withStruct(
         at -> Structs.putNameValid(at, isLate() ? Duration.ZERO : valid),
-        at -> fuse.replyEntry.call(id, at));
+        at -> Libfuse.REPLY_ENTRY.call(id, at));
   }
 
   void replyAttributes(Stat stat) {
@@ -140,32 +139,32 @@ final class Request implements Operations.Waiter {
       long at = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
       Structs.putStat(at, stat);
       if (claim()) {
-        fuse.replyAttributes(id, at, Structs.validSeconds(timely(stat)));
+        Libfuse.replyAttributes(id, at, Structs.validSeconds(timely(stat)));
       }
     }
   }
 
   void replySpace(Operations.Space space) {
-    withStruct(at -> Structs.putSpace(at, space), at -> fuse.replyStatfs.call(id, at));
+    withStruct(at -> Structs.putSpace(at, space), at -> Libfuse.REPLY_STATFS.call(id, at));
   }
 
-  void replyConflict(Optional<FileLock> conflict) {
-    withStruct(at -> Structs.putConflict(at, conflict), at -> fuse.replyLock.call(id, at));
+  void replyConflict(Optional<LockRange> conflict) {
+    withStruct(at -> Structs.putConflict(at, conflict), at -> Libfuse.REPLY_LOCK.call(id, at));
   }
 
   void replyOffset(long offset) {
-    reply(fuse.replyLseek, id, offset);
+    reply(Libfuse.REPLY_LSEEK, id, offset);
   }
 
   void replyWritten(long bytes) {
     if (claim(0, slot == Slot.WRITE ? bytes : 0)) { // A copied range moves no data.
-      fuse.replyWrite.call(id, bytes);
+      Libfuse.REPLY_WRITE.call(id, bytes);
     }
   }
 
   void replyBytes(MemorySegment buffer, long bytes) {
     if (claim(slot == Slot.READ ? bytes : 0, 0)) {
-      fuse.replyBuffer.call(id, buffer.address(), bytes);
+      Libfuse.REPLY_BUFFER.call(id, buffer.address(), bytes);
     }
   }
 
@@ -178,32 +177,11 @@ final class Request implements Operations.Waiter {
   /** Answers a request for an extended attribute, or for its size if {@code room} is 0. */
   void replyXattr(byte[] value, long room) {
     if (room == 0) {
-      reply(fuse.replyXattrSize, id, value.length);
+      reply(Libfuse.REPLY_XATTR_SIZE, id, value.length);
     } else if (room < value.length) {
       fail(Errno.ERANGE);
     } else {
       replyBytes(value);
-    }
-  }
-
-  /** Answers with as many entries as fit into the buffer. */
-  void replyEntries(MemorySegment buffer, Consumer<Operations.Entries> source) {
-    try (Arena arena = Arena.ofConfined()) {
-      long stat = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
-      long[] used = {0};
-      source.accept((name, inode, type, nextOffset) -> {
-        Structs.putType(stat, inode, type);
-        long room = buffer.byteSize() - used[0];
-        long text = arena.allocateFrom(name).address();
-        // libfuse does not use the request here, so it may have been answered.
-        long needed =
-            fuse.addEntry.call(id, buffer.address() + used[0], room, text, stat, nextOffset);
-        if (needed <= room) {
-          used[0] += needed;
-        }
-        return needed <= room;
-      });
-      replyBytes(buffer, used[0]);
     }
   }
 
@@ -213,26 +191,27 @@ final class Request implements Operations.Waiter {
     if (isLate()) {
       used = putListing(buffer, entries); // The first entries may still have got timeouts.
     }
-    return claim() && fuse.replyBuffer.callForInt(id, buffer.address(), used) == 0;
+    return claim() && Libfuse.REPLY_BUFFER.callForInt(id, buffer.address(), used) == 0;
   }
 
   private long putListing(MemorySegment buffer, List<ListingRequests.Entry> entries) {
+    boolean withAttributes = slot == Slot.READDIRPLUS;
+    NativeFunction add = withAttributes ? Libfuse.ADD_ENTRY_WITH_ATTRIBUTES : Libfuse.ADD_ENTRY;
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment struct = arena.allocate(Structs.MAX_BYTES, Long.BYTES);
       long used = 0;
       for (ListingRequests.Entry entry : entries) {
         long at = struct.fill((byte) 0).address();
-        Structs.putBareEntry(at, entry.inode(), entry.type());
+        if (withAttributes) {
+          Structs.putBareEntry(at, entry.inode(), entry.type());
+        } else {
+          Structs.putType(at, entry.inode(), entry.type());
+        }
         entry.stat().ifPresent(stat -> Structs.putEntry(at, timely(stat)));
         long name = arena.allocateFrom(entry.name()).address();
-        used +=
-            fuse.addEntryWithAttributes.call(
-                id,
-                buffer.address() + used,
-                buffer.byteSize() - used,
-                name,
-                at,
-                entry.nextOffset());
+        long room = buffer.byteSize() - used;
+        // libfuse does not use the request here, so it may have been answered.
+        used += add.call(id, buffer.address() + used, room, name, at, entry.nextOffset());
       }
       return used;
     }

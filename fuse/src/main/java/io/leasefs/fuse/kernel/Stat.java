@@ -32,10 +32,6 @@ public record Stat(
   public static final int SYMLINK = 0120000;
   public static final int PERMISSION_MASK = 07777;
 
-  public long modifiedMillis() {
-    return modified.toEpochMilli();
-  }
-
   /** The same attributes, which the kernel may not cache. */
   Stat uncached() {
     return cachedFor(Duration.ZERO, Duration.ZERO);

@@ -6,6 +6,7 @@ import static io.leasefs.fuse.kernel.NativeMemory.putInt;
 import static io.leasefs.fuse.kernel.NativeMemory.putLong;
 
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.LockRange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -53,9 +54,9 @@ final class Structs {
   private static final int SET_MTIME_NOW = 1 << 8;
 
   private static final int O_ACCMODE = 3;
-  private static final int O_RDONLY = 0;
-  private static final int O_WRONLY = 1;
-  private static final int O_EXCL = 0200;
+  static final int O_RDONLY = 0;
+  static final int O_WRONLY = 1;
+  static final int O_EXCL = 0200;
   private static final int O_TRUNC = 01000;
   private static final int O_APPEND = 02000;
 
@@ -75,8 +76,8 @@ final class Structs {
   private static final int LOCK_PID = 24;
 
   /** Indexed by F_RDLCK, F_WRLCK and F_UNLCK. */
-  private static final List<FileLock.Type> LOCK_TYPES =
-      List.of(FileLock.Type.SHARED, FileLock.Type.EXCLUSIVE, FileLock.Type.UNLOCKED);
+  private static final List<LockRange.Mode> LOCK_TYPES =
+      List.of(LockRange.Mode.SHARED, LockRange.Mode.EXCLUSIVE, LockRange.Mode.UNLOCKED);
 
   /** Programs size their buffers by this. */
   private static final int PREFERRED_IO_BYTES = 128 << 10;
@@ -157,9 +158,6 @@ final class Structs {
         intIf(bits & SET_UID, getInt(at + STAT_UID)),
         intIf(bits & SET_GID, getInt(at + STAT_GID)),
         longIf(bits & SET_SIZE, getLong(at + STAT_SIZE)),
-        modified.isPresent()
-            ? OptionalLong.of(modified.get().toEpochMilli())
-            : OptionalLong.empty(),
         touch,
         new ExactTimes(accessed, modified));
   }
@@ -174,7 +172,10 @@ final class Structs {
 
   /** Reads the flags of a {@code struct fuse_file_info}. */
   static Operations.OpenFlags getFlags(long file) {
-    int flags = getInt(file);
+    return toFlags(getInt(file));
+  }
+
+  static Operations.OpenFlags toFlags(int flags) {
     int access = flags & O_ACCMODE;
     return new Operations.OpenFlags(
         access != O_WRONLY,
@@ -239,22 +240,19 @@ final class Structs {
   static FileLock getLock(long at, long owner) {
     long first = getLong(at + LOCK_START);
     long length = getLong(at + LOCK_LENGTH);
+    long last = length == 0 ? Long.MAX_VALUE : first + length - 1;
+    LockRange.Mode mode = LOCK_TYPES.get(NativeMemory.getShort(at));
     return new FileLock(
-        FileLock.Family.FCNTL,
-        owner,
-        LOCK_TYPES.get(NativeMemory.getShort(at)),
-        first,
-        length == 0 ? Long.MAX_VALUE : first + length - 1,
-        getInt(at + LOCK_PID));
+        FileLock.Family.FCNTL, new LockRange(owner, getInt(at + LOCK_PID), mode, first, last));
   }
 
   /** Writes the {@code struct flock} that answers F_GETLK. */
-  static void putConflict(long at, Optional<FileLock> conflict) {
-    putInt(at, LOCK_TYPES.indexOf(conflict.map(FileLock::type).orElse(FileLock.Type.UNLOCKED)));
+  static void putConflict(long at, Optional<LockRange> conflict) {
+    putInt(at, LOCK_TYPES.indexOf(conflict.map(LockRange::mode).orElse(LockRange.Mode.UNLOCKED)));
     conflict.ifPresent(lock -> {
       putLong(at + LOCK_START, lock.first());
       putLong(at + LOCK_LENGTH, lock.last() == Long.MAX_VALUE ? 0 : lock.last() - lock.first() + 1);
-      putInt(at + LOCK_PID, lock.pid());
+      putInt(at + LOCK_PID, lock.process());
     });
   }
 

@@ -3,6 +3,7 @@ package io.leasefs.fuse.fs;
 import static java.time.Duration.ZERO;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.model.LockRange;
 import io.leasefs.fuse.kernel.FileLock;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +35,7 @@ class LockQueueTest {
   }
 
   private static FileLock byteOf(long owner, long offset) {
-    return new FileLock(FileLock.Family.FCNTL, owner, FileLock.Type.EXCLUSIVE, offset, offset, 0);
+    return new FileLock(
+        FileLock.Family.FCNTL, new LockRange(owner, 0, LockRange.Mode.EXCLUSIVE, offset, offset));
   }
 }
