@@ -1,8 +1,8 @@
 package io.leasefs.console;
 
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.api.StatisticsApi.Statistics;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.proto.v1.GetStatisticsResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ final class Samples {
       long incarnation,
       long freeBytes,
       long totalBytes,
-      Optional<Statistics> statistics) {}
+      Optional<GetStatisticsResponse> statistics) {}
 
   /**
    * @param lengthBytes of the files in the namespace, without the trash and snapshots
@@ -50,7 +50,7 @@ final class Samples {
 
   record Point(long millis, Space space, Optional<Rates> rates) {}
 
-  private record Counters(long millis, long incarnation, Statistics statistics) {}
+  private record Counters(long millis, long incarnation, GetStatisticsResponse statistics) {}
 
   private final ArrayDeque<Point> points = new ArrayDeque<>();
   private Map<ServerId, Counters> previous = Map.of();
@@ -101,7 +101,8 @@ final class Samples {
     long total = 0;
     for (Reading reading : readings) {
       Counters known = previous.get(reading.server());
-      Set<String> fileSystems = known == null ? Set.of() : known.statistics().fileSystems();
+      Set<String> fileSystems =
+          known == null ? Set.of() : Set.copyOf(known.statistics().getFileSystemsList());
       if (fileSystems.isEmpty() || counted.add(fileSystems)) {
         free += reading.freeBytes();
         total += reading.totalBytes();
@@ -118,16 +119,16 @@ final class Samples {
 
   private static Optional<Rates> rates(Counters before, Counters after) {
     long millis = after.millis() - before.millis();
-    Statistics from = before.statistics();
-    Statistics to = after.statistics();
+    GetStatisticsResponse from = before.statistics();
+    GetStatisticsResponse to = after.statistics();
     if (millis <= 0 || millis > MAX_INTERVAL_MILLIS) {
       return Optional.empty();
     }
     return Optional.of(
         new Rates(
-            Math.max(0, to.writtenBytes() - from.writtenBytes()) * 1000.0 / millis,
-            Math.max(0, to.readBytes() - from.readBytes()) * 1000.0 / millis,
-            Math.max(0, to.copiedBytes() - from.copiedBytes()) * 1000.0 / millis));
+            Math.max(0, to.getWrittenBytes() - from.getWrittenBytes()) * 1000.0 / millis,
+            Math.max(0, to.getReadBytes() - from.getReadBytes()) * 1000.0 / millis,
+            Math.max(0, to.getCopiedBytes() - from.getCopiedBytes()) * 1000.0 / millis));
   }
 
   private static Optional<Rates> sum(List<Rates> rates, int divisor) {

@@ -3,14 +3,13 @@ package io.leasefs.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.api.StatisticsApi.Statistics;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.console.Samples.Rates;
 import io.leasefs.console.Samples.Reading;
 import io.leasefs.console.Samples.Space;
+import io.leasefs.proto.v1.GetStatisticsResponse;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SamplesTest {
@@ -65,7 +64,12 @@ class SamplesTest {
         incarnation,
         100,
         1000,
-        Optional.of(new Statistics(written, 2 * written, 0, Set.of(disk))));
+        Optional.of(
+            GetStatisticsResponse.newBuilder()
+                .setWrittenBytes(written)
+                .setReadBytes(2 * written)
+                .addFileSystems(disk)
+                .build()));
   }
 
   private static Reading silent(String server) {

@@ -81,12 +81,13 @@ class DamageTest {
   /** The file of a server that ends so, of the only chunk that there is. */
   private Path only(String server, String ending) throws IOException {
     // Files.walk would fail on a temporary file that the server renames meanwhile.
-    LocalDisk chunks = new LocalDisk(cluster.folder(server).resolve("chunks"));
+    Path root = cluster.folder(server).resolve("chunks").toRealPath();
+    LocalDisk chunks = new LocalDisk(root);
     List<Path> found = new ArrayList<>();
     for (String directory : chunks.list("")) {
       for (String name : chunks.list(directory)) {
         if (name.endsWith(ending)) {
-          found.add(chunks.root().resolve(directory, name));
+          found.add(root.resolve(directory, name));
         }
       }
     }

@@ -1,5 +1,6 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.Release;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -9,7 +10,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.zip.CRC32C;
 
 /** Administration of the Raft group of masters. Every call is safe to repeat. */
 public interface MastersApi {
@@ -114,9 +114,7 @@ public interface MastersApi {
     public byte[] header() {
       ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
       header.put(MAGIC).putLong(term).putLong(index).putLong(length).putInt(crc32c);
-      CRC32C crc = new CRC32C();
-      crc.update(header.array(), 0, header.position());
-      return header.putInt((int) crc.getValue()).array();
+      return header.putInt(Crc32c.of(header.slice(0, header.position()))).array();
     }
 
     /** Empty unless the bytes are an intact header. */

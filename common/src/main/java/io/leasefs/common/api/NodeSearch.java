@@ -1,5 +1,6 @@
 package io.leasefs.common.api;
 
+import com.google.common.collect.Comparators;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import java.util.ArrayList;
@@ -62,17 +63,10 @@ public final class NodeSearch {
 
   /** Orders the servers by their most urgent condition, and otherwise keeps their order. */
   public static List<NodeStatus> problemsFirst(List<NodeStatus> nodes) {
-    return nodes.stream().sorted(Comparator.comparingInt(NodeSearch::rank)).toList();
-  }
-
-  private static int rank(NodeStatus node) {
-    int rank = 0;
-    for (Condition condition : Condition.values()) {
-      if (condition.appliesTo(node)) {
-        break;
-      }
-      rank++;
-    }
-    return rank;
+    Comparator<NodeStatus> byUrgency =
+        Comparator.comparing(
+            node -> conditions(node).stream().findFirst(),
+            Comparators.emptiesLast(Comparator.<Condition>naturalOrder()));
+    return nodes.stream().sorted(byUrgency).toList();
   }
 }

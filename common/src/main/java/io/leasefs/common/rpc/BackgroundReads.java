@@ -29,12 +29,6 @@ final class BackgroundReads implements AutoCloseable {
   private static final int MAX_QUEUED = 8;
   private static final int IDLE_SECONDS = 10;
 
-  /** Runs a transfer on a connection to the server, if one is available. */
-  interface Connections {
-    void lend(ServerAddress server, ChunkRange first, DirectReadClient.Transfer transfer)
-        throws IOException;
-  }
-
   private record Replica(ServerAddress server, ChunkHandle chunk) {}
 
   private record Read(
@@ -43,7 +37,7 @@ final class BackgroundReads implements AutoCloseable {
       Predicate<ByteBuffer> receiver,
       CompletableFuture<Boolean> done) {}
 
-  private final Connections connections;
+  private final DirectReadClient client;
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           0,
@@ -56,8 +50,8 @@ final class BackgroundReads implements AutoCloseable {
   /** Guarded by itself, as are the pipelines' unsent reads. */
   private final Map<Replica, Pipeline> pipelines = new HashMap<>();
 
-  BackgroundReads(Connections connections) {
-    this.connections = connections;
+  BackgroundReads(DirectReadClient client) {
+    this.client = client;
   }
 
   /** Returns null if too many reads are in progress. */
@@ -99,7 +93,7 @@ final class BackgroundReads implements AutoCloseable {
 
     void run() {
       try {
-        connections.lend(replica.server(), first, this::transfer);
+        client.lend(replica.server(), first, this::transfer);
       } catch (IOException failed) {
         // The callers continue over gRPC, which diagnoses the problem.
       } finally {

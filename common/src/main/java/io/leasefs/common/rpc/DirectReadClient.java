@@ -39,17 +39,34 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
   private final Channels channels;
   private final Function<ServerAddress, RemoteChunkServer> servers;
-  private final BufferPool buffers =
-      BufferPool.direct(DirectReadConnection.BUFFER_BYTES, MAX_CONNECTIONS);
-  private final Map<ServerAddress, Negotiation> negotiations = new ConcurrentHashMap<>();
+  private final BufferPool buffers;
+  private final Map<ServerAddress, Negotiation> negotiations;
   private final ConnectionPool<DirectOffer, DirectReadConnection> pool;
-  private final AtomicLong roundTripNanos = new AtomicLong();
-  private final BackgroundReads background = new BackgroundReads(this::lend);
+  private final AtomicLong roundTripNanos;
+  private final BackgroundReads background;
+  private final AccessTokens tokens;
 
   public DirectReadClient(Channels channels, Function<ServerAddress, RemoteChunkServer> servers) {
     this.channels = channels;
     this.servers = servers;
+    this.buffers = BufferPool.direct(DirectReadConnection.BUFFER_BYTES, MAX_CONNECTIONS);
+    this.negotiations = new ConcurrentHashMap<>();
     this.pool = new ConnectionPool<>(channels, MAX_CONNECTIONS, MAX_CONNECTIONS);
+    this.roundTripNanos = new AtomicLong();
+    this.background = new BackgroundReads(this);
+    this.tokens = NO_TOKENS;
+  }
+
+  /** Shares everything but the tokens. */
+  private DirectReadClient(DirectReadClient shared, AccessTokens tokens) {
+    this.channels = shared.channels;
+    this.servers = shared.servers;
+    this.buffers = shared.buffers;
+    this.negotiations = shared.negotiations;
+    this.pool = shared.pool;
+    this.roundTripNanos = shared.roundTripNanos;
+    this.background = shared.background;
+    this.tokens = tokens;
   }
 
   @Override
@@ -71,7 +88,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
   @Override
   public @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos) {
-    return open(server, range, NO_TOKENS, timeoutNanos);
+    return borrow(server, range, timeoutNanos);
   }
 
   @Override
@@ -81,17 +98,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       long timeoutNanos,
       BiConsumer<ChunkRange, byte[]> receiver)
       throws IOException {
-    readBatch(server, ranges, NO_TOKENS, timeoutNanos, receiver);
-  }
-
-  private void readBatch(
-      ServerAddress server,
-      List<ChunkRange> ranges,
-      AccessTokens tokens,
-      long timeoutNanos,
-      BiConsumer<ChunkRange, byte[]> receiver)
-      throws IOException {
-    try (Loan loan = ranges.isEmpty() ? null : open(server, ranges.get(0), tokens, timeoutNanos)) {
+    try (Loan loan = ranges.isEmpty() ? null : borrow(server, ranges.get(0), timeoutNanos)) {
       if (loan != null) {
         loan.use(connection -> connection.readBatch(ranges, tokens, receiver));
       }
@@ -101,11 +108,12 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   @Override
   public @Nullable CompletableFuture<Boolean> readInBackground(
       ServerAddress server, ChunkRange range, Predicate<ByteBuffer> receiver) {
-    return isOffered(server) ? background.start(server, range, NO_TOKENS, receiver) : null;
+    return isOffered(server) ? background.start(server, range, tokens, receiver) : null;
   }
 
-  private void lend(ServerAddress server, ChunkRange first, Transfer transfer) throws IOException {
-    try (Loan loan = open(server, first, NO_TOKENS, BACKGROUND_SILENCE_NANOS)) {
+  /** Runs a transfer on a connection to the server, if one is available. */
+  void lend(ServerAddress server, ChunkRange first, Transfer transfer) throws IOException {
+    try (Loan loan = borrow(server, first, BACKGROUND_SILENCE_NANOS)) {
       if (loan != null) {
         LongAdder received = servers.apply(server).calls().receivedBytes();
         loan.use(connection -> {
@@ -120,48 +128,11 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   }
 
   @Override
-  public DirectReads withAccessTokens(AccessTokens tokens) {
-    return new DirectReads() {
-      @Override
-      public boolean isOffered(ServerAddress server) {
-        return DirectReadClient.this.isOffered(server);
-      }
-
-      @Override
-      public long roundTripNanos() {
-        return roundTripNanos.get();
-      }
-
-      @Override
-      public @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos) {
-        return DirectReadClient.this.open(server, range, tokens, timeoutNanos);
-      }
-
-      @Override
-      public void readBatch(
-          ServerAddress server,
-          List<ChunkRange> ranges,
-          long timeoutNanos,
-          BiConsumer<ChunkRange, byte[]> receiver)
-          throws IOException {
-        DirectReadClient.this.readBatch(server, ranges, tokens, timeoutNanos, receiver);
-      }
-
-      @Override
-      public @Nullable CompletableFuture<Boolean> readInBackground(
-          ServerAddress server, ChunkRange range, Predicate<ByteBuffer> receiver) {
-        return isOffered(server) ? background.start(server, range, tokens, receiver) : null;
-      }
-
-      @Override
-      public DirectReads withAccessTokens(AccessTokens others) {
-        return DirectReadClient.this.withAccessTokens(others);
-      }
-    };
+  public DirectReads withAccessTokens(AccessTokens others) {
+    return new DirectReadClient(this, others);
   }
 
-  private @Nullable Loan open(
-      ServerAddress server, ChunkRange range, AccessTokens tokens, long timeoutNanos) {
+  private @Nullable Loan borrow(ServerAddress server, ChunkRange range, long timeoutNanos) {
     Negotiation negotiation = negotiation(server);
     DirectOffer offer = negotiation.offer();
     if (offer == null) {
@@ -184,7 +155,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
             slot.connection().connectNanos(),
             (least, next) -> least == 0 ? next : Math.min(least, next));
       }
-      return new Loan(negotiation, offer, range, tokens, slot);
+      return new Loan(negotiation, offer, range, slot);
     } catch (IOException | ClosedSelectorException e) {
       long pauseNanos = offer.failed(e);
       if (!(e instanceof DirectReadConnection.RangeException)) {
@@ -215,11 +186,10 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   }
 
   /** A connection, lent for one range or one batch. */
-  private static final class Loan implements RangeReader {
+  private final class Loan implements RangeReader {
     private final Negotiation negotiation;
     private final DirectOffer offer;
     private final ChunkRange range;
-    private final AccessTokens tokens;
     private final ConnectionPool<DirectOffer, DirectReadConnection>.Slot slot;
     private boolean failed;
     private boolean closed;
@@ -228,12 +198,10 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
         Negotiation negotiation,
         DirectOffer offer,
         ChunkRange range,
-        AccessTokens tokens,
         ConnectionPool<DirectOffer, DirectReadConnection>.Slot slot) {
       this.negotiation = negotiation;
       this.offer = offer;
       this.range = range;
-      this.tokens = tokens;
       this.slot = slot;
     }
 

@@ -169,13 +169,8 @@ public final class DirectReadConnection implements ConnectionPool.Member {
     }
   }
 
-  /** See {@link io.leasefs.common.api.DirectReads.RangeReader#read}. */
-  public void read(ChunkRange range, AccessTokens tokens, ByteBuffer target, long readAheadBytes)
-      throws IOException {
-    read(range, tokens, target, readAheadBytes, Long.MAX_VALUE);
-  }
-
-  void read(
+  /** See {@link io.leasefs.common.api.DirectReads.RangeReader#readFor}. */
+  public void read(
       ChunkRange range, AccessTokens tokens, ByteBuffer target, long readAheadBytes, long nanos)
       throws IOException {
     long end = Math.min(range.end(), Math.max(position, range.offset()) + target.remaining());

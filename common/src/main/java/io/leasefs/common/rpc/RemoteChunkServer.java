@@ -21,6 +21,7 @@ import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.FrameHeaderProto;
 import io.leasefs.proto.v1.NamedAnswerProto;
+import io.leasefs.proto.v1.PartProto;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
 import java.util.Map;
@@ -76,14 +77,9 @@ public final class RemoteChunkServer implements ChunkRpcs {
     if (!cluster.isEmpty()) {
       callee.put(CallHeaders.CLUSTER, CallHeaders.encode(cluster));
     }
+    ExpectedPeer expected = new ExpectedPeer(Role.CHUNKSERVER, server.name());
     this.calls =
-        new RemoteCalls(
-            channels,
-            address,
-            timeoutNanos,
-            MAX_MESSAGE_BYTES,
-            callee,
-            new ExpectedPeer(Role.CHUNKSERVER, server.name()));
+        new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee, expected);
     this.accessToken = "";
   }
 
@@ -163,13 +159,13 @@ public final class RemoteChunkServer implements ChunkRpcs {
 
   @Override
   public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
-    return RemoteRead.start(
-        calls,
-        ChunkMethods.READ,
-        ChunkCodec.toProto(request, accessToken),
-        parts,
-        RemoteChunkServer::readPart,
-        header -> ChunkCodec.toModel(header.getEnd()));
+    return new RemoteRead<>(
+            calls,
+            ChunkMethods.READ,
+            parts,
+            RemoteChunkServer::readPart,
+            header -> ChunkCodec.toModel(header.getEnd()))
+        .start(ChunkCodec.toProto(request, accessToken));
   }
 
   private static Optional<ReadPart> readPart(Envelope<ReadHeaderProto> message) {
@@ -222,13 +218,13 @@ public final class RemoteChunkServer implements ChunkRpcs {
 
   @Override
   public CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts) {
-    return RemoteRead.start(
-        calls,
-        ChunkMethods.COPY,
-        ChunkCodec.toProto(request),
-        parts,
-        RemoteChunkServer::copyPart,
-        header -> ChunkCodec.toModel(header.getEnd()));
+    return new RemoteRead<>(
+            calls,
+            ChunkMethods.COPY,
+            parts,
+            RemoteChunkServer::copyPart,
+            header -> ChunkCodec.toModel(header.getEnd()))
+        .start(ChunkCodec.toProto(request));
   }
 
   private static Optional<CopyPart> copyPart(Envelope<CopyHeaderProto> message) {
@@ -236,9 +232,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
     if (header.hasEnd()) {
       return Optional.empty();
     }
-    return Optional.of(
-        header.hasImage()
-            ? ChunkCodec.toModelCopyPart(true, header.getImage(), message.payload())
-            : ChunkCodec.toModelCopyPart(false, header.getData(), message.payload()));
+    PartProto part = header.hasImage() ? header.getImage() : header.getData();
+    return Optional.of(ChunkCodec.toModelCopyPart(header.hasImage(), part, message.payload()));
   }
 }

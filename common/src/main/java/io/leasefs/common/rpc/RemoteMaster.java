@@ -84,10 +84,6 @@ public final class RemoteMaster
     return calls;
   }
 
-  public ServerAddress address() {
-    return calls.address();
-  }
-
   @Override
   public HeartbeatStream heartbeat(
       Consumer<Heartbeat.Response> responses, Consumer<String> broken) {

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * The client's end of a read or copy. It requests parts while the sink is ready, and cancels the
  * call when the sink is closed.
  */
-final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<Envelope<H>> {
+final class RemoteRead<Q, P, E, H extends MessageLite> extends ClientCall.Listener<Envelope<H>> {
   private final RemoteCalls calls;
   private final String name;
-  private final ClientCall<?, Envelope<H>> call;
+  private final ClientCall<Q, Envelope<H>> call;
   private final ChunkApi.Sink<P> sink;
   private final Function<Envelope<H>, Optional<P>> part;
   private final Function<H, E> end;
@@ -36,42 +36,33 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
   private volatile @Nullable RuntimeException ownFailure;
   private @Nullable E ended; // Confined to the call's callbacks.
 
-  private RemoteRead(
+  /**
+   * Creates the call.
+   *
+   * @param part decodes a part, and returns empty for the last message
+   * @param end decodes the last message
+   */
+  RemoteRead(
       RemoteCalls calls,
-      String name,
-      ClientCall<?, Envelope<H>> call,
+      MethodDescriptor<Q, Envelope<H>> method,
       ChunkApi.Sink<P> sink,
       Function<Envelope<H>, Optional<P>> part,
       Function<H, E> end) {
     this.calls = calls;
-    this.name = name;
-    this.call = call;
+    this.name = Methods.name(method);
+    this.call = calls.streamingCall(method, CallOptions.DEFAULT);
     this.sink = sink;
     this.part = part;
     this.end = end;
   }
 
-  /**
-   * Starts the call.
-   *
-   * @param part decodes a part, and returns empty for the last message
-   * @param end decodes the last message
-   */
-  static <Q, P, E, H extends MessageLite> CompletableFuture<E> start(
-      RemoteCalls calls,
-      MethodDescriptor<Q, Envelope<H>> method,
-      Q request,
-      ChunkApi.Sink<P> sink,
-      Function<Envelope<H>, Optional<P>> part,
-      Function<H, E> end) {
-    ClientCall<Q, Envelope<H>> call = calls.streamingCall(method, CallOptions.DEFAULT);
-    RemoteRead<P, E, H> read = new RemoteRead<>(calls, Methods.name(method), call, sink, part, end);
-    call.start(read, new Metadata());
+  CompletableFuture<E> start(Q request) {
+    call.start(this, new Metadata());
     call.sendMessage(request);
     call.halfClose();
-    sink.onReady(read::pull);
-    read.pull();
-    return read.result;
+    sink.onReady(this::pull);
+    pull();
+    return result;
   }
 
   private void cancel(RuntimeException failure) {

@@ -161,11 +161,6 @@ public final class AdminServer implements AutoCloseable {
     route(path, audience, _ -> page);
   }
 
-  /** Adds a page that is refused to all callers in secure mode. */
-  public void add(String path, AdminPage page) {
-    add(path, Audience.NOBODY, page);
-  }
-
   /** Like {@link #add(String, Audience, AdminPage)}, for a page that streams its request. */
   public void addUpload(String path, Audience audience, UploadPage page) {
     handle(

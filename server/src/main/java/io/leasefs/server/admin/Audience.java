@@ -12,9 +12,7 @@ public enum Audience {
   AUTHENTICATED,
   /** The roles user and admin. */
   CLIENT,
-  ADMIN,
-  /** The audience of a route that declares none. */
-  NOBODY;
+  ADMIN;
 
   boolean admits(Optional<Identity> caller) {
     return switch (this) {
@@ -26,7 +24,6 @@ public enum Audience {
               .filter(role -> role == Role.USER || role == Role.ADMIN)
               .isPresent();
       case ADMIN -> caller.isPresent() && caller.get().role() == Role.ADMIN;
-      case NOBODY -> false;
     };
   }
 }

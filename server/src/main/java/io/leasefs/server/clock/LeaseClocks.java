@@ -1,5 +1,6 @@
 package io.leasefs.server.clock;
 
+import java.util.function.LongBinaryOperator;
 import java.util.function.LongSupplier;
 
 /**
@@ -20,42 +21,19 @@ public final class LeaseClocks {
    * @param boot CLOCK_BOOTTIME, in nanoseconds from any origin
    */
   public static LongSupplier holder(LongSupplier monotonic, LongSupplier boot) {
-    return new Elapsed(monotonic, boot) {
-      @Override
-      long choose(long monotonicNanos, long bootNanos) {
-        return Math.max(monotonicNanos, bootNanos);
-      }
-    };
+    return elapsed(monotonic, boot, Math::max);
   }
 
   /** The grantor's clock, which never leads real elapsed time except by drift. */
   public static LongSupplier grantor(LongSupplier monotonic, LongSupplier boot) {
-    return new Elapsed(monotonic, boot) {
-      @Override
-      long choose(long monotonicNanos, long bootNanos) {
-        return Math.min(monotonicNanos, bootNanos);
-      }
-    };
+    return elapsed(monotonic, boot, Math::min);
   }
 
-  private abstract static class Elapsed implements LongSupplier {
-    private final LongSupplier monotonic;
-    private final LongSupplier boot;
-    private final long monotonicOrigin;
-    private final long bootOrigin;
-
-    Elapsed(LongSupplier monotonic, LongSupplier boot) {
-      this.monotonic = monotonic;
-      this.boot = boot;
-      this.monotonicOrigin = monotonic.getAsLong();
-      this.bootOrigin = boot.getAsLong();
-    }
-
-    abstract long choose(long monotonicNanos, long bootNanos);
-
-    @Override
-    public long getAsLong() {
-      return choose(monotonic.getAsLong() - monotonicOrigin, boot.getAsLong() - bootOrigin);
-    }
+  private static LongSupplier elapsed(
+      LongSupplier monotonic, LongSupplier boot, LongBinaryOperator choice) {
+    long monotonicOrigin = monotonic.getAsLong();
+    long bootOrigin = boot.getAsLong();
+    return () ->
+        choice.applyAsLong(monotonic.getAsLong() - monotonicOrigin, boot.getAsLong() - bootOrigin);
   }
 }

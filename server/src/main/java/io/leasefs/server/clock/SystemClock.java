@@ -15,11 +15,6 @@ import org.slf4j.LoggerFactory;
 public final class SystemClock {
   private static final Logger logger = LoggerFactory.getLogger(SystemClock.class);
 
-  /** Reads one kernel clock, in nanoseconds from any origin. */
-  interface Reading {
-    long nanos();
-  }
-
   /** For lease holders, which are chunkservers. */
   private static final Clock HOLDER;
 
@@ -27,8 +22,8 @@ public final class SystemClock {
   private static final Clock GRANTOR;
 
   static {
-    Reading monotonic = System::nanoTime; // CLOCK_MONOTONIC, as the JVM reads it on Linux
-    Reading boot = bootOr(monotonic, () -> BootClock.nanos(BootClock.CLOCK_BOOTTIME));
+    LongSupplier monotonic = System::nanoTime; // CLOCK_MONOTONIC, as the JVM reads it on Linux
+    LongSupplier boot = bootOr(monotonic, () -> BootClock.nanos(BootClock.CLOCK_BOOTTIME));
     HOLDER = holder(monotonic, boot);
     GRANTOR = grantor(monotonic, boot);
   }
@@ -46,9 +41,9 @@ public final class SystemClock {
   }
 
   /** Returns the boot clock if it is available; otherwise warns and returns the monotonic clock. */
-  static Reading bootOr(Reading monotonic, Reading boot) {
+  static LongSupplier bootOr(LongSupplier monotonic, LongSupplier boot) {
     try {
-      boot.nanos();
+      var _ = boot.getAsLong();
       return boot;
     } catch (IllegalStateException | LinkageError e) {
       logger.warn(
@@ -59,15 +54,14 @@ public final class SystemClock {
     }
   }
 
-  static Clock holder(Reading monotonic, Reading boot) {
-    LongSupplier elapsed = LeaseClocks.holder(monotonic::nanos, boot::nanos);
+  static Clock holder(LongSupplier monotonic, LongSupplier boot) {
+    LongSupplier elapsed = LeaseClocks.holder(monotonic, boot);
     return new LeaseClock(elapsed, elapsed);
   }
 
-  static Clock grantor(Reading monotonic, Reading boot) {
+  static Clock grantor(LongSupplier monotonic, LongSupplier boot) {
     return new LeaseClock(
-        LeaseClocks.grantor(monotonic::nanos, boot::nanos),
-        LeaseClocks.holder(monotonic::nanos, boot::nanos));
+        LeaseClocks.grantor(monotonic, boot), LeaseClocks.holder(monotonic, boot));
   }
 
   private record LeaseClock(LongSupplier elapsed, LongSupplier held) implements Clock {

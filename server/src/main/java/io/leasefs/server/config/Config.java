@@ -2,7 +2,6 @@ package io.leasefs.server.config;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,25 +19,13 @@ public final class Config {
    */
   public record Setting(String name, String text, String source) {}
 
-  private record Value(Setting setting, @Nullable Object parsed) {}
+  record Value(Setting setting, @Nullable Object parsed) {}
 
   private final Map<String, Value> values;
 
-  private Config(Map<String, Value> values) {
+  /** Takes the settings by name, in the order in which they are to be shown. */
+  Config(Map<String, Value> values) {
     this.values = values;
-  }
-
-  /** Collects settings in the order in which they are to be shown. */
-  static final class Collector {
-    private final Map<String, Value> values = new LinkedHashMap<>();
-
-    void set(ConfigKey<?> key, String text, String source, @Nullable Object parsed) {
-      values.put(key.name(), new Value(new Setting(key.name(), text, source), parsed));
-    }
-
-    Config collect() {
-      return new Config(new LinkedHashMap<>(values));
-    }
   }
 
   /**

@@ -9,12 +9,12 @@ import io.leasefs.common.model.ServerAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -201,11 +201,7 @@ public final class ConfigKey<T> {
   }
 
   private static List<ServerAddress> addressList(String text) {
-    List<ServerAddress> list = new ArrayList<>();
-    for (String part : text.split(",", -1)) {
-      list.add(ServerAddress.parse(part.strip()));
-    }
-    return List.copyOf(list);
+    return Stream.of(text.split(",", -1)).map(part -> ServerAddress.parse(part.strip())).toList();
   }
 
   private static String nonEmpty(String text) {

@@ -4,7 +4,6 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.error.LeaseFsException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the settings of a process. Flags take precedence, then {@code LEASEFS_*} variables, then a
@@ -26,7 +26,11 @@ public final class ConfigReader {
 
   public static final String FILE_VARIABLE = "LEASEFS_CONFIG";
 
-  private record Found(String text, String source) {}
+  private record Found(String text, String source) {
+    Config.Value as(ConfigKey<?> key, @Nullable Object parsed) {
+      return new Config.Value(new Config.Setting(key.name(), text, source), parsed);
+    }
+  }
 
   private final Map<String, ConfigKey<?>> byName = new LinkedHashMap<>();
   private final Map<String, ConfigKey<?>> byFlag = new LinkedHashMap<>();
@@ -59,7 +63,7 @@ public final class ConfigReader {
     String file = fileFlag != null ? fileFlag.text : environment.get(FILE_VARIABLE);
     Map<String, Found> fromFile = file == null ? Map.of() : readFile(file);
 
-    Config.Collector collector = new Config.Collector();
+    Map<String, Config.Value> values = new LinkedHashMap<>();
     for (ConfigKey<?> key : byName.values()) {
       Found found = flags.get(key.name());
       if (found == null && environment.containsKey(key.variable())) {
@@ -72,9 +76,9 @@ public final class ConfigReader {
         found = key.defaultText().map(text -> new Found(text, "default")).orElse(null);
       }
       if (found != null) {
-        collector.set(key, found.text, found.source, parse(key, found));
+        values.put(key.name(), found.as(key, parse(key, found)));
       } else if (key.presence() == ConfigKey.Presence.OPTIONAL) {
-        collector.set(key, "", "unset", null);
+        values.put(key.name(), new Found("", "unset").as(key, null));
       } else {
         throw invalid(
             key.flag() + " is missing (" + key.meaning() + ")",
@@ -88,7 +92,7 @@ public final class ConfigReader {
                 + FILE_FLAG);
       }
     }
-    return collector.collect();
+    return new Config(values);
   }
 
   private static Object parse(ConfigKey<?> key, Found found) {
@@ -162,7 +166,7 @@ public final class ConfigReader {
     }
     return nearest
         .map(candidate -> "did you mean " + candidate + "?")
-        .orElseGet(() -> "known here: " + String.join(" ", new ArrayList<>(known)));
+        .orElseGet(() -> "known here: " + String.join(" ", known));
   }
 
   /** The Levenshtein distance. */

@@ -1,5 +1,6 @@
 package io.leasefs.server.disk;
 
+import io.leasefs.server.disk.SystemCalls.Descriptor;
 import java.io.IOException;
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
@@ -14,22 +15,19 @@ import java.util.regex.Pattern;
  * that another process has already seen.
  */
 final class FileSystemSync {
-  private static final int O_RDONLY = 0;
-
   private static final Pattern KERNEL_VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
   private static final Set<String> REPORTING_FILE_SYSTEMS = Set.of("ext4", "xfs", "btrfs");
 
   private static final Cleaner CLEANER = Cleaner.create();
 
-  private final int descriptor;
+  private final Descriptor descriptor;
   private final Cleaner.Cleanable cleanable;
   private boolean closed;
 
   /** Opens the directory; the descriptor is closed at the latest when this object is collected. */
   FileSystemSync(Path directory) throws IOException {
-    int opened = SystemCalls.open(directory, O_RDONLY);
-    descriptor = opened;
-    cleanable = CLEANER.register(this, () -> SystemCalls.close(opened));
+    descriptor = SystemCalls.openForReading(directory);
+    cleanable = CLEANER.register(this, descriptor::close);
   }
 
   /**
@@ -59,7 +57,7 @@ final class FileSystemSync {
       throw new IOException("the data directory is closed");
     }
     try {
-      SystemCalls.syncfs(descriptor);
+      descriptor.syncfs();
     } finally {
       Reference.reachabilityFence(this);
     }

@@ -31,7 +31,6 @@ public final class ForceQueue {
   private static final class Batch {
     final DiskFile file;
     List<Done> waiting = new ArrayList<>(2);
-    List<Done> running = List.of();
 
     Batch(DiskFile file) {
       this.file = file;
@@ -99,10 +98,11 @@ public final class ForceQueue {
 
   private void run() {
     Batch batch;
+    List<Done> answered;
     synchronized (this) {
       starting--;
       batch = ready.remove();
-      batch.running = batch.waiting;
+      answered = batch.waiting;
       batch.waiting = new ArrayList<>(2);
       begun++;
       forces++;
@@ -115,17 +115,13 @@ public final class ForceQueue {
     } catch (RuntimeException e) {
       failure = new IOException("force " + batch.file, e);
     }
-    List<Done> answered;
     boolean start;
     synchronized (this) {
-      answered = batch.running;
       begun--;
-      batches.remove(batch.file);
-      if (!batch.waiting.isEmpty()) {
-        Batch next = new Batch(batch.file);
-        next.waiting = batch.waiting;
-        batches.put(batch.file, next);
-        ready.add(next);
+      if (batch.waiting.isEmpty()) {
+        batches.remove(batch.file);
+      } else {
+        ready.add(batch);
       }
       start = startOne();
     }

@@ -1,5 +1,6 @@
 package io.leasefs.server.disk;
 
+import io.leasefs.server.disk.SystemCalls.Descriptor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,9 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Frees ranges of an open file with Linux's {@code fallocate}. Thread-safe. */
 final class HolePuncher {
-  private static final int O_WRONLY = 1;
   private static final int KEEP_SIZE_AND_PUNCH_HOLE = 3;
-  private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
 
   private final Path path;
 
@@ -20,7 +19,7 @@ final class HolePuncher {
   /** The file at {@code path} must stay open for as long as this is used. */
   HolePuncher(Path path) {
     this.path = path;
-    this.fileKey = LINUX ? currentKey() : null;
+    this.fileKey = currentKey();
   }
 
   /** Returns false if that has failed. The caller then writes zeros, which shows a real fault. */
@@ -28,17 +27,12 @@ final class HolePuncher {
     if (fileKey == null) {
       return false;
     }
-    try {
-      int descriptor = SystemCalls.open(path, O_WRONLY);
-      try {
-        if (!fileKey.equals(currentKey())) {
-          return false;
-        }
-        SystemCalls.fallocate(descriptor, KEEP_SIZE_AND_PUNCH_HOLE, position, count);
-        return true;
-      } finally {
-        SystemCalls.close(descriptor);
+    try (Descriptor file = SystemCalls.openForWriting(path)) {
+      if (!fileKey.equals(currentKey())) {
+        return false;
       }
+      file.fallocate(KEEP_SIZE_AND_PUNCH_HOLE, position, count);
+      return true;
     } catch (IOException unsupported) {
       return false;
     }

@@ -65,11 +65,6 @@ public final class LocalDisk implements Disk {
     fileSystems.close();
   }
 
-  /** The directory against which names are resolved. */
-  public Path root() {
-    return root;
-  }
-
   @Override
   public DiskFile open(String name, boolean create) throws IOException {
     Path path = path(name);

@@ -4,6 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.leasefs.proto.v1.DiskExtentProto;
+import io.leasefs.server.disk.SystemCalls.Descriptor;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -13,10 +14,7 @@ import java.util.List;
 
 /** Lets files share blocks, on the file systems of Linux that can, such as XFS and Btrfs. */
 final class Reflinks {
-  private static final int O_RDONLY = 0;
-  private static final int O_WRONLY = 1;
   private static final long FICLONE = 0x40049409L;
-  private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
 
   // struct fiemap and struct fiemap_extent, which are the same on every architecture.
   private static final long FS_IOC_FIEMAP = 0xC020660BL;
@@ -41,31 +39,24 @@ final class Reflinks {
 
   /** Up to {@code limit} ranges that other files have too; none if the file system cannot tell. */
   static List<DiskExtentProto> sharedExtents(Path file, int limit) {
-    if (!LINUX) {
-      return List.of();
-    }
-    try {
-      int descriptor = SystemCalls.open(file, O_RDONLY);
-      try (Arena arena = Arena.ofConfined()) {
-        int bytes = HEADER_BYTES + EXTENTS_PER_CALL * EXTENT_BYTES;
-        return sharedExtents(descriptor, arena.allocate(bytes, Long.BYTES), limit);
-      } finally {
-        SystemCalls.close(descriptor);
-      }
+    try (Descriptor descriptor = SystemCalls.openForReading(file);
+        Arena arena = Arena.ofConfined()) {
+      int bytes = HEADER_BYTES + EXTENTS_PER_CALL * EXTENT_BYTES;
+      return sharedExtents(descriptor, arena.allocate(bytes, Long.BYTES), limit);
     } catch (IOException unsupported) {
       return List.of();
     }
   }
 
-  private static List<DiskExtentProto> sharedExtents(int descriptor, MemorySegment map, int limit)
-      throws IOException {
+  private static List<DiskExtentProto> sharedExtents(
+      Descriptor descriptor, MemorySegment map, int limit) throws IOException {
     List<DiskExtentProto> shared = new ArrayList<>();
     long next = 0;
     for (int count = EXTENTS_PER_CALL; count == EXTENTS_PER_CALL && shared.size() < limit; ) {
       map.set(JAVA_LONG, MAP_START, next);
       map.set(JAVA_LONG, MAP_LENGTH, Long.MAX_VALUE - next);
       map.set(JAVA_INT, MAP_EXTENT_COUNT, EXTENTS_PER_CALL);
-      SystemCalls.ioctl(descriptor, FS_IOC_FIEMAP, map.address());
+      descriptor.ioctl(FS_IOC_FIEMAP, map.address());
       count = map.get(JAVA_INT, MAP_MAPPED_EXTENTS);
       for (long i = 0; i < count && shared.size() < limit; i++) {
         MemorySegment extent = map.asSlice(HEADER_BYTES + i * EXTENT_BYTES);
@@ -89,28 +80,12 @@ final class Reflinks {
    * Returns false if that has failed. The caller then writes the bytes, which shows a real fault.
    */
   static boolean tryClone(Path from, Path to) {
-    if (!LINUX) {
-      return false;
-    }
-    try {
-      int source = SystemCalls.open(from, O_RDONLY);
-      try {
-        cloneInto(source, to);
-        return true;
-      } finally {
-        SystemCalls.close(source);
-      }
+    try (Descriptor source = SystemCalls.openForReading(from);
+        Descriptor target = SystemCalls.openForWriting(to)) {
+      target.ioctl(FICLONE, source.number());
+      return true;
     } catch (IOException unsupported) {
       return false;
-    }
-  }
-
-  private static void cloneInto(int source, Path to) throws IOException {
-    int target = SystemCalls.open(to, O_WRONLY);
-    try {
-      SystemCalls.ioctl(target, FICLONE, source);
-    } finally {
-      SystemCalls.close(target);
     }
   }
 }

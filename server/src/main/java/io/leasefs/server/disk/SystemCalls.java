@@ -12,6 +12,8 @@ import java.nio.file.Path;
 
 /** The calls of Linux that the JDK does not offer. */
 final class SystemCalls {
+  private static final int O_RDONLY = 0;
+  private static final int O_WRONLY = 1;
   private static final int O_CLOEXEC = 0x80000;
   private static final int AT_FDCWD = -100;
   private static final int AT_SYMLINK_NOFOLLOW = 0x100;
@@ -30,14 +32,48 @@ final class SystemCalls {
 
   private SystemCalls() {}
 
-  static int open(Path path, int flags) throws IOException {
-    try (Arena arena = Arena.ofConfined()) {
-      return OPEN.callOrThrow(nativeName(path, arena), flags | O_CLOEXEC);
+  /** An open file or directory. It must be closed exactly once. */
+  record Descriptor(int number) implements AutoCloseable {
+    void syncfs() throws IOException {
+      SYNCFS.callOrThrow(number);
+    }
+
+    void fallocate(int mode, long position, long count) throws IOException {
+      FALLOCATE.callOrThrow(number, mode, position, count);
+    }
+
+    /** The argument is a number or an address. */
+    void ioctl(long request, long argument) throws IOException {
+      IOCTL.callOrThrow(number, request, argument);
+    }
+
+    void adviseWillNeed(long position, long count) throws IOException {
+      FADVISE.callOrThrow(number, position, count, POSIX_FADV_WILLNEED);
+    }
+
+    /** Drops the clean pages of a file from the page cache. */
+    void adviseDontNeed() throws IOException {
+      FADVISE.callOrThrow(number, 0, 0, POSIX_FADV_DONTNEED);
+    }
+
+    @Override
+    public void close() {
+      CLOSE.call(number);
     }
   }
 
-  static void close(int descriptor) {
-    CLOSE.call(descriptor);
+  static Descriptor openForReading(Path path) throws IOException {
+    return open(path, O_RDONLY);
+  }
+
+  static Descriptor openForWriting(Path path) throws IOException {
+    return open(path, O_WRONLY);
+  }
+
+  private static Descriptor open(Path path, int flags) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      return new Descriptor(OPEN.callOrThrow(nativeName(path, arena), flags | O_CLOEXEC));
+    }
   }
 
   /** The size of the blocks that a file has. It does not follow a symbolic link. */
@@ -54,28 +90,6 @@ final class SystemCalls {
               status.address());
       return 512 * status.get(ValueLayout.JAVA_LONG, STATX_BLOCKS_OFFSET);
     }
-  }
-
-  static void syncfs(int descriptor) throws IOException {
-    SYNCFS.callOrThrow(descriptor);
-  }
-
-  static void fallocate(int descriptor, int mode, long position, long count) throws IOException {
-    FALLOCATE.callOrThrow(descriptor, mode, position, count);
-  }
-
-  /** The argument is a number or an address. */
-  static void ioctl(int descriptor, long request, long argument) throws IOException {
-    IOCTL.callOrThrow(descriptor, request, argument);
-  }
-
-  static void adviseWillNeed(int descriptor, long position, long count) throws IOException {
-    FADVISE.callOrThrow(descriptor, position, count, POSIX_FADV_WILLNEED);
-  }
-
-  /** Drops the clean pages of a file from the page cache. */
-  static void adviseDontNeed(int descriptor) throws IOException {
-    FADVISE.callOrThrow(descriptor, 0, 0, POSIX_FADV_DONTNEED);
   }
 
   /** Returns the address of the path as a C string. */

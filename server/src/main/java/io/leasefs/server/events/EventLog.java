@@ -6,7 +6,6 @@ import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -132,20 +131,12 @@ public final class EventLog implements EventSink {
   /** Events with a number above {@code after}, oldest first, at most {@code limit}. */
   public synchronized List<ClusterEvent> after(long after, int limit) {
     List<ClusterEvent> found = new ArrayList<>();
-    Iterator<ClusterEvent> backwards = newest.descendingIterator();
-    while (backwards.hasNext()) {
-      ClusterEvent event = backwards.next();
+    for (ClusterEvent event : newest.reversed()) {
       if (event.number() <= after) {
         break;
       }
       found.add(event);
     }
-    List<ClusterEvent> oldestFirst = found.reversed();
-    return List.copyOf(oldestFirst.subList(0, Math.min(Math.max(0, limit), oldestFirst.size())));
-  }
-
-  /** The number of the newest event, or 0 if there is none. */
-  public synchronized long lastNumber() {
-    return lastNumber;
+    return found.reversed().stream().limit(Math.max(0, limit)).toList();
   }
 }

@@ -7,6 +7,7 @@ import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -90,22 +92,17 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
       return Optional.empty();
     }
     AtomicLong arrivals = new AtomicLong();
+    ServerCallHandler<CallBatch, ReplyBatch> handler =
+        (call, headers) -> {
+          Function<ServerStream<CallBatch, ReplyBatch>, ServerStream.Inbound<CallBatch>> opener =
+              stream ->
+                  new BatchServer(
+                      arrivals, methods, tracers, call.getAttributes(), headers, stream);
+          return ServerStream.handler("Calls", opener).startCall(call, headers);
+        };
     return Optional.of(
         ServerServiceDefinition.builder(BatchServiceGrpc.getServiceDescriptor())
-            .addMethod(
-                BatchServiceGrpc.getCallsMethod(),
-                (call, headers) ->
-                    new ServerStream.Handler<CallBatch, ReplyBatch>(
-                            "Calls",
-                            stream ->
-                                new BatchServer(
-                                    arrivals,
-                                    methods,
-                                    tracers,
-                                    call.getAttributes(),
-                                    headers,
-                                    stream))
-                        .startCall(call, headers))
+            .addMethod(BatchServiceGrpc.getCallsMethod(), handler)
             .build());
   }
 
@@ -139,11 +136,6 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
   private static ReplyProto failure(long id, Status status, Metadata trailers) {
     ByteString error = StatusProto.fromStatusAndTrailers(status, trailers).toByteString();
     return ReplyProto.newBuilder().setId(id).setError(error).build();
-  }
-
-  @Override
-  public boolean isReady() {
-    return true;
   }
 
   @Override

@@ -51,6 +51,7 @@ public final class ChunkServerEndpoint extends RpcService {
 
   /** With a verifier, clients need access tokens. */
   public ChunkServerEndpoint(ChunkApi chunks, Optional<TokenVerifier> tokens) {
+    super(MAX_MESSAGE_BYTES);
     this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request -> {};
     this.chunks = chunks;
   }
@@ -70,23 +71,12 @@ public final class ChunkServerEndpoint extends RpcService {
   }
 
   @Override
-  public int maxMessageBytes() {
-    return MAX_MESSAGE_BYTES;
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(
         ChunkRpcs.TABLE
             .bind(chunks, tokenCheck)
-            .addMethod(
-                ChunkMethods.MUTATE,
-                new ServerStream.Handler<Envelope<FrameHeaderProto>, NamedAnswerProto>(
-                    "Mutate", FrameIntake::new))
-            .addMethod(
-                ChunkMethods.PEER,
-                new ServerStream.Handler<Envelope<PeerHeaderProto>, Envelope<PeerHeaderProto>>(
-                    "Peer", PeerIntake::new))
+            .addMethod(ChunkMethods.MUTATE, ServerStream.handler("Mutate", FrameIntake::new))
+            .addMethod(ChunkMethods.PEER, ServerStream.handler("Peer", PeerIntake::new))
             .addMethod(
                 ChunkMethods.READ,
                 new ServedRead.Kind<

@@ -46,19 +46,14 @@ public final class DataServer {
    * @param maxConnections is lowered if there is too little memory
    */
   public DataServer(Servers servers, RpcService service, DataLoops loops, int maxConnections) {
-    this(servers, service.services(), DataServer::dataMethods, loops, maxConnections);
+    this(servers, service, dataMethods(servers, service.services()), loops, maxConnections);
   }
 
   /** Creates a server for a master, which serves only the stream of batched calls. */
   public static DataServer forBatches(
       Servers servers, RpcService service, DataLoops loops, int maxConnections) {
     return new DataServer(
-        servers, service.services(), DataServer::batchMethod, loops, maxConnections);
-  }
-
-  /** Chooses the methods to serve, each behind the access checks of the listeners. */
-  private interface Selection {
-    Stream<ServerMethodDefinition<?, ?>> of(Servers servers, List<ServerServiceDefinition> all);
+        servers, service, batchMethod(servers, service.services()), loops, maxConnections);
   }
 
   private static Stream<ServerMethodDefinition<?, ?>> dataMethods(
@@ -76,21 +71,20 @@ public final class DataServer {
         .flatMap(service -> servers.stoppedGracefully(service).getMethods().stream());
   }
 
+  /** Each served method must be behind the access checks of the listeners. */
   private DataServer(
       Servers servers,
-      List<ServerServiceDefinition> definitions,
-      Selection served,
+      RpcService service,
+      Stream<ServerMethodDefinition<?, ?>> served,
       DataLoops loops,
       int maxConnections) {
     this.servers = servers;
     this.loops = loops;
     methods =
-        served
-            .of(servers, definitions)
-            .collect(
-                Collectors.toMap(
-                    method -> method.getMethodDescriptor().getFullMethodName(), method -> method));
-    tracers = servers.tracers(definitions);
+        served.collect(
+            Collectors.toMap(
+                method -> method.getMethodDescriptor().getFullMethodName(), method -> method));
+    tracers = servers.tracers(service.services());
     Tls tls = servers.tls();
     context = tls == null ? null : tls.socketServerContext();
     int memoryBytes = DataConnection.memoryBytes(tls != null);

@@ -8,7 +8,7 @@ import java.util.List;
 /** Adds server-only features to the listeners of {@link Servers}, without burdening the client. */
 public interface ListenerExtension {
   /** Called for each listener before it starts; {@code services} are already in the builder. */
-  void configure(ServerBuilder<?> builder, List<ServerServiceDefinition> services);
+  default void configure(ServerBuilder<?> builder, List<ServerServiceDefinition> services) {}
 
   /** Returns tracers for every call, including those that arrive in a batch. */
   default List<ServerStreamTracer.Factory> tracers(List<ServerServiceDefinition> services) {

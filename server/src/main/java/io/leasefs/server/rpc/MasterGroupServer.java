@@ -26,7 +26,6 @@ import io.leasefs.proto.v1.AnnounceResponse;
 import io.leasefs.proto.v1.HeartbeatResponse;
 import io.leasefs.proto.v1.HeartbeatStatusProto;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -59,17 +58,13 @@ public final class MasterGroupServer extends RpcService {
       MasterApi staleReads,
       Supplier<LeaseFsException> notLeader,
       Supplier<List<ServerAddress>> members) {
+    super(master.maxMessageBytes());
     this.master = master;
     this.group = group;
     this.identities = identities;
     this.staleReads = MasterRpcs.TABLE.bind(staleReads).build();
     this.notLeader = notLeader;
     this.members = members;
-  }
-
-  @Override
-  public int maxMessageBytes() {
-    return master.maxMessageBytes();
   }
 
   @Override
@@ -135,7 +130,7 @@ public final class MasterGroupServer extends RpcService {
       if (StatusMapper.isNotLeader(status, trailers)) {
         StatusMapper.Closing closing =
             StatusMapper.toStatus(notLeader.get(), Methods.name(getMethodDescriptor()));
-        super.close(closing.status(), Objects.requireNonNull(closing.trailers()));
+        super.close(closing.status(), closing.trailers());
       } else {
         super.close(status, trailers);
       }

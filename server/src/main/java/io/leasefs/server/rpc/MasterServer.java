@@ -6,15 +6,12 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.rpc.codec.ClusterCodec;
-import io.leasefs.common.rpc.table.ActivityRpcs;
 import io.leasefs.common.rpc.table.AdminRpcs;
-import io.leasefs.common.rpc.table.ClientsRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MirrorRpcs;
 import io.leasefs.common.rpc.table.SnapshotRpcs;
-import io.leasefs.common.rpc.table.SpaceRpcs;
 import io.leasefs.common.security.Caller;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
 import io.leasefs.proto.v1.HeartbeatRequest;
@@ -35,14 +32,10 @@ public final class MasterServer extends RpcService {
   private final ClusterApi cluster;
 
   public MasterServer(MasterApi master, AdminApi admin, ClusterApi cluster) {
+    super(MAX_MESSAGE_BYTES);
     this.master = master;
     this.admin = admin;
     this.cluster = cluster;
-  }
-
-  @Override
-  public int maxMessageBytes() {
-    return MAX_MESSAGE_BYTES;
   }
 
   @Override
@@ -52,8 +45,7 @@ public final class MasterServer extends RpcService {
             .bind(cluster)
             .addMethod(
                 ClusterServiceGrpc.getHeartbeatMethod(),
-                new ServerStream.Handler<HeartbeatRequest, HeartbeatResponse>(
-                    "Heartbeat", this::heartbeat))
+                ServerStream.handler("Heartbeat", this::heartbeat))
             .build();
     AddressInterceptor addresses = new AddressInterceptor();
     return List.of(
@@ -62,9 +54,9 @@ public final class MasterServer extends RpcService {
         MirrorRpcs.TABLE.bind(master).build(),
         SnapshotRpcs.TABLE.bind(master).build(),
         AdminRpcs.TABLE.bind(admin).build(),
-        ActivityRpcs.TABLE.bind(admin).build(),
-        SpaceRpcs.TABLE.bind(admin).build(),
-        ClientsRpcs.TABLE.bind(admin).build(),
+        AdminRpcs.ACTIVITY_TABLE.bind(admin).build(),
+        AdminRpcs.SPACE_TABLE.bind(admin).build(),
+        AdminRpcs.CLIENTS_TABLE.bind(admin).build(),
         clusterService);
   }
 
@@ -77,11 +69,6 @@ public final class MasterServer extends RpcService {
       public void accept(HeartbeatRequest request) {
         Caller.checkSender(request.getServer());
         requests.send(ClusterCodec.toModel(request));
-      }
-
-      @Override
-      public boolean isReady() {
-        return true;
       }
 
       @Override

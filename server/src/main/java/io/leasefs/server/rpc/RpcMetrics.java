@@ -3,7 +3,6 @@ package io.leasefs.server.rpc;
 import com.google.common.base.Suppliers;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerBuilder;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
@@ -33,9 +32,6 @@ public final class RpcMetrics implements ListenerExtension {
   public RpcMetrics(MeterRegistry registry) {
     this.registry = registry;
   }
-
-  @Override
-  public void configure(ServerBuilder<?> builder, List<ServerServiceDefinition> services) {}
 
   @Override
   public List<ServerStreamTracer.Factory> tracers(List<ServerServiceDefinition> services) {

@@ -134,8 +134,7 @@ final class ServedRead<Q, P, E, H extends MessageLite> extends ServerCall.Listen
       }
       closed = true;
       StatusMapper.Closing closing = StatusMapper.toStatus(failure, kind.name());
-      Metadata trailers = closing.trailers();
-      call.close(closing.status(), trailers == null ? new Metadata() : trailers);
+      call.close(closing.status(), closing.trailers());
     }
     readyTask.run();
   }

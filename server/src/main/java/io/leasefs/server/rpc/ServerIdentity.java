@@ -24,22 +24,18 @@ import org.jspecify.annotations.Nullable;
  * @param cluster supplies the cluster id; empty until the server has joined a cluster
  * @param hosts the hosts that this server advertises
  */
-public record ServerIdentity(ServerId name, Supplier<String> cluster, List<String> hosts) {
-
-  ServerInterceptor check() {
-    return new ServerInterceptor() {
-      @Override
-      public <Q, R> ServerCall.Listener<Q> interceptCall(
-          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        String meant = otherServer(headers);
-        return meant == null
-            ? next.startCall(call, headers)
-            : refuse(
-                call,
-                Status.UNAVAILABLE.withDescription(
-                    "chunkserver " + name + " answered instead of " + meant));
-      }
-    };
+public record ServerIdentity(ServerId name, Supplier<String> cluster, List<String> hosts)
+    implements ServerInterceptor {
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    String meant = otherServer(headers);
+    return meant == null
+        ? next.startCall(call, headers)
+        : refuse(
+            call,
+            Status.UNAVAILABLE.withDescription(
+                "chunkserver " + name + " answered instead of " + meant));
   }
 
   private @Nullable String otherServer(Metadata headers) {

@@ -24,28 +24,22 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
     void accept(Q message);
 
     /** After false, no message is requested until {@link ServerStream#pull}. */
-    boolean isReady();
+    default boolean isReady() {
+      return true;
+    }
 
     /** Called once, when the stream has ended. */
     void close();
   }
 
   /** Opens a stream for each call. */
-  static final class Handler<Q, R> implements ServerCallHandler<Q, R> {
-    private final String name;
-    private final Function<ServerStream<Q, R>, Inbound<Q>> opener;
-
-    Handler(String name, Function<ServerStream<Q, R>, Inbound<Q>> opener) {
-      this.name = name;
-      this.opener = opener;
-    }
-
-    @Override
-    public ServerCall.Listener<Q> startCall(ServerCall<Q, R> call, Metadata headers) {
+  static <Q, R> ServerCallHandler<Q, R> handler(
+      String name, Function<ServerStream<Q, R>, Inbound<Q>> opener) {
+    return (call, headers) -> {
       ServerStream<Q, R> stream = new ServerStream<>(call, name);
       stream.open(opener);
       return stream;
-    }
+    };
   }
 
   private final ServerCall<Q, R> call;
@@ -95,11 +89,6 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
     return call.getAttributes().get(DataConnection.OF_CALL) != null;
   }
 
-  /** False while the peer does not read what is sent. */
-  boolean isReady() {
-    return call.isReady();
-  }
-
   /** Requests the next message if both ends are ready. */
   void pull() {
     Inbound<Q> taker = inbound;
@@ -118,14 +107,11 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
   /** Ends the stream with this reason. */
   void end(String why) {
     finish(Status.ABORTED.withDescription(why), new Metadata());
-    closeInbound();
   }
 
   private void fail(RuntimeException failure) {
     StatusMapper.Closing closing = StatusMapper.toStatus(failure, name);
-    Metadata trailers = closing.trailers();
-    finish(closing.status(), trailers == null ? new Metadata() : trailers);
-    closeInbound();
+    finish(closing.status(), closing.trailers());
   }
 
   private void finish(Status status, Metadata trailers) {
@@ -135,6 +121,7 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
         call.close(status, trailers);
       }
     }
+    closeInbound();
   }
 
   private void closeInbound() {
@@ -179,7 +166,6 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
   @Override
   public void onHalfClose() {
     finish(Status.OK, new Metadata());
-    closeInbound();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.leasefs.server.rpc;
 
+import com.google.common.base.Throwables;
 import io.grpc.Attributes;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -147,7 +148,7 @@ public final class Servers implements AutoCloseable {
     extensions.forEach(extension -> extension.configure(builder, definitions));
     builder.fallbackHandlerRegistry(ServerIdentity.refuseOtherServices(offered));
     if (identity != null) {
-      builder.intercept(identity.check());
+      builder.intercept(identity);
     }
     if (access != null) {
       builder.addTransportFilter(access).intercept(access);
@@ -158,7 +159,7 @@ public final class Servers implements AutoCloseable {
     } catch (IOException e) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "cannot listen on " + at + ": " + rootMessage(e),
+          "cannot listen on " + at + ": " + Throwables.getRootCause(e).getMessage(),
           "choose another port, or stop what listens there",
           e);
     }
@@ -187,14 +188,6 @@ public final class Servers implements AutoCloseable {
   /** Makes {@link #closeGracefully} apply to a service of the direct port too. */
   ServerServiceDefinition stoppedGracefully(ServerServiceDefinition service) {
     return ServerInterceptors.intercept(service, directCalls);
-  }
-
-  private static String rootMessage(Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    return String.valueOf(root.getMessage());
   }
 
   /** Refuses new calls, waits up to the timeout for running ones, and then cancels them. */

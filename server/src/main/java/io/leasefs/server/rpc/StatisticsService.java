@@ -2,8 +2,8 @@ package io.leasefs.server.rpc;
 
 import io.grpc.ServerBuilder;
 import io.grpc.ServerServiceDefinition;
-import io.leasefs.common.api.StatisticsApi;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
+import io.leasefs.proto.v1.GetStatisticsResponse;
 import io.leasefs.server.disk.MountTable;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -14,11 +14,9 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /** Serves a chunkserver's counters from its metrics, so that the console agrees with Prometheus. */
-public final class StatisticsService implements StatisticsApi, ListenerExtension {
-
+public final class StatisticsService implements ListenerExtension {
   private final MeterRegistry metrics;
   private final Set<String> fileSystems;
 
@@ -29,18 +27,17 @@ public final class StatisticsService implements StatisticsApi, ListenerExtension
 
   @Override
   public void configure(ServerBuilder<?> builder, List<ServerServiceDefinition> services) {
-    builder.addService(StatisticsRpcs.TABLE.bind(this).build());
+    builder.addService(StatisticsRpcs.TABLE.bind(this::statistics).build());
   }
 
-  @Override
-  public CompletableFuture<Statistics> statistics() {
+  private GetStatisticsResponse statistics() {
     FunctionCounter direct = metrics.find("leasefs.direct.read.bytes").functionCounter();
-    return CompletableFuture.completedFuture(
-        new Statistics(
-            rpcBytes("received", "Mutate") + rpcBytes("received", "StoreChunks"),
-            rpcBytes("sent", "Read") + (direct == null ? 0 : (long) direct.count()),
-            rpcBytes("sent", "Copy"),
-            fileSystems));
+    return GetStatisticsResponse.newBuilder()
+        .setWrittenBytes(rpcBytes("received", "Mutate") + rpcBytes("received", "StoreChunks"))
+        .setReadBytes(rpcBytes("sent", "Read") + (direct == null ? 0 : (long) direct.count()))
+        .setCopiedBytes(rpcBytes("sent", "Copy"))
+        .addAllFileSystems(fileSystems)
+        .build();
   }
 
   private long rpcBytes(String direction, String method) {

@@ -3,6 +3,7 @@ package io.leasefs.server.start;
 import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
@@ -12,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 
 /**
  * The identity of a data directory, which is the content of its file {@code VERSION}.
@@ -160,9 +160,8 @@ public record DirectoryIdentity(int format, String role, String server, Optional
         "restore the directory from a backup; if it holds nothing needed, start with an empty one");
   }
 
-  private static String crc(String lines) {
-    CRC32C crc = new CRC32C();
-    crc.update(lines.getBytes(StandardCharsets.UTF_8));
-    return String.format("%08x", crc.getValue());
+  /** The CRC32C of a text file's lines, in hexadecimal. */
+  static String crc(String lines) {
+    return "%08x".formatted(Crc32c.of(StandardCharsets.UTF_8.encode(lines)));
   }
 }

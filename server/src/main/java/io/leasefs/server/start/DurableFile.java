@@ -1,7 +1,7 @@
 package io.leasefs.server.start;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,19 +28,12 @@ public final class DurableFile {
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
-      ByteBuffer rest = ByteBuffer.wrap(content);
-      while (rest.hasRemaining()) {
-        file.write(rest);
-      }
+      Channels.newOutputStream(file).write(content);
       file.force(/* metaData= */ true);
     }
     Files.move(
         sibling, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    forceFolder(directory);
-  }
-
-  /** Makes a directory's entries durable. */
-  static void forceFolder(Path directory) throws IOException {
+    // Makes the new name durable.
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(/* metaData= */ true);
     }

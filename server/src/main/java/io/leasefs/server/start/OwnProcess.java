@@ -2,12 +2,13 @@ package io.leasefs.server.start;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Kills or freezes the server's own process for fault injection. Both take effect shortly after the
@@ -24,16 +25,13 @@ public final class OwnProcess {
 
   /** Ends the process with SIGKILL, without stopping, flushing or logging anything. */
   public void kill() {
-    Thread end =
-        new Thread(
-            () -> {
-              pause();
-              sendKillSignal();
-              Runtime.getRuntime().halt(KILLED);
-            },
-            "kill on demand");
-    end.setDaemon(true);
-    end.start();
+    Thread.ofPlatform().name("kill on demand").daemon().start(OwnProcess::killAfterAnswer);
+  }
+
+  private static void killAfterAnswer() {
+    Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(ANSWER_MILLIS));
+    sendKillSignal();
+    Runtime.getRuntime().halt(KILLED);
   }
 
   /** A halting JVM keeps its connections open for some 300 ms, so halting is only the fallback. */
@@ -45,14 +43,6 @@ public final class OwnProcess {
           .join();
     } catch (IOException e) {
       // Without /bin/sh, the caller falls back to halting.
-    }
-  }
-
-  private static void pause() {
-    try {
-      TimeUnit.MILLISECONDS.sleep(ANSWER_MILLIS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the process is then killed without the delay
     }
   }
 

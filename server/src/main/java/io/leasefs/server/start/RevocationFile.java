@@ -5,9 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Splitter;
 import io.leasefs.common.api.IdentityApi.Revocation;
 import io.leasefs.common.api.IdentityApi.RevocationList;
-import io.leasefs.common.checksum.Crc32c;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -65,7 +63,7 @@ public final class RevocationFile {
   static void write(List<Path> directories, RevocationList list) {
     StringBuilder body = new StringBuilder().append(list.version()).append('\n');
     list.entries().forEach(one -> body.append(one.name() + " " + one.revokedMillis() + "\n"));
-    byte[] bytes = (checksum(body.toString()) + "\n" + body).getBytes(UTF_8);
+    byte[] bytes = (DirectoryIdentity.crc(body.toString()) + "\n" + body).getBytes(UTF_8);
     for (Path directory : directories) {
       try {
         DurableFile.replace(directory.resolve(FILE), bytes);
@@ -78,7 +76,7 @@ public final class RevocationFile {
 
   private static RevocationList parse(String text) throws IOException {
     List<String> parts = Splitter.on('\n').limit(2).splitToList(text);
-    if (parts.size() < 2 || !parts.getFirst().equals(checksum(parts.getLast()))) {
+    if (parts.size() < 2 || !parts.getFirst().equals(DirectoryIdentity.crc(parts.getLast()))) {
       throw new IOException("the file '" + FILE + "' is corrupt");
     }
     List<String> lines = parts.getLast().lines().toList();
@@ -89,9 +87,5 @@ public final class RevocationFile {
             .map(Splitter.on(' ')::splitToList)
             .map(words -> new Revocation(words.getFirst(), Long.parseLong(words.getLast())))
             .toList());
-  }
-
-  private static String checksum(String body) {
-    return "%08x".formatted(Crc32c.of(ByteBuffer.wrap(body.getBytes(UTF_8))));
   }
 }

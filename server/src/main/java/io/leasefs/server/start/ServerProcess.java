@@ -30,6 +30,7 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -141,9 +142,7 @@ public final class ServerProcess implements AutoCloseable {
       logSettings(config);
       server.start(process);
       if (config.get(ServerKeys.END_WITH_INPUT)) {
-        Thread watch = new Thread(ServerProcess::endWithInput, "standard input");
-        watch.setDaemon(true);
-        watch.start();
+        Thread.ofPlatform().name("standard input").daemon().start(ServerProcess::endWithInput);
       }
     } catch (LeaseFsException e) {
       if (started == null) {
@@ -189,7 +188,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private void stopOrHalt() {
-    Thread stopper = Thread.ofPlatform().name("stop").start(this::stop);
+    Thread stopper = Thread.ofPlatform().name("stop").start(this::close);
     Uninterruptibles.joinUninterruptibly(stopper, STOP_LIMIT);
     LeaseFsException refused = refusal;
     if (refused != null) {
@@ -204,9 +203,7 @@ public final class ServerProcess implements AutoCloseable {
 
   private static void endWithInput() {
     try {
-      while (System.in.read() >= 0) {
-        // discard the input
-      }
+      System.in.transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {
       // treated as end of input
     }
@@ -437,10 +434,6 @@ public final class ServerProcess implements AutoCloseable {
   /** Stops all parts in reverse order, as SIGTERM does. */
   @Override
   public void close() {
-    stop();
-  }
-
-  private void stop() {
     logger.info("stopping role={}", role);
     health = () -> Health.STOPPING;
     monitor.close();

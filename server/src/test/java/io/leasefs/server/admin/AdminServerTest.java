@@ -72,6 +72,7 @@ class AdminServerTest {
   void pageSeesPathQueryAndBody() throws IOException {
     admin.add(
         "/leases",
+        Audience.ANYONE,
         request -> AdminAnswer.text(200, request.path() + " " + request.query() + request.body()));
     assertThat(
             exchange(
@@ -82,11 +83,14 @@ class AdminServerTest {
 
   @Test
   void theLongestRouteAndTheLastValueWin() throws IOException {
-    admin.add("/a", _ -> AdminAnswer.text(200, "short"));
-    admin.add("/a/b", request -> AdminAnswer.text(200, request.path() + request.query()));
+    admin.add("/a", Audience.ANYONE, _ -> AdminAnswer.text(200, "short"));
+    admin.add(
+        "/a/b",
+        Audience.ANYONE,
+        request -> AdminAnswer.text(200, request.path() + request.query()));
     assertThat(get("/a/c")).endsWith("short");
     assertThat(get("/a/b/%C3%A9?z=1&A=x+y%2B&a=&z=2")).endsWith("/a/b/é{z=2, A=x y+, a=}");
-    assertThatThrownBy(() -> admin.add("/a", _ -> AdminAnswer.text(200, "")))
+    assertThatThrownBy(() -> admin.add("/a", Audience.ANYONE, _ -> AdminAnswer.text(200, "")))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -105,6 +109,7 @@ class AdminServerTest {
   void aDownloadThatEndsEarlyIsShorterThanItsContentLength() throws IOException {
     admin.add(
         "/file",
+        Audience.ANYONE,
         request ->
             AdminAnswer.download(
                 "image/png",
@@ -133,11 +138,13 @@ class AdminServerTest {
   void failuresOfAPageAreAnswered() throws IOException {
     admin.add(
         "/bad",
+        Audience.ANYONE,
         request -> {
           throw new IllegalArgumentException("no such chunk");
         });
     admin.add(
         "/broken",
+        Audience.ANYONE,
         request -> {
           throw new IOException("disk is gone");
         });

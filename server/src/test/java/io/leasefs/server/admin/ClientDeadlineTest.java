@@ -69,6 +69,7 @@ class ClientDeadlineTest {
         };
     admin.add(
         "/file",
+        Audience.ANYONE,
         _ -> AdminAnswer.download("image/png", new AdminAnswer.Download("a", length, content)));
     try (Socket client = send("GET /file" + HEADERS + "\r\n")) {
       closed.await();
@@ -90,6 +91,7 @@ class ClientDeadlineTest {
         };
     admin.add(
         "/file",
+        Audience.ANYONE,
         _ -> {
           Thread.sleep(limit.plusMillis(200));
           return AdminAnswer.download("image/png", new AdminAnswer.Download("a", 3, content));

@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 class SystemClockTest {
@@ -34,8 +35,8 @@ class SystemClockTest {
 
   @Test
   void monotonicClockStandsInWhereTheBootClockCannotBeHad() {
-    SystemClock.Reading monotonic = () -> monotonicNanos;
-    SystemClock.Reading used =
+    LongSupplier monotonic = () -> monotonicNanos;
+    LongSupplier used =
         SystemClock.bootOr(
             monotonic,
             () -> {

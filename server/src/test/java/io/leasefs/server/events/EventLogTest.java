@@ -25,7 +25,7 @@ class EventLogTest {
     assertThat(log.after(0, 100)).extracting(ClusterEvent::number).containsExactly(3L, 4L, 5L);
     assertThat(log.after(3, 1)).extracting(ClusterEvent::number).containsExactly(4L);
     assertThat(log.after(5, 10)).isEmpty();
-    assertThat(log.lastNumber()).isEqualTo(5);
+    assertThat(log.after(0, Integer.MAX_VALUE).getLast().number()).isEqualTo(5);
     assertThat(heard).extracting(ClusterEvent::number).containsExactly(1L, 2L, 3L, 4L, 5L);
   }
 

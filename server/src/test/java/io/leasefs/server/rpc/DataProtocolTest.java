@@ -145,15 +145,10 @@ class DataProtocolTest {
             .build();
     fixture.service =
         (port, server) ->
-            new RpcService() {
+            new RpcService(server.endpoint.maxMessageBytes()) {
               @Override
               public List<ServerServiceDefinition> services() {
                 return List.of(server.endpoint.services().get(0), refusing);
-              }
-
-              @Override
-              public int maxMessageBytes() {
-                return server.endpoint.maxMessageBytes();
               }
             };
     Server server = fixture.start(chunks);

@@ -188,7 +188,7 @@ class SecureDirectReadTest {
             engine)) {
       connection.begin(
           new InetSocketAddress(ANY.host(), offer.getPort()), range(0, LENGTH), PATIENT);
-      connection.read(range(0, LENGTH), tokensOf(ETL), all, 0);
+      connection.read(range(0, LENGTH), tokensOf(ETL), all, 0, Long.MAX_VALUE);
     }
     assertThat(all.flip()).isEqualTo(ByteBuffer.wrap(content));
   }
@@ -440,15 +440,10 @@ class SecureDirectReadTest {
 
   private ServerAddress offerAsCs1(DirectPort direct) {
     RpcService empty =
-        new RpcService() {
+        new RpcService(1024) {
           @Override
           public List<ServerServiceDefinition> services() {
             return List.of();
-          }
-
-          @Override
-          public int maxMessageBytes() {
-            return 1024;
           }
         };
     return closeLater(new Servers("test-server", 1))

@@ -112,10 +112,6 @@ public final class Channels implements AutoCloseable {
   /** A TLS connection is shared only by callers that expect the same certificate. */
   private record Target(ServerAddress address, @Nullable ExpectedPeer server, boolean bulk) {}
 
-  Connection to(ServerAddress address) {
-    return to(address, ExpectedPeer.ANY, false);
-  }
-
   synchronized Connection to(ServerAddress address, ExpectedPeer server, boolean bulk) {
     Target target = new Target(address, tls == null ? null : server, bulk);
     Connection connection = channels.get(target);

@@ -103,15 +103,13 @@ public final class RemoteCalls {
       long extraNanos,
       Function<? super R, ? extends T> toModel) {
     long deadlineNanos = timeoutNanos + Math.max(0, Math.min(extraNanos, Long.MAX_VALUE / 4));
-    CompletableFuture<T> result = new CompletableFuture<>();
-    UnaryAnswer<R, T> answer =
-        new UnaryAnswer<>(result, toModel, address, Methods.name(method), deadlineNanos);
+    UnaryAnswer<R, T> answer = new UnaryAnswer<>(toModel, Methods.name(method), deadlineNanos);
     DataClient data = channels.dataClient(method);
     ClientCall<Q, R> call =
         data == null ? null : data.tryUnary(this, method, within(deadlineNanos));
     if (call == null) {
       if (batches.tryCall(method, request, deadlineNanos, answer)) {
-        return result;
+        return answer.result;
       }
       call = call(method, within(deadlineNanos));
     }
@@ -119,8 +117,8 @@ public final class RemoteCalls {
     call.request(2);
     call.sendMessage(request);
     call.halfClose();
-    cancelWith(result, call);
-    return result;
+    cancelWith(answer.result, call);
+    return answer.result;
   }
 
   private static void cancelWith(CompletableFuture<?> result, ClientCall<?, ?> call) {
@@ -181,23 +179,15 @@ public final class RemoteCalls {
   }
 
   /** Completes a future with the reply. */
-  private static final class UnaryAnswer<R, T> extends ClientCall.Listener<R> {
-    private final CompletableFuture<T> result;
+  private final class UnaryAnswer<R, T> extends ClientCall.Listener<R> {
+    final CompletableFuture<T> result = new CompletableFuture<>();
     private final Function<? super R, ? extends T> toModel;
-    private final ServerAddress address;
     private final String name;
     private final long deadlineNanos;
     private @Nullable R message;
 
-    UnaryAnswer(
-        CompletableFuture<T> result,
-        Function<? super R, ? extends T> toModel,
-        ServerAddress address,
-        String name,
-        long deadlineNanos) {
-      this.result = result;
+    UnaryAnswer(Function<? super R, ? extends T> toModel, String name, long deadlineNanos) {
       this.toModel = toModel;
-      this.address = address;
       this.name = name;
       this.deadlineNanos = deadlineNanos;
     }

@@ -33,14 +33,7 @@ public final class Traffic {
 
   /** Counts the calls that pass. */
   ClientInterceptor counting() {
-    ClientStreamTracer.Factory factory =
-        new ClientStreamTracer.Factory() {
-          @Override
-          public ClientStreamTracer newClientStreamTracer(
-              ClientStreamTracer.StreamInfo info, Metadata headers) {
-            return new Tracer();
-          }
-        };
+    ClientStreamTracer.Factory factory = sharing(new Tracer());
     return new ClientInterceptor() {
       @Override
       public <Q, R> ClientCall<Q, R> interceptCall(
@@ -52,16 +45,21 @@ public final class Traffic {
 
   /** Counts the bytes of one call as they arrive. */
   static ClientStreamTracer.Factory receivedInto(LongAdder counter) {
-    return new ClientStreamTracer.Factory() {
-      @Override
-      public ClientStreamTracer newClientStreamTracer(
-          ClientStreamTracer.StreamInfo info, Metadata headers) {
-        return new ClientStreamTracer() {
+    return sharing(
+        new ClientStreamTracer() {
           @Override
           public void inboundWireSize(long bytes) {
             counter.add(bytes);
           }
-        };
+        });
+  }
+
+  private static ClientStreamTracer.Factory sharing(ClientStreamTracer tracer) {
+    return new ClientStreamTracer.Factory() {
+      @Override
+      public ClientStreamTracer newClientStreamTracer(
+          ClientStreamTracer.StreamInfo info, Metadata headers) {
+        return tracer;
       }
     };
   }

@@ -20,7 +20,6 @@ import io.leasefs.proto.v1.ServerWaitProto;
 import io.leasefs.proto.v1.WaitTimeProto;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 
 /** Converts the clients' reports, and the figures in them. */
 public final class ActivityCodec {
@@ -64,11 +63,6 @@ public final class ActivityCodec {
         directories,
         accessKeys,
         toModel(proto.getWaits()));
-  }
-
-  /** The report of a renewal, which has one only now and then. */
-  public static Optional<ActivityReport> toModel(boolean present, ActivityReportProto proto) {
-    return present ? Optional.of(toModel(proto)) : Optional.empty();
   }
 
   public static ActivityOrderProto toProto(Activity.Order order) {

@@ -26,7 +26,7 @@ import java.util.Optional;
 
 /** Converts the messages of {@link Caching}. */
 public final class CachingCodec {
-  private static final EnumTable<ClientLease.Kind, ClientLeaseKindProto> KIND =
+  public static final EnumTable<ClientLease.Kind, ClientLeaseKindProto> KIND =
       new EnumTable<>(ClientLease.Kind.class, ClientLeaseKindProto.class, "CLIENT_LEASE_KIND_");
   private static final EnumTable<ClientLease.State, ClientLeaseStateProto> STATE =
       new EnumTable<>(ClientLease.State.class, ClientLeaseStateProto.class, "CLIENT_LEASE_STATE_");
@@ -102,17 +102,9 @@ public final class CachingCodec {
         optionalPath(from.getDirectory()));
   }
 
-  public static ClientLeaseKindProto toProto(ClientLease.Kind from) {
-    return KIND.toProto(from);
-  }
-
-  public static ClientLease.Kind toModel(ClientLeaseKindProto from) {
-    return KIND.toModel(from);
-  }
-
   public static ClientLeaseProto toProto(ClientLease from) {
     return ClientLeaseProto.newBuilder()
-        .setKind(toProto(from.kind()))
+        .setKind(KIND.toProto(from.kind()))
         .setName(from.name())
         .setPath(from.path().map(FilePath::text).orElse(""))
         .setHolder(from.holder())
@@ -125,7 +117,7 @@ public final class CachingCodec {
 
   public static ClientLease toModel(ClientLeaseProto from) {
     return new ClientLease(
-        toModel(from.getKind()),
+        KIND.toModel(from.getKind()),
         from.getName(),
         optionalPath(from.getPath()),
         from.getHolder(),

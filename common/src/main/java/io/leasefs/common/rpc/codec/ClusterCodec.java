@@ -54,7 +54,7 @@ import java.util.Optional;
 public final class ClusterCodec {
   private static final EnumTable<Heartbeat.Certainty, CertaintyProto> CERTAINTY =
       new EnumTable<>(Heartbeat.Certainty.class, CertaintyProto.class, "CERTAINTY_");
-  private static final EnumTable<Heartbeat.ReplicaState, ReplicaStateProto> REPLICA_STATE =
+  static final EnumTable<Heartbeat.ReplicaState, ReplicaStateProto> REPLICA_STATE =
       new EnumTable<>(Heartbeat.ReplicaState.class, ReplicaStateProto.class, "REPLICA_STATE_");
   private static final EnumTable<Heartbeat.Status, HeartbeatStatusProto> STATUS =
       new EnumTable<>(Heartbeat.Status.class, HeartbeatStatusProto.class, "HEARTBEAT_STATUS_");
@@ -345,21 +345,13 @@ public final class ClusterCodec {
         value.getWhy());
   }
 
-  public static ReplicaStateProto toProto(Heartbeat.ReplicaState value) {
-    return REPLICA_STATE.toProto(value);
-  }
-
-  public static Heartbeat.ReplicaState toModel(ReplicaStateProto value) {
-    return REPLICA_STATE.toModel(value);
-  }
-
   public static ReplicaReportProto toProto(Heartbeat.ReplicaReport value) {
     ReplicaReportProto.Builder builder =
         ReplicaReportProto.newBuilder()
             .setSpec(ProtoCodec.toProto(value.spec()))
             .setReplica(value.replica().value())
             .setDisk(value.disk().text())
-            .setState(toProto(value.state()))
+            .setState(REPLICA_STATE.toProto(value.state()))
             .setPromised(value.promised())
             .setAccepted(value.accepted())
             .setLastSerial(value.lastSerial())
@@ -376,7 +368,7 @@ public final class ClusterCodec {
         ProtoCodec.toModel(value.getSpec()),
         new ReplicaId(value.getReplica()),
         new DiskId(value.getDisk()),
-        toModel(value.getState()),
+        REPLICA_STATE.toModel(value.getState()),
         value.getPromised(),
         value.getAccepted(),
         value.getLastSerial(),

@@ -47,7 +47,7 @@ public final class KeyVersionsCodec {
         from.getKeyPrefix(),
         from.getDelimiter(),
         from.getAfterKey(),
-        VersioningCodec.version(from.hasVersion(), from.getVersion()),
+        ProtoCodec.optional(from.hasVersion(), from.getVersion(), VersionId::parse),
         from.getCursor(),
         from.getLimit());
   }

@@ -518,7 +518,7 @@ public final class MasterCodec {
         .setServer(value.server().name())
         .setReplica(value.replica().value())
         .setMember(value.member())
-        .setState(ClusterCodec.toProto(value.state()))
+        .setState(ClusterCodec.REPLICA_STATE.toProto(value.state()))
         .setVersion(value.version())
         .setLengthBytes(value.lengthBytes())
         .build();
@@ -529,7 +529,7 @@ public final class MasterCodec {
         new ServerId(value.getServer()),
         new ReplicaId(value.getReplica()),
         value.getMember(),
-        ClusterCodec.toModel(value.getState()),
+        ClusterCodec.REPLICA_STATE.toModel(value.getState()),
         value.getVersion(),
         value.getLengthBytes());
   }
@@ -576,7 +576,7 @@ public final class MasterCodec {
         .setChunk(value.name().chunk().value())
         .setReplica(value.replica().value())
         .setFile(value.file().value())
-        .setState(ClusterCodec.toProto(value.state()))
+        .setState(ClusterCodec.REPLICA_STATE.toProto(value.state()))
         .setVersion(value.version())
         .setLengthBytes(value.lengthBytes())
         .setReason(QUARANTINE.toProto(value.reason()))
@@ -589,7 +589,7 @@ public final class MasterCodec {
         new AdminApi.CopyName(new ServerId(value.getServer()), new ChunkHandle(value.getChunk())),
         new ReplicaId(value.getReplica()),
         new FileId(value.getFile()),
-        ClusterCodec.toModel(value.getState()),
+        ClusterCodec.REPLICA_STATE.toModel(value.getState()),
         value.getVersion(),
         value.getLengthBytes(),
         QUARANTINE.toModel(value.getReason()),

@@ -76,7 +76,7 @@ import java.util.function.Function;
  */
 public final class ProtoCodec {
 
-  private static final EnumTable<EventKind, EventKindProto> EVENT_KIND =
+  static final EnumTable<EventKind, EventKindProto> EVENT_KIND =
       new EnumTable<>(EventKind.class, EventKindProto.class, "EVENT_KIND_");
   private static final EnumTable<ErrorCode, ErrorCodeProto> ERROR_CODE =
       new EnumTable<>(ErrorCode.class, ErrorCodeProto.class, "ERROR_CODE_");
@@ -128,14 +128,6 @@ public final class ProtoCodec {
   public static Durability toModel(DurabilityProto value, boolean onClose) {
     Durability durability = toModel(value);
     return onClose && durability == Durability.REPLICATED ? Durability.ON_CLOSE : durability;
-  }
-
-  public static EventKindProto toProto(EventKind value) {
-    return EVENT_KIND.toProto(value);
-  }
-
-  public static EventKind toModel(EventKindProto value) {
-    return EVENT_KIND.toModel(value);
   }
 
   public static ErrorCodeProto toProto(ErrorCode value) {
@@ -471,7 +463,7 @@ public final class ProtoCodec {
             .setRecorder(value.recorder().name())
             .setWallMillis(value.wallMillis())
             .setMonotonicNanos(value.monotonicNanos())
-            .setKind(toProto(value.kind()))
+            .setKind(EVENT_KIND.toProto(value.kind()))
             .setVersion(value.version());
     value.subject().ifPresent(subject -> builder.setSubject(subject.name()));
     value.chunk().ifPresent(chunk -> builder.setChunk(chunk.value()));
@@ -492,7 +484,7 @@ public final class ProtoCodec {
         new ServerId(value.getRecorder()),
         value.getWallMillis(),
         value.getMonotonicNanos(),
-        toModel(value.getKind()),
+        EVENT_KIND.toModel(value.getKind()),
         optional(value.hasSubject(), value.getSubject(), ServerId::new),
         optional(value.hasChunk(), value.getChunk(), ChunkHandle::new),
         value.getVersion(),

@@ -32,7 +32,7 @@ import java.util.OptionalLong;
 
 /** Converts the values of {@code SnapshotApi} to and from their messages. */
 public final class SnapshotsCodec {
-  private static final EnumTable<CloneMode, CloneModeProto> CLONE_MODE =
+  public static final EnumTable<CloneMode, CloneModeProto> CLONE_MODE =
       new EnumTable<>(CloneMode.class, CloneModeProto.class, "CLONE_MODE_");
   private static final EnumTable<Difference.Kind, DifferenceKindProto> DIFFERENCE_KIND =
       new EnumTable<>(Difference.Kind.class, DifferenceKindProto.class, "DIFFERENCE_KIND_");
@@ -45,14 +45,6 @@ public final class SnapshotsCodec {
         .setDirectory(directory.text())
         .setName(name)
         .build();
-  }
-
-  public static CloneModeProto toProto(CloneMode mode) {
-    return CLONE_MODE.toProto(mode);
-  }
-
-  public static CloneMode toModel(CloneModeProto mode) {
-    return CLONE_MODE.toModel(mode);
   }
 
   public static ListSnapshotsResponse toProto(List<SnapshotStatus> snapshots) {

@@ -3,6 +3,7 @@ package io.leasefs.common.rpc.codec;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Enums;
+import com.google.common.base.Throwables;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
@@ -20,7 +21,9 @@ import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,7 +54,7 @@ public final class StatusMapper {
   private StatusMapper() {}
 
   /** An error and its trailers, ready to close a call with. */
-  public record Closing(Status status, @Nullable Metadata trailers) {}
+  public record Closing(Status status, Metadata trailers) {}
 
   static Status.Code status(ErrorCode code) {
     return switch (code) {
@@ -126,7 +129,7 @@ public final class StatusMapper {
                 .setMessage(shorten(message, MAX_MESSAGE_WEIGHT))
                 .addDetails(Any.pack(info.build()))
                 .build());
-    return new Closing(exception.getStatus(), exception.getTrailers());
+    return new Closing(exception.getStatus(), Objects.requireNonNull(exception.getTrailers()));
   }
 
   private static String text(Throwable failure) {
@@ -239,7 +242,7 @@ public final class StatusMapper {
                   + " did not answer a "
                   + call
                   + " request within "
-                  + millis(timeoutNanos)
+                  + TimeUnit.NANOSECONDS.toMillis(timeoutNanos)
                   + " ms",
               null,
               status.getCause());
@@ -299,10 +302,7 @@ public final class StatusMapper {
     Throwable cause = status.getCause();
     String text = first.isEmpty() || first.equals("io exception") ? "" : first;
     if (cause != null) {
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
-      String message = SYSTEM_CALL.matcher(text(cause)).replaceFirst("");
+      String message = SYSTEM_CALL.matcher(text(Throwables.getRootCause(cause))).replaceFirst("");
       message = message.lines().findFirst().orElse("");
       text = text.isEmpty() ? message : text.contains(message) ? text : text + ": " + message;
     }
@@ -333,9 +333,5 @@ public final class StatusMapper {
       }
     }
     return null;
-  }
-
-  private static long millis(long nanos) {
-    return nanos / 1_000_000;
   }
 }

@@ -130,7 +130,7 @@ public final class VersioningCodec {
 
   static PathChange toModel(PathChangeProto.DeleteVersion from) {
     return new PathChange.DeleteVersion(
-        version(from.hasVersion(), from.getVersion()),
+        optional(from.hasVersion(), from.getVersion(), VersionId::parse),
         from.getBypassGovernance(),
         from.getOnlyIfOld(),
         from.hasReplacedMillis()
@@ -141,17 +141,14 @@ public final class VersioningCodec {
 
   static PathChange toModel(PathChangeProto.SetRetention from) {
     return new PathChange.SetRetention(
-        version(from.hasVersion(), from.getVersion()),
+        optional(from.hasVersion(), from.getVersion(), VersionId::parse),
         optional(from.hasRetention(), from.getRetention(), VersioningCodec::toModel),
         from.getClientMillis(),
         from.getBypassGovernance());
   }
 
   static PathChange toModel(PathChangeProto.SetLegalHold from) {
-    return new PathChange.SetLegalHold(version(from.hasVersion(), from.getVersion()), from.getOn());
-  }
-
-  static Optional<VersionId> version(boolean present, String text) {
-    return present ? Optional.of(VersionId.parse(text)) : Optional.empty();
+    return new PathChange.SetLegalHold(
+        optional(from.hasVersion(), from.getVersion(), VersionId::parse), from.getOn());
   }
 }

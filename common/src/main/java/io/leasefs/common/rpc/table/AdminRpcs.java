@@ -28,6 +28,7 @@ import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.RebalanceCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AcceptMixedFilesRequest;
+import io.leasefs.proto.v1.ActivityServiceGrpc;
 import io.leasefs.proto.v1.AdminServiceGrpc;
 import io.leasefs.proto.v1.CacheHoldersRequest;
 import io.leasefs.proto.v1.CacheHoldersResponse;
@@ -38,6 +39,7 @@ import io.leasefs.proto.v1.CheckStopResponse;
 import io.leasefs.proto.v1.ChunkRequest;
 import io.leasefs.proto.v1.ClientLeasesRequest;
 import io.leasefs.proto.v1.ClientLeasesResponse;
+import io.leasefs.proto.v1.ClientsServiceGrpc;
 import io.leasefs.proto.v1.CountSpaceRequest;
 import io.leasefs.proto.v1.CountSpaceResponse;
 import io.leasefs.proto.v1.DeleteQuarantinedRequest;
@@ -74,6 +76,7 @@ import io.leasefs.proto.v1.SetCopyRateRequest;
 import io.leasefs.proto.v1.SetMaintenanceRequest;
 import io.leasefs.proto.v1.SpaceRequest;
 import io.leasefs.proto.v1.SpaceResponse;
+import io.leasefs.proto.v1.SpaceServiceGrpc;
 import io.leasefs.proto.v1.StatusRequest;
 import io.leasefs.proto.v1.WhyRequest;
 import io.leasefs.proto.v1.WhyResponse;
@@ -85,6 +88,13 @@ import java.util.concurrent.CompletableFuture;
 public interface AdminRpcs extends AdminApi {
   MethodTable<AdminApi> TABLE =
       new MethodTable<>(AdminServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+
+  MethodTable<AdminApi> ACTIVITY_TABLE =
+      new MethodTable<>(ActivityServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+  MethodTable<AdminApi> SPACE_TABLE =
+      new MethodTable<>(SpaceServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+  MethodTable<AdminApi> CLIENTS_TABLE =
+      new MethodTable<>(ClientsServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
 
   RemoteCalls calls();
 
@@ -142,36 +152,64 @@ public interface AdminRpcs extends AdminApi {
     return SPACE.call(calls(), SpaceRequest.getDefaultInstance());
   }
 
+  Rpc<CountSpaceRequest, CountSpaceResponse> COUNT_SPACE =
+      SPACE_TABLE.add(SpaceServiceGrpc.getCountSpaceMethod(), Access.CLIENTS, AdminApi::countSpace);
+
   @Override
   default CompletableFuture<CountSpaceResponse> countSpace(CountSpaceRequest request) {
-    return SpaceRpcs.COUNT.call(calls(), request);
+    return COUNT_SPACE.call(calls(), request);
   }
+
+  Rpc<GetActivityRequest, GetActivityResponse> GET_ACTIVITY =
+      ACTIVITY_TABLE.add(
+          ActivityServiceGrpc.getGetActivityMethod(), Access.CLIENTS, AdminApi::activity);
 
   @Override
   default CompletableFuture<GetActivityResponse> activity(GetActivityRequest query) {
-    return ActivityRpcs.GET.call(calls(), query);
+    return GET_ACTIVITY.call(calls(), query);
   }
+
+  Rpc<ListClientsRequest, ListClientsResponse> LIST_CLIENTS =
+      CLIENTS_TABLE.add(
+          ClientsServiceGrpc.getListClientsMethod(), Access.CLIENTS, AdminApi::listClients);
 
   @Override
   default CompletableFuture<ListClientsResponse> listClients(ListClientsRequest query) {
-    return ClientsRpcs.LIST.call(calls(), query);
+    return LIST_CLIENTS.call(calls(), query);
   }
+
+  Rpc<EvictClientRequest, EvictClientResponse> EVICT_CLIENT =
+      CLIENTS_TABLE.add(
+          ClientsServiceGrpc.getEvictClientMethod(),
+          Access.ADMINS.withAudit(),
+          AdminApi::evictClient);
 
   @Override
   default CompletableFuture<EvictClientResponse> evictClient(EvictClientRequest request) {
-    return ClientsRpcs.EVICT.call(calls(), request, request.getWaitNanos());
+    return EVICT_CLIENT.call(calls(), request, request.getWaitNanos());
   }
+
+  Rpc<GetClientRequest, GetClientResponse> GET_CLIENT =
+      CLIENTS_TABLE.add(
+          ClientsServiceGrpc.getGetClientMethod(),
+          Access.CLIENTS,
+          (admin, request) -> admin.getClient(new ClientKey(request.getClient())));
 
   @Override
   default CompletableFuture<GetClientResponse> getClient(ClientKey client) {
-    return ClientsRpcs.GET.call(
+    return GET_CLIENT.call(
         calls(), GetClientRequest.newBuilder().setClient(client.value()).build());
   }
 
+  Rpc<FileHoldersRequest, FileHoldersResponse> FILE_HOLDERS =
+      CLIENTS_TABLE.add(
+          ClientsServiceGrpc.getFileHoldersMethod(),
+          Access.CLIENTS,
+          (admin, request) -> admin.fileHolders(new FilePath(request.getPath())));
+
   @Override
   default CompletableFuture<FileHoldersResponse> fileHolders(FilePath path) {
-    return ClientsRpcs.FILE_HOLDERS.call(
-        calls(), FileHoldersRequest.newBuilder().setPath(path.text()).build());
+    return FILE_HOLDERS.call(calls(), FileHoldersRequest.newBuilder().setPath(path.text()).build());
   }
 
   Rpc<DrainRequest, Void> DRAIN =
@@ -468,7 +506,7 @@ public interface AdminRpcs extends AdminApi {
           AdminServiceGrpc.getClientLeasesMethod(),
           Access.ADMINS,
           (admin, request) ->
-              admin.clientLeases(CachingCodec.toModel(request.getKind()), request.getAfter()),
+              admin.clientLeases(CachingCodec.KIND.toModel(request.getKind()), request.getAfter()),
           leases ->
               ClientLeasesResponse.newBuilder()
                   .addAllLeases(each(leases, CachingCodec::toProto))
@@ -480,7 +518,7 @@ public interface AdminRpcs extends AdminApi {
     return CLIENT_LEASES.call(
         calls(),
         ClientLeasesRequest.newBuilder()
-            .setKind(CachingCodec.toProto(kind))
+            .setKind(CachingCodec.KIND.toProto(kind))
             .setAfter(after)
             .build());
   }

@@ -552,7 +552,7 @@ public interface MasterRpcs extends MasterApi {
               master.renew(
                   ProtoCodec.toModel(request.getClient()),
                   new SessionId(request.getSession()),
-                  ActivityCodec.toModel(request.hasActivity(), request.getActivity())),
+                  optional(request.hasActivity(), request.getActivity(), ActivityCodec::toModel)),
           ttl -> RenewResponse.newBuilder().setTtlNanos(ttl).build(),
           RenewResponse::getTtlNanos);
 
@@ -1131,7 +1131,7 @@ public interface MasterRpcs extends MasterApi {
               master.renewCacheSession(
                   CachingCodec.toModel(request.getSession()),
                   request.getAcknowledged(),
-                  ActivityCodec.toModel(request.hasActivity(), request.getActivity())),
+                  optional(request.hasActivity(), request.getActivity(), ActivityCodec::toModel)),
           CachingCodec::toProto,
           CachingCodec::toModel);
 

@@ -251,7 +251,7 @@ public interface SnapshotRpcs extends SnapshotApi {
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getSource()),
                   new FilePath(request.getTarget()),
-                  SnapshotsCodec.toModel(request.getMode())));
+                  SnapshotsCodec.CLONE_MODE.toModel(request.getMode())));
 
   @Override
   default CompletableFuture<FileStatus> cloneTree(
@@ -262,7 +262,7 @@ public interface SnapshotRpcs extends SnapshotApi {
             .setId(ProtoCodec.toProto(id))
             .setSource(source.text())
             .setTarget(target.text())
-            .setMode(SnapshotsCodec.toProto(mode))
+            .setMode(SnapshotsCodec.CLONE_MODE.toProto(mode))
             .build());
   }
 

@@ -6,15 +6,11 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.codec.StatusMapper;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Sends the result of an asynchronous API method as the reply to a unary call. */
 public final class UnaryReply {
   private UnaryReply() {}
-
-  /** An API method. An exception counts as a failed result. */
-  public interface Work<T> {
-    CompletableFuture<T> start();
-  }
 
   /**
    * Replies once, on the thread that completes the result.
@@ -47,9 +43,10 @@ public final class UnaryReply {
         });
   }
 
-  public static <T> CompletableFuture<T> start(Work<T> work) {
+  /** Calls an API method. An exception counts as a failed result. */
+  public static <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> work) {
     try {
-      return work.start();
+      return work.get();
     } catch (IllegalArgumentException e) {
       return CompletableFuture.failedFuture(invalid(e));
     } catch (RuntimeException e) {

@@ -23,7 +23,7 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   private final Credentials files;
   private volatile KeyMaterial current;
   private volatile KeyMaterial previous;
-  private final Reloader reloader = new Reloader("TLS files", this::read);
+  final Reloader reloader = new Reloader("TLS files", this::read);
   private List<String> hosts = List.of();
 
   ReloadingKeyManager(Credentials files) {
@@ -36,10 +36,6 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
     this.files = files;
     current = material;
     previous = material;
-  }
-
-  void stop() {
-    reloader.close();
   }
 
   KeyMaterial current() {
@@ -60,14 +56,6 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
                 new Tls(files, new ReloadingKeyManager(files, candidate)), hosts));
   }
 
-  Optional<String> reloadProblem() {
-    return reloader.problem();
-  }
-
-  void reload() {
-    reloader.reload();
-  }
-
   private synchronized void read() {
     KeyMaterial.Source source = KeyMaterial.Source.read(files);
     if (source.equals(current.source)) {
@@ -83,10 +71,6 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
     if (problem.isPresent()) {
       throw LeaseFsException.invalid(problem.get());
     }
-    use(next);
-  }
-
-  private void use(KeyMaterial next) {
     previous = current;
     current = next;
     log.info("TLS files reloaded cert={} expires={}", files.cert(), next.expiry());

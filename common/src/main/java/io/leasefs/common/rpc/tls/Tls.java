@@ -103,17 +103,17 @@ public final class Tls {
 
   /** Reads the files now, without waiting for the next poll. */
   public void reload() {
-    keys.reload();
+    keys.reloader.reload();
   }
 
   /** Why the files are not in use, if they were replaced by unusable ones. */
   public Optional<String> reloadProblem() {
-    return keys.reloadProblem();
+    return keys.reloader.problem();
   }
 
   /** Stops watching the files. */
   public void stopReloading() {
-    keys.stop();
+    keys.reloader.close();
   }
 
   public KeyManager keyManager() {

@@ -7,6 +7,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.proto.v1.GreetRequest;
 import io.leasefs.proto.v1.GreetingProto;
 import io.leasefs.proto.v1.MasterServiceGrpc;
@@ -26,12 +27,14 @@ class ChannelsTest {
       CountDownLatch askedElsewhere = new CountDownLatch(1);
       Channels channels = new Channels("test", 1);
       ClientCall<GreetRequest, GreetingProto> call =
-          channels.to(first).newCall(MasterServiceGrpc.getGreetMethod(), CallOptions.DEFAULT);
+          channels
+              .to(first, ExpectedPeer.ANY, /* bulk= */ false)
+              .newCall(MasterServiceGrpc.getGreetMethod(), CallOptions.DEFAULT);
       call.start(
           new ClientCall.Listener<>() {
             @Override
             public void onClose(Status status, Metadata trailers) {
-              var unused = channels.to(other);
+              var unused = channels.to(other, ExpectedPeer.ANY, /* bulk= */ false);
               askedElsewhere.countDown();
             }
           },

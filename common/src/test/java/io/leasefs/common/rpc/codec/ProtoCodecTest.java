@@ -228,7 +228,8 @@ class ProtoCodecTest {
   @Test
   void everyEventKindAndErrorCodeHasATwin() {
     for (EventKind kind : EventKind.values()) {
-      assertThat(ProtoCodec.toModel(ProtoCodec.toProto(kind))).isEqualTo(kind);
+      assertThat(ProtoCodec.EVENT_KIND.toModel(ProtoCodec.EVENT_KIND.toProto(kind)))
+          .isEqualTo(kind);
     }
     for (ErrorCode code : ErrorCode.values()) {
       assertThat(ProtoCodec.toModel(ProtoCodec.toProto(code))).isEqualTo(code);

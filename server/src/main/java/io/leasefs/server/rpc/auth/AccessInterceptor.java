@@ -122,7 +122,7 @@ public final class AccessInterceptor extends ServerTransportFilter implements Se
       ServerCall<Q, ?> call, Optional<Identity> caller, LeaseFsException refusal) {
     StatusMapper.Closing closing =
         StatusMapper.toStatus(refusal, Methods.name(call.getMethodDescriptor()));
-    Metadata trailers = Objects.requireNonNull(closing.trailers());
+    Metadata trailers = closing.trailers();
     new CallAudit(access, caller, Optional.empty(), call)
         .ended(closing.status(), trailers, /* aborted= */ true);
     call.close(closing.status(), trailers);

@@ -7,10 +7,8 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.common.rpc.table.Access;
-import io.leasefs.common.rpc.table.ActivityRpcs;
 import io.leasefs.common.rpc.table.AdminRpcs;
 import io.leasefs.common.rpc.table.ChunkRpcs;
-import io.leasefs.common.rpc.table.ClientsRpcs;
 import io.leasefs.common.rpc.table.ClusterRpcs;
 import io.leasefs.common.rpc.table.DiagnosticsRpcs;
 import io.leasefs.common.rpc.table.IdentityRpcs;
@@ -19,7 +17,6 @@ import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MastersRpcs;
 import io.leasefs.common.rpc.table.MirrorRpcs;
 import io.leasefs.common.rpc.table.SnapshotRpcs;
-import io.leasefs.common.rpc.table.SpaceRpcs;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -48,9 +45,9 @@ public final class AccessPolicy {
             IdentityRpcs.TABLE,
             ClusterRpcs.TABLE,
             StatisticsRpcs.TABLE,
-            ActivityRpcs.TABLE,
-            SpaceRpcs.TABLE,
-            ClientsRpcs.TABLE,
+            AdminRpcs.ACTIVITY_TABLE,
+            AdminRpcs.SPACE_TABLE,
+            AdminRpcs.CLIENTS_TABLE,
             DiagnosticsRpcs.TABLE,
             ChunkRpcs.TABLE)
         .forEach(table -> RULES.putAll(table.access()));

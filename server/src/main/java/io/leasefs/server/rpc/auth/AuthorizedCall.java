@@ -13,7 +13,6 @@ import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.server.security.AccessControl;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -71,7 +70,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
     aborted = true;
     StatusMapper.Closing closing =
         StatusMapper.toStatus(reason, Methods.name(getMethodDescriptor()));
-    close(closing.status(), Objects.requireNonNull(closing.trailers()));
+    close(closing.status(), closing.trailers());
   }
 
   @Override

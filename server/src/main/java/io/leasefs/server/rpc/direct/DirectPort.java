@@ -31,8 +31,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -135,19 +133,7 @@ public final class DirectPort implements AutoCloseable {
 
   /** Returns the endpoint together with the gRPC methods that offer this port. */
   public RpcService offeredBy(RpcService endpoint) {
-    return new RpcService() {
-      @Override
-      public List<ServerServiceDefinition> services() {
-        List<ServerServiceDefinition> all = new ArrayList<>(endpoint.services());
-        all.add(offerService());
-        return all;
-      }
-
-      @Override
-      public int maxMessageBytes() {
-        return endpoint.maxMessageBytes();
-      }
-    };
+    return endpoint.with(offerService());
   }
 
   /** The services differ, so that nobody takes a master's port for a chunkserver's. */
