@@ -3,16 +3,12 @@ package io.leasefs.master;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.log.ratis.Backups;
 import io.leasefs.master.log.ratis.Founding;
-import io.leasefs.master.log.ratis.GroupRestore;
 import io.leasefs.master.log.ratis.LogDirectory;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.server.admin.UsedChunkServers;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.start.ClusterFile;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -38,18 +34,13 @@ record LogOrigin(Config config, RatisSettings raft, ClusterFile clusterFile) {
     }
   }
 
-  /** Needs exclusive use of the directory. In a group, it may wait for the other masters. */
-  void restoreIfAsked() throws IOException {
-    Optional<Path> backup = backup().map(Path::of);
-    if (config.find(MasterConfig.RESTORE_MASTER).isEmpty() && backup.isPresent()) {
-      Backups.restore(backup.get(), raft.self(), raft.folder());
-    } else if (!restorer().equals(Optional.of(raft.self()))) {
-      GroupRestore.finish(raft.folder());
-    } else if (backup.isPresent()) {
-      GroupRestore.fromFile(raft, backup.get());
-    } else {
-      GroupRestore.fromOwnLog(raft);
-    }
+  /** Whether 'restore.master' is set, even to a master that cannot restore. */
+  boolean namesRestorer() {
+    return config.find(MasterConfig.RESTORE_MASTER).isPresent();
+  }
+
+  boolean isRestorer() {
+    return restorer().equals(Optional.of(raft.self()));
   }
 
   Founding founding() {
@@ -82,7 +73,7 @@ record LogOrigin(Config config, RatisSettings raft, ClusterFile clusterFile) {
         number);
   }
 
-  private Optional<String> backup() {
+  Optional<String> backup() {
     return config.find(MasterConfig.RESTORE);
   }
 }

@@ -20,7 +20,9 @@ import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.ratis.BackupSchedule;
+import io.leasefs.master.log.ratis.Backups;
 import io.leasefs.master.log.ratis.FormerMasters;
+import io.leasefs.master.log.ratis.GroupRestore;
 import io.leasefs.master.log.ratis.LogDirectory;
 import io.leasefs.master.log.ratis.MasterGroup;
 import io.leasefs.master.log.ratis.RatisOperationLog;
@@ -251,10 +253,24 @@ public final class MasterMain {
             config.find(ServerKeys.CLUSTER_ID));
     process.onStop("directory", directory);
 
-    origin.restoreIfAsked();
+    restoreIfAsked(origin, raft);
     checkLogExists(directory, raft);
     RatisOperationLog.recover(raft);
     return directory;
+  }
+
+  /** Needs exclusive use of the directory. In a group, it may wait for the other masters. */
+  private static void restoreIfAsked(LogOrigin origin, RatisSettings raft) throws IOException {
+    Optional<Path> backup = origin.backup().map(Path::of);
+    if (!origin.namesRestorer() && backup.isPresent()) {
+      Backups.restore(backup.get(), raft.self(), raft.folder());
+    } else if (!origin.isRestorer()) {
+      GroupRestore.finish(raft.folder());
+    } else if (backup.isPresent()) {
+      GroupRestore.fromFile(raft, backup.get());
+    } else {
+      GroupRestore.fromOwnLog(raft);
+    }
   }
 
   private static EventLog eventLog(
