@@ -42,6 +42,7 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
             case ALREADY_EXISTS -> 409;
             case BUSY, NOT_LEADER, STARTING, OUTCOME_UNKNOWN, LOG_SHORT, TIMED_OUT, UNREACHABLE ->
                 503;
+            case NO_SPACE -> 507;
             case INTERNAL, CORRUPT -> 500;
             default -> 400;
           };

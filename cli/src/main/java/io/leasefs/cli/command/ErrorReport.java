@@ -83,6 +83,8 @@ public final class ErrorReport {
       case OPEN_CHUNK_QUOTA ->
           "an open chunk is charged in full, so a file that was created with a smaller --chunk-size may fit; otherwise "
               + usualHint(error.code());
+      case HEAP_FULL ->
+          error.hint() != null ? usual : "more disks do not help; see 'leasefs status'";
       case SNAPSHOT_LOCKED -> "nobody can remove or shorten a lock; try again when it has ended";
       case IS_A_SYMLINK -> "commands do not follow links; 'leasefs ls' shows this one's target";
       case READ_ONLY_MIRROR -> "'leasefs mirror status' shows which site is writable";
@@ -109,7 +111,7 @@ public final class ErrorReport {
       case FENCED ->
           "the file accepts only writers with the newest fencing token (0 means that none was given);"
               + " acquire its lock and pass the token with --token";
-      case NO_SPACE -> "free some space or add chunkservers; see 'leasefs node ls'";
+      case NO_SPACE -> "free some space or add disks; 'leasefs status' says what would free room";
       case QUOTA_EXCEEDED -> "delete files or raise the limit; see 'leasefs quota --help'";
       case TOO_FEW_SERVERS -> "start more chunkservers; see 'leasefs node ls'";
       case CORRUPT -> "see which replicas are bad with 'leasefs fsck'";

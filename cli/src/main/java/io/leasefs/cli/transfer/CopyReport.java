@@ -80,7 +80,7 @@ final class CopyReport {
     LeaseFsException failure = ErrorReport.explain(cause);
     boolean outage =
         switch (failure.code().reaction()) {
-          case RETRY, REFRESH, BACK_OFF -> true;
+          case RETRY, REFRESH, BACK_OFF, TELL_TEMPORARY -> true;
           case TELL, OTHER_REPLICA -> false;
         };
     if (Thread.currentThread().isInterrupted()

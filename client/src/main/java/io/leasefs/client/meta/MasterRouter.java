@@ -524,7 +524,8 @@ public final class MasterRouter {
           result.complete(answer);
         },
         failure -> {
-          if (failure.code().reaction() == ErrorCode.Reaction.TELL) {
+          if (failure.code().reaction() == ErrorCode.Reaction.TELL
+              || failure.code().reaction() == ErrorCode.Reaction.TELL_TEMPORARY) {
             changeAnsweredNanos = edges.clock().nanos();
           }
           ids.done(id);

@@ -541,7 +541,7 @@ public final class AsyncReader {
           switch (failure.code().reaction()) {
             case TELL -> failure.code() != ErrorCode.NOT_FOUND;
             case OTHER_REPLICA -> failures > 2;
-            case RETRY, REFRESH, BACK_OFF -> false;
+            case RETRY, REFRESH, BACK_OFF, TELL_TEMPORARY -> false;
           };
       long pause = source.policy().pauseNanos(failures, source.edges().random().nextLong());
       boolean late = now() + pause > progressAt + source.timeoutNanos();

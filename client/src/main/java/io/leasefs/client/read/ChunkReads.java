@@ -291,7 +291,7 @@ public final class ChunkReads {
     private static int weight(LeaseFsException failure) {
       return switch (failure.code().reaction()) {
         case REFRESH -> 3;
-        case RETRY, BACK_OFF -> 2;
+        case RETRY, BACK_OFF, TELL_TEMPORARY -> 2;
         case OTHER_REPLICA -> 1;
         case TELL -> failure.code() == ErrorCode.NOT_FOUND ? 3 : 0;
       };

@@ -8,10 +8,10 @@ import io.leasefs.common.model.Backoff;
  *
  * @param firstPauseNanos the pause before the second attempt
  * @param maxPauseNanos pauses double up to this limit
- * @param maxBackOffs how often to retry a request that a server refused for lack of resources
+ * @param maxBackOffs how often to retry a request that was refused for overload or lack of servers
  */
 public record RetryPolicy(long firstPauseNanos, long maxPauseNanos, int maxBackOffs) {
-  /** Pauses from 20 ms to 1 s, and at most eight refusals for lack of resources. */
+  /** Pauses from 20 ms to 1 s, and at most eight such refusals. */
   public static final RetryPolicy DEFAULT = new RetryPolicy(20_000_000, 1_000_000_000, 8);
 
   public RetryPolicy {
@@ -30,7 +30,7 @@ public record RetryPolicy(long firstPauseNanos, long maxPauseNanos, int maxBackO
     return switch (code.reaction()) {
       case RETRY -> true;
       case BACK_OFF -> failures <= maxBackOffs;
-      case TELL, REFRESH, OTHER_REPLICA -> false;
+      case TELL, TELL_TEMPORARY, REFRESH, OTHER_REPLICA -> false;
     };
   }
 

@@ -459,6 +459,13 @@ class MasterRouterTest {
   }
 
   @Test
+  void lackOfSpaceIsToldAtOnce() {
+    first.failures.add(failure(ErrorCode.NO_SPACE));
+    assertThat(mkdir()).isCompletedExceptionally();
+    assertThat(asked).hasSize(1);
+  }
+
+  @Test
   void lackOfServersIsAskedForAgainABoundedNumberOfTimes() {
     for (int i = 0; i < 20; i++) {
       first.failures.add(failure(ErrorCode.TOO_FEW_SERVERS));

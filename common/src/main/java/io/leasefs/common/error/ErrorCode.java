@@ -25,7 +25,7 @@ public enum ErrorCode {
   UNKNOWN_SESSION(Reaction.REFRESH, 6),
   FENCED(Reaction.TELL, 8),
   CORRUPT(Reaction.OTHER_REPLICA, 7),
-  NO_SPACE(Reaction.BACK_OFF, 9),
+  NO_SPACE(Reaction.TELL_TEMPORARY, 9),
   TOO_FEW_SERVERS(Reaction.BACK_OFF, 9),
   BUSY(Reaction.BACK_OFF, 9),
   /** The masters' log lacks entries that chunkservers have seen. An operator must intervene. */
@@ -51,7 +51,12 @@ public enum ErrorCode {
     /** Reads from another replica and reports the corrupt one. */
     OTHER_REPLICA,
     /** Retries with increasing delays, a bounded number of times. */
-    BACK_OFF
+    BACK_OFF,
+    /**
+     * Reports the error without a retry, because waiting does not help. Unlike with {@link #TELL},
+     * the masters do not record the refusal, so the same request can succeed later.
+     */
+    TELL_TEMPORARY
   }
 
   private final Reaction reaction;

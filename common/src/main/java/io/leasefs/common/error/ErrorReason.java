@@ -133,6 +133,12 @@ public enum ErrorReason {
   /** Like {@link #WAITING_FOR_DELEGATION}, for a copy or other long work that makes progress. */
   WAITING_FOR_COPY,
 
+  /**
+   * The master's heap is full, as opposed to the disks. A stored result has it only as text,
+   * because release 0.7 cannot read a checkpoint that names it.
+   */
+  HEAP_FULL(ErrorCode.NO_SPACE, "the master's heap is nearly full", String::startsWith),
+
   /** The request needs a higher feature level, or an RPC that the server does not offer. */
   UNSUPPORTED(ErrorCode.INVALID_ARGUMENT, "feature level ", String::startsWith);
 

@@ -14,6 +14,8 @@ import io.leasefs.common.api.SmallFiles.Outcome;
 import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Loops;
@@ -129,7 +131,11 @@ final class SmallFileService {
 
   private static Outcome outcome(StateView view, OperationResult result) {
     if (result instanceof Rejected rejected) {
-      return new Failed(rejected.code(), rejected.message(), rejected.reason(), rejected.path());
+      ErrorReason reason =
+          rejected.code() == ErrorCode.NO_SPACE
+              ? ErrorReason.decode(rejected.code(), rejected.message())
+              : rejected.reason();
+      return new Failed(rejected.code(), rejected.message(), reason, rejected.path());
     }
     try {
       return new Succeeded(Replies.status(view, (Touched) result.valueOrThrow()));

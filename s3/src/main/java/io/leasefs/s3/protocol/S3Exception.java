@@ -1,5 +1,6 @@
 package io.leasefs.s3.protocol;
 
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,7 +21,7 @@ public final class S3Exception extends RuntimeException {
     return errorOf(failure).exception(String.valueOf(failure.getMessage()));
   }
 
-  /** Like {@link #of}, but the text depends only on the error's code. */
+  /** Like {@link #of}, but the text depends only on the error's code and reason. */
   public static S3Exception withFixedText(LeaseFsException failure) {
     S3Error error = errorOf(failure);
     return error.exception(
@@ -28,7 +29,10 @@ public final class S3Exception extends RuntimeException {
           case ACCESS_DENIED -> "Access is denied.";
           case QUOTA_EXCEEDED ->
               "The quota of the key's directory, or of one above it, is exceeded.";
-          case INSUFFICIENT_STORAGE -> "The cluster has no room for the data.";
+          case INSUFFICIENT_STORAGE ->
+              failure.reason() == ErrorReason.HEAP_FULL
+                  ? "The master's heap has no room for more metadata."
+                  : "The cluster has no room for the data.";
           case INVALID_ARGUMENT -> "The file system does not accept the key or another argument.";
           case KEY_CONFLICT -> "The key needs a file and a directory to have the same path.";
           case OPERATION_ABORTED -> "Another client is using the object. Try again.";

@@ -19,7 +19,7 @@ record Reply(Operation change, Optional<LeaseFsException> error) {
     static Outcome of(ErrorCode code) {
       return switch (code.reaction()) {
         case TELL, OTHER_REPLICA -> REFUSED;
-        case BACK_OFF -> REJECTED;
+        case BACK_OFF, TELL_TEMPORARY -> REJECTED;
         case RETRY, REFRESH -> UNKNOWN;
       };
     }

@@ -366,7 +366,9 @@ public final class WriteCore<T> {
     sender.addAsked = false;
     ErrorCode.Reaction reaction = failure.code().reaction();
     SpareChunk<T> spare = cursor.spare;
-    if (reaction == ErrorCode.Reaction.RETRY || reaction == ErrorCode.Reaction.BACK_OFF) {
+    if (reaction == ErrorCode.Reaction.RETRY
+        || reaction == ErrorCode.Reaction.BACK_OFF
+        || reaction == ErrorCode.Reaction.TELL_TEMPORARY) {
       timers.pause(now);
     } else if (spare != null) {
       LeaseFsException doubt =
@@ -474,7 +476,7 @@ public final class WriteCore<T> {
   private void masterFailed(LeaseFsException failure, long now) {
     cursor.noteRefusal(failure);
     switch (failure.code().reaction()) {
-      case TELL -> {
+      case TELL, TELL_TEMPORARY -> {
         // A failure that promises "not in the file" has to wait for the answers to sent writes.
         if (!leavesDoubt(failure.code()) && window.hasUnknownOutcome()) {
           timers.pause(now);

@@ -375,7 +375,7 @@ final class WriteSender<T> {
     LeaseFsException reason = cursor.resourceFailure;
     if (reason != null && !write.mayBeInFile()) {
       return new LeaseFsException(
-          reason.code(), message + ": " + reason.getMessage(), reason.hint());
+          reason.code(), message + ": " + reason.getMessage(), reason.hint(), reason);
     }
     if (write.mayBeInFile()) {
       return outcomeUnknown(message);

@@ -554,22 +554,34 @@ class WriteCoreTest {
   }
 
   @Test
-  void aWriteThatFindsNoSpaceSaysSoWhenItsTimeIsUp() {
+  void aWriteThatFindsTooFewServersSaysSoWhenItsTimeIsUp() {
     WriteCore<String> empty = core(Optional.empty());
     assertThat(empty.append("a", ByteBuffer.allocate(1), Checksums.NONE, false, null, now))
         .hasSize(1);
-    LeaseFsException full =
-        new LeaseFsException(ErrorCode.NO_SPACE, "1 of 2 servers have room for a chunk");
-    assertThat(empty.addFailed(full, now)).isEmpty();
+    var tooFew = new LeaseFsException(ErrorCode.TOO_FEW_SERVERS, "1 of 2 servers run");
+    assertThat(empty.addFailed(tooFew, now)).isEmpty();
     List<WriteAction<String>> late = empty.tick(now + 30 * SECOND);
     assertThat(late)
         .filteredOn(WriteAction.Failed.class::isInstance)
         .singleElement()
         .satisfies(failed ->
             assertThat(((WriteAction.Failed<String>) failed).failure())
-                .hasMessageContaining("1 of 2 servers have room")
+                .hasMessageContaining("1 of 2 servers run")
                 .extracting(LeaseFsException::code)
-                .isEqualTo(ErrorCode.NO_SPACE));
+                .isEqualTo(ErrorCode.TOO_FEW_SERVERS));
+  }
+
+  @Test
+  void aWriteThatFindsNoSpaceFailsAtOnceAndTheNextOneAsksAgain() {
+    WriteCore<String> empty = core(Optional.empty());
+    var addChunk = new WriteAction.AddChunk<String>(-1, Optional.empty(), 1);
+    var full = new LeaseFsException(ErrorCode.NO_SPACE, "the disks are full");
+
+    assertThat(empty.append("a", ByteBuffer.allocate(1), Checksums.NONE, false, null, now))
+        .containsExactly(addChunk);
+    assertThat(empty.addFailed(full, now)).containsExactly(new WriteAction.Failed<>("a", full));
+    assertThat(empty.append("b", ByteBuffer.allocate(1), Checksums.NONE, false, null, now))
+        .containsExactly(addChunk);
   }
 
   @Test
