@@ -30,6 +30,8 @@ import io.leasefs.common.model.Versioning.State;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.content.ErasurePolicies;
 import io.leasefs.master.state.trash.Trash;
 import java.io.IOException;
 import java.time.Instant;
@@ -67,6 +69,38 @@ class BucketVersionsTest {
       assertThat(loaded.stat(path("/b"))).isEqualTo(admin.stat("/b"));
       assertThat(loaded.keyVersions(all("", ""), bob.identity)).isEqualTo(page(bob, all("", "")));
     }
+  }
+
+  @Test
+  void anOldVersionFollowsTheErasurePolicyAboveItsKey() {
+    var outer = new ErasurePolicy(ErasureScheme.parse("rs-3-2"), 0, 1);
+    var inner = new ErasurePolicy(ErasureScheme.parse("rs-6-3"), 0, 1);
+    ok(admin.mkdir("/b/d", 0777), put("/b/d/k", 1), put("/plain", 1));
+    ChunkEntry version = firstChunk("/b/d/k");
+    ChunkEntry trashed = firstChunk("/plain");
+    ok(put("/b/d/k", 2), admin.delete("/plain"));
+    ErasurePolicies policies = admin.state.erasurePolicies();
+    assertThat(policies.of(version)).isEmpty();
+
+    policies.set(FilePath.ROOT, Optional.of(outer));
+    policies.set(path("/b/d"), Optional.of(inner));
+    assertThat(policies.of(version)).contains(inner);
+    assertThat(policies.of(trashed)).isEmpty();
+
+    ok(admin.change("/b/d", REMOVE_TREE));
+    assertThat(policies.of(version)).contains(outer);
+  }
+
+  @Test
+  void aChunkThatAnOldVersionHasCodedMayStayCodedDespiteAClone() {
+    var policy = new ErasurePolicy(ErasureScheme.parse("rs-3-2"), 0, 1);
+    ok(put("/b/k", 1), admin.copy(CopyTree.Kind.CLONE, "/b/k", "/clone"), put("/b/k", 2));
+    ChunkEntry shared = firstChunk("/clone");
+    ErasurePolicies policies = admin.state.erasurePolicies();
+    policies.set(path("/b"), Optional.of(policy));
+
+    assertThat(policies.of(shared)).contains(policy);
+    assertThat(policies.allow(shared, policy.scheme())).isTrue();
   }
 
   @Test
@@ -640,6 +674,14 @@ class BucketVersionsTest {
 
   private String put(String key, int length) {
     return admin.put(key, 0644, length);
+  }
+
+  private ChunkEntry firstChunk(String path) {
+    return admin
+        .state
+        .chunkAt(admin.stat(path).id(), 0)
+        .flatMap(position -> admin.state.chunk(position.handle()))
+        .orElseThrow();
   }
 
   private String purge(String key, VersionId id) {

@@ -13,8 +13,10 @@ import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeCodec;
+import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
+import io.leasefs.master.state.trash.Trash;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -22,8 +24,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** The directories that have an erasure coding policy. A file follows its nearest one. */
+/**
+ * The directories that have an erasure coding policy. A file follows its nearest one, and an old
+ * version the nearest one above its key.
+ */
 public final class ErasurePolicies {
   private static final int MAX_POLICIES = 1_024;
 
@@ -91,10 +97,7 @@ public final class ErasurePolicies {
   /** The policy under which a chunk is to be coded: that of the first of its names that has one. */
   public Optional<ErasurePolicy> of(ChunkEntry chunk) {
     long length = chunk.loggedLength().orElse(0);
-    return names(chunk)
-        .flatMap(name -> above(name).stream())
-        .filter(policy -> length >= policy.minChunkBytes())
-        .findFirst();
+    return policies(chunk).filter(policy -> length >= policy.minChunkBytes()).findFirst();
   }
 
   /** Whether the chunk's owner is closed, and has been unchanged for as long as the policy asks. */
@@ -106,20 +109,32 @@ public final class ErasurePolicies {
 
   /**
    * Whether a coded chunk may stay in this scheme. Deleting a file must not take more space, so a
-   * chunk that only the trash and snapshots keep stays while any directory uses the scheme.
+   * chunk that only the trash, old versions and snapshots keep stays while any directory uses the
+   * scheme.
    */
   public boolean allow(ChunkEntry chunk, ErasureScheme scheme) {
     Stream<ErasurePolicy> policies =
         names(chunk).allMatch(snapshots::isReadOnly)
             ? byDirectory.values().stream()
-            : names(chunk).flatMap(name -> above(name).stream());
+            : policies(chunk);
     return policies.anyMatch(policy -> policy.scheme().equals(scheme));
   }
 
-  private Stream<Inode> names(ChunkEntry chunk) {
+  /** Those of the chunk's visible names come first. */
+  private Stream<ErasurePolicy> policies(ChunkEntry chunk) {
+    return Stream.concat(
+            names(chunk).map(name -> name.parent),
+            files(chunk).flatMap(this::oldKeys).map(this::nearestDirectory))
+        .flatMap(directory -> within(directory).stream());
+  }
+
+  private Stream<Inode> files(ChunkEntry chunk) {
     return references.of(chunk).stream()
-        .map(reference -> core.lookup.known(reference.file().value()))
-        .flatMap(this::names);
+        .map(reference -> core.lookup.known(reference.file().value()));
+  }
+
+  private Stream<Inode> names(ChunkEntry chunk) {
+    return files(chunk).flatMap(this::names);
   }
 
   /** The snapshots that share a copy are all below the same policies, so one name is enough. */
@@ -129,8 +144,30 @@ public final class ErasurePolicies {
         : core.lookup.visibleEntries(file).stream();
   }
 
-  private Optional<ErasurePolicy> above(Inode entry) {
-    for (Inode at = entry.parent; at != null; at = at.parent) {
+  /** The keys of which this file is an old version. */
+  private Stream<FilePath> oldKeys(Inode file) {
+    return core.shared.isStoredCopy(file)
+        ? Stream.empty()
+        : core.tree.links.entries(file).stream()
+            .flatMap(entry -> Stream.ofNullable(core.trash.ofInode(entry.id)))
+            .filter(Trash.Entry::isKept)
+            .map(Trash.Entry::path);
+  }
+
+  /** An old version outlives the directories of its key. */
+  private Inode nearestDirectory(FilePath key) {
+    Inode.Directory directory = core.lookup.root();
+    for (String name : key.parent().names()) {
+      if (!(directory.children.get(Names.bytes(name)) instanceof Inode.Directory below)) {
+        break;
+      }
+      directory = below;
+    }
+    return directory;
+  }
+
+  private Optional<ErasurePolicy> within(@Nullable Inode directory) {
+    for (Inode at = directory; at != null; at = at.parent) {
       ErasurePolicy policy = byDirectory.get(at.id);
       if (policy != null) {
         return Optional.of(policy);
