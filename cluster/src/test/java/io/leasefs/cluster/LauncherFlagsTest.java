@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher in a distribution whose runtime is a script that prints its arguments. */
 class LauncherFlagsTest {
+  private static final String CONCURRENT_GC = "-XX:+AlwaysActAsServerClassMachine";
   private static final String LINUX_ONLY = "-XX:+UseTransparentHugePages";
 
   @TempDir Path home;
@@ -104,11 +105,12 @@ class LauncherFlagsTest {
     assertThat(launch(Map.of(), "master")).contains("-XX:MaxRAMPercentage=25");
 
     Files.writeString(groups.resolve(file), (4L << 30) + "\n");
-    assertThat(launch(Map.of(), "master")).contains("-XX:MaxRAMPercentage=65");
+    assertThat(launch(Map.of(), "master")).contains("-XX:MaxRAMPercentage=65", CONCURRENT_GC);
 
     Files.writeString(own, (512 << 20) + "\n");
     assertThat(launch(Map.of(), "master"))
         .contains("-XX:MaxRAMPercentage=35")
+        .doesNotContain(CONCURRENT_GC)
         .doesNotContain(LINUX_ONLY);
   }
 

@@ -328,13 +328,7 @@ public final class MasterMain {
     TimerThread timers = new TimerThread("timers");
     process.onStop("timers", timers);
     process.onStop("control", control);
-    HeapLimit heap =
-        HeapLimit.ofThisJvm(() ->
-            state.read(view ->
-                view.inodeCount()
-                    + view.chunkCount()
-                    + view.trashCount()
-                    + view.oldVersionCount()));
+    HeapLimit heap = HeapLimit.ofThisJvm(() -> state.read(HeapLimit::objectBytes));
     return new Master(
         settings,
         clock,

@@ -183,9 +183,8 @@ final class ClientMutations {
       }
       Operation operation = attempt.operation.apply(call);
       checkRestoredFiles(operation);
-      new ObjectLockAdmission(settings.retention().objectLocks(), heap, attempt.caller)
-          .check(operation);
-      return operation;
+      new ObjectLockAdmission(settings.retention().objectLocks(), attempt.caller).check(operation);
+      return heap.admit(operation);
     } catch (LeaseFsException e) {
       if (pending.contains(attempt.request())) {
         // That attempt may be applied, so no refusal is final yet.

@@ -2,6 +2,7 @@ package io.leasefs.master.leader;
 
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.activity.ActivityTable;
@@ -80,6 +81,7 @@ import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.FeatureGate;
+import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.Leadership;
@@ -121,6 +123,7 @@ public final class LeaderState {
   public final LongRequests longRequests;
   public final FeatureGate features;
   public final HeapGuard heap;
+  private final Heap heapLimit;
   public final PauseDetector pauses;
   public final LeaseTable leaseTable;
   public final ReplicaMap replicas;
@@ -188,7 +191,8 @@ public final class LeaderState {
     tasks = new TermTasks(term, queue, environment.scheduler());
     longRequests = new LongRequests(clock, tasks);
     features = new FeatureGate(metadata, environment.log());
-    heap = new HeapGuard(environment.heap());
+    heapLimit = environment.heap();
+    heap = new HeapGuard(heapLimit, metadata);
     ServerRegistry registry = new ServerRegistry();
     SlowServers slowServers = new SlowServers();
     pauses = new PauseDetector(settings.terms(), term.startNanos());
@@ -333,7 +337,7 @@ public final class LeaderState {
             orphans,
             deleter,
             parts.requests(),
-            environment.heap(),
+            heapLimit,
             placer.demand());
     mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
     mirrors = new MirrorStatuses(clock, term, sites);
@@ -478,6 +482,7 @@ public final class LeaderState {
 
   /** Begins to serve; the first entry of the term has been applied. */
   void start() {
+    heapLimit.reset();
     caches.start();
     for (SessionEntry session : metadata.read(StateView::sessions)) {
       leaseTable.adopt(session.session(), session.ttlNanos(), term.startNanos());
@@ -561,6 +566,11 @@ public final class LeaderState {
     copies.tick();
     elapsed.tick();
     schedules.tick();
+    heapLimit.tick();
+    if (heap.isNearlyFull()) {
+      // Without a delegation, a mount learns of each refusal before its program's call returns.
+      var _ = caches.recallAll(FilePath.ROOT);
+    }
     trash.tick();
     decommissioner.handOverLeases();
     evictor.tick();

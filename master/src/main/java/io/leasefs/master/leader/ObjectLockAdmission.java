@@ -16,7 +16,6 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ObjectLockApplier;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.ObjectLockLimits;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,12 +27,10 @@ import java.util.Optional;
  */
 final class ObjectLockAdmission {
   private final ObjectLockLimits limits;
-  private final HeapGuard heap;
   private final Optional<Identity> caller;
 
-  ObjectLockAdmission(ObjectLockLimits limits, HeapGuard heap, Optional<Identity> caller) {
+  ObjectLockAdmission(ObjectLockLimits limits, Optional<Identity> caller) {
     this.limits = limits;
-    this.heap = heap;
     this.caller = caller;
   }
 
@@ -85,14 +82,8 @@ final class ObjectLockAdmission {
       case PathChange.SetRetention c when c.retention().isPresent() -> {
         checkUser(path);
         checkDuration(path, c.retention().get(), c.clientMillis(), now);
-        heap.requireRoom();
       }
-      case PathChange.SetLegalHold c -> {
-        checkUser(path);
-        if (c.on()) {
-          heap.requireRoom();
-        }
-      }
+      case PathChange.SetLegalHold _ -> checkUser(path);
       default -> {}
     }
   }

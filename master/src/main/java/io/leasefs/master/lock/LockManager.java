@@ -499,7 +499,7 @@ public final class LockManager {
   }
 
   private void requireRoom(int count, int limit, String what) {
-    heap.requireRoomFor(count, what);
+    heap.admitEntry(count);
     if (count >= limit) {
       throw new LeaseFsException(
           ErrorCode.NO_SPACE,

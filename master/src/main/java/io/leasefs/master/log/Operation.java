@@ -407,7 +407,8 @@ public sealed interface Operation {
    * A batch of changes. Each change, or group of changes, succeeds or fails on its own.
    *
    * @param batch with the cluster's defaults filled in
-   * @param noSpace if not empty, new files are refused with this message; closes still apply
+   * @param noSpace if not empty, new files are refused with this message; only entries of old
+   *     releases have it
    * @param term as in {@link CreateFile}
    */
   record WriteFiles(

@@ -3,7 +3,6 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
@@ -127,49 +126,20 @@ final class ChangeService {
   /** Checks the limits that are not part of the log. Returns the open chunks that it may delete. */
   private static List<ChunkHandle> admit(LeaderState leader, PathChange.At at) {
     switch (at.change()) {
-      case PathChange.Mkdir _,
-          PathChange.SetXattr _,
-          PathChange.CreateSymlink _,
-          PathChange.CreateLink _,
-          PathChange.SetTimes _ ->
-          leader.heap.requireRoom();
-      case PathChange.DeleteVersion delete -> {
-        if (delete.version().isPresent()) {
-          return leader.metadata.read(view -> openChunks(view, at.path()));
-        }
-        leader.heap.requireRoomForVersions();
-      }
-      case PathChange.Rename _, PathChange.Publish _, PathChange.Delete _
-          when leader.metadata.read(view -> view.keepsVersions(at.path())) ->
-          leader.heap.requireRoomForVersions();
-      case PathChange.Delete delete when delete.skipTrash() -> {
+      case PathChange.DeleteVersion delete when delete.version().isPresent() -> {
         return leader.metadata.read(view -> openChunks(view, at.path()));
       }
-      // A trash entry takes more memory than the file that it holds.
-      case PathChange.Delete _ ->
-          leader.heap.requireRoomFor(leader.metadata.read(StateView::trashCount), "trash entries");
+      case PathChange.Delete delete when delete.skipTrash() -> {
+        return leader.metadata.read(
+            view -> view.keepsVersions(at.path()) ? List.of() : openChunks(view, at.path()));
+      }
       case PathChange.SetAttributes set -> {
         if (!set.replication().map(Requests::isValidReplication).orElse(true)) {
           throw LeaseFsException.invalid(Requests.invalidReplication(set.replication().get()));
         }
-        // A new mask makes a new ACL, so a file may stop sharing its old one with others.
-        if (set.mode().isPresent()
-            && leader.heap.isNearlyFull()
-            && leader.metadata.read(view -> hasAcl(view, at.path()))) {
-          leader.heap.requireRoomForAcl();
-        }
       }
-      case PathChange.CopyVersion copy -> {
-        leader.heap.requireRoom();
-        leader.copies.checkReconciled(copy.source());
-      }
-      case PathChange.SetAcl set -> {
-        if (!set.aclAfter(Acl.NONE).isEmpty()) {
-          leader.heap.requireRoomForAcl();
-        }
-      }
+      case PathChange.CopyVersion copy -> leader.copies.checkReconciled(copy.source());
       case PathChange.Whiteout whiteout -> {
-        leader.heap.requireRoom();
         whiteout.owner().ifPresent(owner -> admit(leader, owner.at(at.path())));
         return admit(leader, whiteout.move().at(at.path()));
       }
@@ -181,10 +151,6 @@ final class ChangeService {
       default -> {}
     }
     return List.of();
-  }
-
-  private static boolean hasAcl(StateView view, FilePath path) {
-    return view.exists(path) && !view.stat(path).acl().access().isEmpty();
   }
 
   /** The empty name stands for the administrators. A mirror must be able to copy it. */

@@ -114,12 +114,7 @@ final class EditService {
         id,
         file,
         (leader, then) -> leader.edits.prepareHoles(file, change, deadline(leader), then),
-        (leader, call) -> {
-          if (change instanceof HoleChange.Extend) {
-            leader.heap.requireRoom();
-          }
-          return new Operation.MakeHole(call, file, change, leader.clock.wallMillis());
-        });
+        (leader, call) -> new Operation.MakeHole(call, file, change, leader.clock.wallMillis()));
   }
 
   /**

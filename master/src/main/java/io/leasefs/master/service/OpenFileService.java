@@ -81,7 +81,6 @@ final class OpenFileService {
     return loop.mutate(
         id,
         (leader, call) -> {
-          leader.heap.requireRoom();
           var files = new NewFiles(settings.replication(), settings.chunkBytes());
           SmallFiles.Create file = files.prepare(changeOf(request));
           SmallFiles.Create expected = leader.metadata.read(view -> view.withFileDefaults(file));

@@ -34,6 +34,7 @@ import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.HeapGuard;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -76,7 +77,7 @@ final class SmallFileService {
           return new Operation.WriteFiles(
               call,
               new Batch(prepare(batch.changes(), files), batch.released(), batch.endSession()),
-              noSpace(leader.heap),
+              /* noSpace= */ "",
               leader.clock.wallMillis(),
               leader.term.number());
         },
@@ -112,16 +113,6 @@ final class SmallFileService {
     };
   }
 
-  /** A full heap refuses only the new files of a batch, so the reason goes into the operation. */
-  private static String noSpace(HeapGuard heap) {
-    try {
-      heap.requireRoom();
-      return "";
-    } catch (LeaseFsException full) {
-      return full.getMessage() + "; " + full.hint();
-    }
-  }
-
   private static BatchResult reply(StateView view, FilesWritten written) {
     return new BatchResult(
         written.session(),
@@ -131,6 +122,11 @@ final class SmallFileService {
 
   private static Outcome outcome(StateView view, OperationResult result) {
     if (result instanceof Rejected rejected) {
+      Optional<LeaseFsException> full = HeapGuard.refusalOf(rejected);
+      if (full.isPresent()) {
+        String message = full.get().getMessage() + "; " + full.get().hint();
+        return new Failed(ErrorCode.NO_SPACE, message, ErrorReason.HEAP_FULL, "");
+      }
       ErrorReason reason =
           rejected.code() == ErrorCode.NO_SPACE
               ? ErrorReason.decode(rejected.code(), rejected.message())

@@ -330,14 +330,20 @@ public final class TreeCopies {
 
   /** Whatever ends the slices, the last operation finds it again and has the log store it. */
   private void stage(Job job) {
+    Operation slice;
     try {
-      heap.requireRoom();
-    } catch (LeaseFsException full) {
-      fail(job, full);
+      slice = heap.admit(new StageCopy(operation(job, call(job))));
+    } catch (LeaseFsException noRoom) {
+      if (noRoom.code() == ErrorCode.NO_SPACE) {
+        fail(job, noRoom);
+      } else {
+        job.result.advanced();
+        tasks.after(RETRY_NANOS, () -> stage(job));
+      }
       return;
     }
     log.propose(
-        new StageCopy(operation(job, call(job))),
+        slice,
         (committed, _) -> {
           if (committed != null
               && committed.result()

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
@@ -37,11 +36,11 @@ class AclAdmissionTest {
     var chmod = new PathChange.SetAttributes(Optional.empty(), Optional.of(0700), Optional.empty());
     world.get(change(SHARE));
     world.heapNearlyFull = true;
-    assertThat(world.refusal(change(SHARE))).isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(world.refusal(change(chmod))).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(world.outcomes(SHARE.at(INNER), chmod.at(INNER)))
+        .containsExactly("HEAP_FULL", "HEAP_FULL");
 
-    world.get(change(new PathChange.SetAcl(Acl.NONE)));
-    world.get(change(chmod));
+    assertThat(world.outcomes(new PathChange.SetAcl(Acl.NONE).at(INNER))).containsExactly("OK");
+    assertThat(world.outcomes(chmod.at(INNER))).containsExactly("OK");
     assertThat(world.state.stat(INNER).acl()).isEqualTo(Acl.NONE);
   }
 

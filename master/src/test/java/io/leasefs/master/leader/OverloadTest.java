@@ -16,8 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OverloadTest {
@@ -144,20 +142,6 @@ class OverloadTest {
     world.get(world.client.delete(world.request(), old, false, true));
     world.pass(2 * SECOND);
     assertThat(world.state.chunkCount()).isZero();
-  }
-
-  @Test
-  @Tag("slow")
-  void fullHeapStopsTheTrashFromGrowing() {
-    world.writeSmallFiles(IntStream.rangeClosed(0, 1_000).mapToObj(i -> "/f" + i).toList());
-    world.heapNearlyFull = true;
-    for (int i = 0; i < 1_000; i++) {
-      world.get(world.client.delete(world.request(), FilePath.parse("/f" + i), false, false));
-    }
-    FilePath last = FilePath.parse("/f1000");
-    assertThat(world.refusal(world.client.delete(world.request(), last, false, false)))
-        .isEqualTo(ErrorCode.NO_SPACE);
-    world.get(world.client.delete(world.request(), last, false, true));
   }
 
   @Test

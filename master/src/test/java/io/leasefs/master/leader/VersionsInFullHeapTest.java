@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
+import io.leasefs.master.term.Heap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,7 @@ class VersionsInFullHeapTest {
   private final World world = World.with("cs1", "cs2", "cs3");
 
   @Test
-  void onlyDeletingAVersionByItsIdIsAccepted() {
+  void markersUseTheReserveAndThenOnlyDeletingAVersionByItsIdIsAccepted() {
     world.get(world.client.mkdir(world.request(), BUCKET, true, 0755));
     var enable =
         new PathChange.SetVersioning(
@@ -30,15 +30,16 @@ class VersionsInFullHeapTest {
     world.closed(KEY.text());
     VersionId id = world.state.stat(KEY).versionId();
     world.heapNearlyFull = true;
+    var mark = new PathChange.DeleteVersion(Optional.empty(), false);
+    assertThat(world.outcomes(mark.at(BUCKET.child("marked")))).containsExactly("OK");
+    world.heapReserve = Heap.Room.NONE;
 
     for (PathChange change :
         List.of(
             new PathChange.Delete(false, true, false),
-            new PathChange.DeleteVersion(Optional.empty(), false),
+            mark,
             new PathChange.Rename(BUCKET.child("other"), true))) {
-      assertThat(world.refusal(send(change.at(KEY))))
-          .as("%s", change)
-          .isEqualTo(ErrorCode.NO_SPACE);
+      assertThat(world.outcomes(change.at(KEY))).as("%s", change).containsExactly("HEAP_FULL");
     }
     world.get(send(new PathChange.DeleteVersion(Optional.of(id), false).at(KEY)));
     var latest = KeyVersions.Query.find(KEY, Optional.empty());

@@ -77,6 +77,7 @@ import io.leasefs.master.term.CacheLimits;
 import io.leasefs.master.term.ControlQueue;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Environment;
+import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.MasterClock;
 import io.leasefs.master.term.ObjectLockLimits;
 import io.leasefs.master.term.RepairDelays;
@@ -118,6 +119,11 @@ final class World {
   final ClientId clientId = new ClientId(7, 7);
   long now = 1000 * SECOND;
   boolean heapNearlyFull;
+
+  /** What the heap answers for its reserve. */
+  Heap.Room heapReserve = Heap.Room.ENOUGH;
+
+  long heapChargedBytes;
 
   /** How far the master's wall clock is ahead. */
   long wallErrorMillis;
@@ -212,7 +218,7 @@ final class World {
                 () -> 42,
                 new SpreadPlacement(),
                 eventLog,
-                () -> heapNearlyFull),
+                new FakeHeap()),
             ControlQueue.Threads.of(tasks::add));
     operator =
         new AdminService(
@@ -220,6 +226,23 @@ final class World {
     client =
         new ClientService(
             loop, settings, reads, clock::wallMillis, Endpoints::external, false, Optional.empty());
+  }
+
+  private final class FakeHeap implements Heap {
+    @Override
+    public boolean isNearlyFull() {
+      return heapNearlyFull;
+    }
+
+    @Override
+    public Room room(Need need) {
+      return need == Need.RESERVE ? heapReserve : Heap.super.room(need);
+    }
+
+    @Override
+    public void charge(long bytes) {
+      heapChargedBytes += bytes;
+    }
   }
 
   private Scheduler.Cancellable after(long delayNanos, Runnable task) {
@@ -306,6 +329,15 @@ final class World {
     } catch (CompletionException e) {
       return ((LeaseFsException) requireNonNull(e.getCause())).code();
     }
+  }
+
+  /** Sends a batch. Returns "OK" or the reason of the failure for each change. */
+  List<String> outcomes(SmallFiles.Change... changes) {
+    return get(client.writeFiles(request(), SmallFiles.Batch.of(List.of(changes))))
+        .outcomes()
+        .stream()
+        .map(outcome -> outcome instanceof SmallFiles.Failed failed ? failed.reason().name() : "OK")
+        .toList();
   }
 
   long trueWallMillis() {

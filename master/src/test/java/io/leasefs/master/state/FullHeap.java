@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
@@ -22,6 +23,7 @@ import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.term.Heap;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -30,6 +32,7 @@ import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -99,10 +102,10 @@ final class FullHeap {
             path("/d"),
             new PathChange.Mkdir(true, 0755),
             0));
-    HeapLimit limit = HeapLimit.ofThisJvm(() -> 0);
+    HeapLimit limit = HeapLimit.ofThisJvm(() -> state.read(HeapLimit::objectBytes));
     long empty = liveBytes();
     int count = 0;
-    for (long batch = 16; !limit.isNearlyFull(); ) {
+    for (long batch = 16; hasRoom(limit); ) {
       for (long left = batch; left > 0; left--) {
         add(kind, count++);
       }
@@ -112,6 +115,19 @@ final class FullHeap {
           Math.clamp(
               (Runtime.getRuntime().maxMemory() * 4 / 5 - live) * 2 / 3 / each, 1, 16L * count);
     }
+    long least = state.read(HeapLimit::objectBytes);
+    long taken = liveBytes() - empty;
+    checkState(least <= taken, "at least %s bytes were expected, but only %s are", least, taken);
+  }
+
+  /** Nothing is charged here, so the limit starts from the heap's present use each time. */
+  private static boolean hasRoom(HeapLimit limit) {
+    limit.reset();
+    Heap.Room room;
+    while ((room = limit.room(Heap.Need.ROOM)) == Heap.Room.UNKNOWN) {
+      Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(10));
+    }
+    return room == Heap.Room.ENOUGH;
   }
 
   private void add(Kind kind, int number) {

@@ -87,11 +87,12 @@ final class ImplicitDirectories {
       return path;
     }
     FileStatus parent = fs.stat(path.parent().text());
-    if (wasCreatedFor(parent, entry)) {
-      tryToMark(() -> S3Attributes.setCreated(fs, parent));
-    } else {
-      mark(parent);
-    }
+    Runnable marking =
+        wasCreatedFor(parent, entry)
+            ? () -> tryToMark(() -> S3Attributes.setCreated(fs, parent))
+            : () -> mark(parent);
+    // Deleting is the remedy for a full master, which refuses the mark.
+    Tolerated.run(marking, ErrorCode.NO_SPACE);
     return FilePath.ofId(parent.id()).child(path.name());
   }
 
