@@ -115,10 +115,15 @@ groups:
           description: "Run 'leasefs fsck' and check the disks."
           runbook: "docs/operating/runbooks.md#replicas-stay-corrupt"
 
+      # Expendable trash counts as free space. It is taken to have one replica, and to be spread evenly.
       - alert: LeaseFsDiskAlmostFull
         expr: >-
           min by (job, server) (leasefs_cluster_server_free_bytes
           / leasefs_cluster_server_capacity_bytes) < 0.1
+          unless min by (job, server) (leasefs_cluster_server_free_bytes
+          / leasefs_cluster_server_capacity_bytes)
+          + on (job) group_left () (max by (job) (leasefs_master_trash_expendable_bytes)
+          / sum by (job) (max by (job, server) (leasefs_cluster_server_capacity_bytes))) >= 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -214,13 +219,31 @@ groups:
           runbook: "docs/operating/runbooks.md#certificates-expire"
 
       - alert: LeaseFsWritesBlocked
-        expr: max by (job) (leasefs_cluster_problems{kind=~"too_few_servers|no_space"}) > 0
+        expr: max by (job) (leasefs_cluster_problems{kind="too_few_servers"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "Too few chunkservers can take a write."
           description: "See 'leasefs status'."
           runbook: "docs/operating/runbooks.md#too-few-chunkservers-can-take-a-write"
+
+      - alert: LeaseFsDisksFull
+        expr: max by (job) (leasefs_cluster_problems{kind="no_space"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disks are too full for a write."
+          description: "Empty the trash, delete files and snapshots, or add disks. See 'leasefs status'."
+          runbook: "docs/operating/runbooks.md#the-cluster-is-full"
+
+      - alert: LeaseFsMasterHeapFull
+        expr: max by (job) (leasefs_cluster_problems{kind="heap_full"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The master's heap is too full for new files."
+          description: "Empty the trash, delete files and snapshots, or raise the masters' -Xmx. See 'leasefs status'."
+          runbook: "docs/operating/runbooks.md#the-cluster-is-full"
 
       - alert: LeaseFsServerUnreachable
         expr: max by (job) (leasefs_cluster_problems{kind="server_unreachable"}) > 0

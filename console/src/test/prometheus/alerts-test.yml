@@ -477,6 +477,58 @@ tests:
               description: "See 'leasefs quota get -h --id 7'."
               runbook: "docs/operating/runbooks.md#a-quota-is-almost-full"
 
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_problems{job="leasefs",kind="no_space"}
+        values: 0+0x10 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsDisksFull, eval_time: 10m, exp_alerts: [] }
+      - { alertname: LeaseFsWritesBlocked, eval_time: 30m, exp_alerts: [] }
+      - alertname: LeaseFsDisksFull
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: critical }
+            exp_annotations:
+              summary: "The disks are too full for a write."
+              description: "Empty the trash, delete files and snapshots, or add disks. See 'leasefs status'."
+              runbook: "docs/operating/runbooks.md#the-cluster-is-full"
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_problems{job="leasefs",kind="heap_full"}
+        values: 0+0x10 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMasterHeapFull, eval_time: 10m, exp_alerts: [] }
+      - { alertname: LeaseFsWritesBlocked, eval_time: 30m, exp_alerts: [] }
+      - alertname: LeaseFsMasterHeapFull
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: critical }
+            exp_annotations:
+              summary: "The master's heap is too full for new files."
+              description: "Empty the trash, delete files and snapshots, or raise the masters' -Xmx. See 'leasefs status'."
+              runbook: "docs/operating/runbooks.md#the-cluster-is-full"
+
+  # Live data takes the place of expendable trash.
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_server_free_bytes{job="leasefs",server="cs1"}
+        values: 5+0x40
+      - series: leasefs_cluster_server_capacity_bytes{job="leasefs",server="cs1"}
+        values: 100+0x40
+      - series: leasefs_master_trash_expendable_bytes{job="leasefs",instance="m1"}
+        values: 6+0x10 4+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsDiskAlmostFull, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsDiskAlmostFull
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, server: cs1 }
+            exp_annotations:
+              summary: "cs1 has less than 10% free space."
+              description: "Empty the trash or add capacity."
+              runbook: "docs/operating/runbooks.md#the-cluster-is-full"
+
   # One refusal raises the alert for an hour.
   - interval: 1m
     input_series:

@@ -8,13 +8,19 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.function.ToIntFunction;
 
-/** Exports the numbers of old and of locked versions in this master's state. */
+/** Exports the amounts of old, expendable and locked versions in this master's state. */
 final class VersionMetrics {
   private VersionMetrics() {}
 
   static void register(MeterRegistry registry, ReplicatedState state) {
     Gauge.builder("leasefs.master.versions.old", state, own -> own.read(StateView::oldVersionCount))
         .description("old versions and delete markers in versioned buckets")
+        .register(registry);
+    Gauge.builder(
+            "leasefs.master.trash.expendable.bytes",
+            state,
+            own -> own.read(view -> view.evictions().expendableBytes()))
+        .description("length of the files in the trash that are evicted if writes need the space")
         .register(registry);
     locked(registry, state, "governance", all -> all.retainedCount(RetentionMode.GOVERNANCE));
     locked(registry, state, "compliance", all -> all.retainedCount(RetentionMode.COMPLIANCE));

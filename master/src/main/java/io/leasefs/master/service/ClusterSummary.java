@@ -51,7 +51,8 @@ final class ClusterSummary {
     int silent = 0;
     int draining = 0;
     int dead = 0;
-    ServerProblems ofServers = new ServerProblems(leader.settings, leader.servers, leader.placer);
+    ServerProblems ofServers =
+        new ServerProblems(leader.settings, leader.servers, leader.placer, view);
 
     for (Server server : leader.servers.all()) {
       NodeState state = state(leader.metadata, leader.servers, server);
@@ -104,12 +105,16 @@ final class ClusterSummary {
         leader.stripes.withoutRoom(),
         Optional.of(view.featureLevel()),
         DiskTotals.of(disks),
-        problems(leader, ofServers),
+        problems(leader, view, ofServers),
         Optional.of(leader.expiry.millis(CLIENT_RETENTION_MILLIS)));
   }
 
-  private static List<Problem> problems(LeaderState leader, ServerProblems ofServers) {
+  private static List<Problem> problems(
+      LeaderState leader, StateView view, ServerProblems ofServers) {
     List<Problem> problems = new ArrayList<>(ofServers.all());
+    if (leader.heap.refusesChanges()) {
+      problems.add(RoomProblems.heapFull(view, leader.settings.self().name()));
+    }
     for (var awaited : leader.reconfigurations().awaitedServers().all()) {
       problems.add(
           new Problem(

@@ -7,6 +7,7 @@ import io.leasefs.common.api.Problem.Kind;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.placer.ReplicaPlacer;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.ServerView;
 import java.util.ArrayList;
@@ -29,10 +30,13 @@ final class ServerProblems {
   private final ControlSettings settings;
   private final ServerView servers;
   private final ReplicaPlacer placer;
+  private final StateView view;
   private int working;
   private int withRoom;
 
-  ServerProblems(ControlSettings settings, ServerView servers, ReplicaPlacer placer) {
+  ServerProblems(
+      ControlSettings settings, ServerView servers, ReplicaPlacer placer, StateView view) {
+    this.view = view;
     this.settings = settings;
     this.servers = servers;
     this.placer = placer;
@@ -77,11 +81,13 @@ final class ServerProblems {
     }
   }
 
+  /** Expendable trash counts as room, because a write would have it evicted. */
   private boolean hasRoom(Server server, DiskReport disk) {
+    long expendable = Math.min(view.evictions().expendableBytes(), view.bytesAt(server.id()));
     long reserve = SpaceReserve.WRITES.bytes(disk.totalBytes(), placer.load(server.id(), 0));
-    return !disk.full()
+    return (!disk.full() || expendable > 0)
         && !disk.details().draining()
-        && disk.freeBytes() >= Math.max(reserve, settings.chunkBytes());
+        && disk.freeBytes() + expendable >= Math.max(reserve, settings.chunkBytes());
   }
 
   private Problem down(Server server, NodeState state) {
@@ -130,13 +136,7 @@ final class ServerProblems {
                   .formatted(working, needed),
               "leasefs node ls"));
     } else if (withRoom < needed) {
-      problems.add(
-          new Problem(
-              Kind.NO_SPACE,
-              "",
-              "too few chunkservers have room for a write (%s of %s); free or add space"
-                  .formatted(withRoom, needed),
-              "leasefs df"));
+      problems.add(RoomProblems.disksFull(view));
     }
     return Collections.unmodifiableList(problems);
   }

@@ -127,11 +127,7 @@ final class SmallFileService {
         String message = full.get().getMessage() + "; " + full.get().hint();
         return new Failed(ErrorCode.NO_SPACE, message, ErrorReason.HEAP_FULL, "");
       }
-      ErrorReason reason =
-          rejected.code() == ErrorCode.NO_SPACE
-              ? ErrorReason.decode(rejected.code(), rejected.message())
-              : rejected.reason();
-      return new Failed(rejected.code(), rejected.message(), reason, rejected.path());
+      return new Failed(rejected.code(), rejected.message(), rejected.reason(), rejected.path());
     }
     try {
       return new Succeeded(Replies.status(view, (Touched) result.valueOrThrow()));

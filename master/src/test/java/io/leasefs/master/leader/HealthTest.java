@@ -45,6 +45,32 @@ class HealthTest {
   }
 
   @Test
+  void fullHeapIsNamedWithWhatWouldFreeIt() {
+    trashAFile();
+    world.heapNearlyFull = true;
+    assertThat(problems()).containsExactly("heap_full m1");
+    assertThat(status().leaderProblems().getFirst().cause())
+        .contains("empty the trash", "-Xmx")
+        .doesNotContain("disks", "old versions");
+    world.heapNearlyFull = false;
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
+  void disksAreFullOnlyIfEvictionsWouldNotMakeRoom() {
+    world.writeSmallFiles(List.of("/f"));
+    world.servers.values().forEach(server -> server.freeBytes = (64 << 20) - 1);
+    world.pass(2 * SECOND);
+    assertThat(problems()).containsExactly("no_space");
+    assertThat(status().leaderProblems().getFirst().cause())
+        .contains("add disks")
+        .doesNotContain("chunkservers", "empty the trash");
+
+    world.get(world.client.deleteExpendable(world.request(), FilePath.parse("/f")));
+    assertThat(problems()).doesNotContain("no_space");
+  }
+
+  @Test
   void deadServerIsNamedAndKeepsItsReplicas() {
     world.closed("/f");
     world.server("a").kill();
@@ -147,9 +173,9 @@ class HealthTest {
     scheduleSnapshots(120_000);
     world.heapNearlyFull = true;
     world.pass(12 * SECOND);
+    world.heapNearlyFull = false;
     assertThat(problems()).singleElement().asString().startsWith("snapshots_failing");
     assertHealthy();
-    world.heapNearlyFull = false;
     world.pass(12 * SECOND);
     assertThat(problems()).isEmpty();
   }

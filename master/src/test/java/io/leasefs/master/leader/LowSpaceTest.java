@@ -72,6 +72,7 @@ class LowSpaceTest {
     assertThat(problems()).isEmpty();
     world.heapNearlyFull = true;
     world.pass(3 * SECOND);
+    world.heapNearlyFull = false;
     assertThat(problems()).singleElement().asString().contains("2 entries", "-Xmx");
 
     world.log.lead();
