@@ -81,7 +81,6 @@ import io.leasefs.master.term.ElapsedTimer;
 import io.leasefs.master.term.Environment;
 import io.leasefs.master.term.ExpiryClock;
 import io.leasefs.master.term.FeatureGate;
-import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.HeapGuard;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.Leadership;
@@ -123,7 +122,6 @@ public final class LeaderState {
   public final LongRequests longRequests;
   public final FeatureGate features;
   public final HeapGuard heap;
-  private final Heap heapLimit;
   public final PauseDetector pauses;
   public final LeaseTable leaseTable;
   public final ReplicaMap replicas;
@@ -191,8 +189,7 @@ public final class LeaderState {
     tasks = new TermTasks(term, queue, environment.scheduler());
     longRequests = new LongRequests(clock, tasks);
     features = new FeatureGate(metadata, environment.log());
-    heapLimit = environment.heap();
-    heap = new HeapGuard(heapLimit, metadata);
+    heap = new HeapGuard(environment.heap(), metadata);
     ServerRegistry registry = new ServerRegistry();
     SlowServers slowServers = new SlowServers();
     pauses = new PauseDetector(settings.terms(), term.startNanos());
@@ -337,7 +334,7 @@ public final class LeaderState {
             orphans,
             deleter,
             parts.requests(),
-            heapLimit,
+            environment.heap(),
             placer.demand());
     mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
     mirrors = new MirrorStatuses(clock, term, sites);
@@ -482,7 +479,7 @@ public final class LeaderState {
 
   /** Begins to serve; the first entry of the term has been applied. */
   void start() {
-    heapLimit.reset();
+    heap.start();
     caches.start();
     for (SessionEntry session : metadata.read(StateView::sessions)) {
       leaseTable.adopt(session.session(), session.ttlNanos(), term.startNanos());
@@ -566,7 +563,7 @@ public final class LeaderState {
     copies.tick();
     elapsed.tick();
     schedules.tick();
-    heapLimit.tick();
+    heap.tick();
     if (heap.isNearlyFull()) {
       // Without a delegation, a mount learns of each refusal before its program's call returns.
       var _ = caches.recallAll(FilePath.ROOT);

@@ -174,14 +174,33 @@ public final class TreeCopies {
       throw new LeaseFsException(
           ErrorCode.BUSY, "too many snapshots and clones are in progress", "try again");
     }
-    heap.requireRoom();
     checkReconciled(request.source);
     if (request.kind.isSnapshot()) {
       admitSnapshot(job);
     }
     jobs.put(new Key(request), job);
-    step(job);
+    begin(job);
     return job.result;
+  }
+
+  private void begin(Job job) {
+    try {
+      heap.requireRoom();
+    } catch (LeaseFsException noRoom) {
+      failOrWait(job, noRoom, () -> begin(job));
+      return;
+    }
+    step(job);
+  }
+
+  private void failOrWait(Job job, Throwable failure, Runnable again) {
+    if (HeapGuard.asksToWait(failure)) {
+      job.result.advanced();
+      job.timedFromNanos = clock.nanos();
+      tasks.after(RETRY_NANOS, again);
+    } else {
+      fail(job, failure);
+    }
   }
 
   /** Drops a staged copy that no job continues. Called as the term begins, and once a second. */
@@ -334,12 +353,7 @@ public final class TreeCopies {
     try {
       slice = heap.admit(new StageCopy(operation(job, call(job))));
     } catch (LeaseFsException noRoom) {
-      if (noRoom.code() == ErrorCode.NO_SPACE) {
-        fail(job, noRoom);
-      } else {
-        job.result.advanced();
-        tasks.after(RETRY_NANOS, () -> stage(job));
-      }
+      failOrWait(job, noRoom, () -> stage(job));
       return;
     }
     log.propose(
@@ -362,7 +376,7 @@ public final class TreeCopies {
     var _ =
         logged.whenComplete((result, failure) -> {
           if (failure != null) {
-            fail(job, failure);
+            failOrWait(job, failure, () -> commit(job));
           } else if (result instanceof OperationResult.Rejected rejected
               && rejected.code() == ErrorCode.BUSY) {
             // A change that was already on its way has opened a chunk or added entries.

@@ -32,6 +32,11 @@ public final class HeapGuard {
   /** About what a lock or its session takes. */
   private static final int ENTRY_BYTES = 1 << 10;
 
+  /** Changes stop waiting for deletions that remove fewer objects than this in so many ticks. */
+  private static final int PROGRESS_OBJECTS = 1_000;
+
+  private static final int PROGRESS_TICKS = 10;
+
   private static final FileId NO_FILE = new FileId(Long.MAX_VALUE);
 
   /**
@@ -44,10 +49,29 @@ public final class HeapGuard {
 
   private final Heap heap;
   private final StateReads metadata;
+  private int slowTicks;
+  private long objectsBeforeSlowTicks;
 
   public HeapGuard(Heap heap, StateReads metadata) {
     this.heap = heap;
     this.metadata = metadata;
+  }
+
+  /** Called when the term begins. */
+  public void start() {
+    heap.reset();
+  }
+
+  /** Called once a second. */
+  public void tick() {
+    heap.tick();
+    long objects = metadata.read(view -> view.inodeCount() + view.chunkCount());
+    if (heap.isNearlyFull() && objects > objectsBeforeSlowTicks - PROGRESS_OBJECTS && isFreeing()) {
+      slowTicks = Math.min(slowTicks + 1, PROGRESS_TICKS);
+    } else {
+      slowTicks = 0;
+      objectsBeforeSlowTicks = objects;
+    }
   }
 
   public boolean isNearlyFull() {
@@ -81,6 +105,13 @@ public final class HeapGuard {
   /** The failure to report for a change of a batch, if it was this class that refused it. */
   public static Optional<LeaseFsException> refusalOf(Rejected result) {
     return result.path().equals(REFUSED.path().text()) ? Optional.of(full()) : Optional.empty();
+  }
+
+  /** Whether this failure says that the change should be tried again soon. */
+  public static boolean asksToWait(Throwable failure) {
+    return failure instanceof LeaseFsException known
+        && known.code() == ErrorCode.STARTING
+        && known.reason() == ErrorReason.WAITING_FOR_COPY;
   }
 
   /** Throws unless the heap has room for something new. */
@@ -145,6 +176,9 @@ public final class HeapGuard {
     if (room == Room.NONE && isMakingRoom()) {
       throw waiting();
     }
+    if (room == Room.ENOUGH && need == Need.ROOM) {
+      slowTicks = 0;
+    }
     return room == Room.ENOUGH;
   }
 
@@ -157,6 +191,10 @@ public final class HeapGuard {
   }
 
   private boolean isMakingRoom() {
+    return slowTicks < PROGRESS_TICKS && isFreeing();
+  }
+
+  private boolean isFreeing() {
     return metadata.read(view ->
         !view.evictions().overCount(0, 1).isEmpty() || view.hasLeftovers() || purgesSoon(view));
   }

@@ -84,6 +84,30 @@ class HeapAdmissionTest {
   }
 
   @Test
+  void aTrickleOfDeletionsDoesNotKeepAChangeWaiting() {
+    for (int i = 0; i < 20; i++) {
+      world.get(world.client.mkdir(world.request(), OLD.child("n" + i), false, 0755));
+    }
+    world.heapNearlyFull = true;
+    for (int i = 0; i < 20; i++) {
+      world.pass(SECOND / 2 + SECOND / 4);
+      world.get(world.client.deleteExpendable(world.request(), OLD.child("n" + i)));
+    }
+    assertThat(mkdirRefusal()).isEqualTo(ErrorCode.NO_SPACE);
+  }
+
+  @Test
+  void aSnapshotWaitsForAMeasurement() {
+    world.heapReserve = Heap.Room.UNKNOWN;
+    var snapshot = world.client.createSnapshot(world.request(), OLD, "s");
+    world.pass(SECOND / 10);
+    assertThat(snapshot).isNotDone();
+    world.heapReserve = Heap.Room.ENOUGH;
+    world.get(snapshot);
+    assertThat(world.state.exists(FilePath.parse("/d/old/.snapshot/s"))).isTrue();
+  }
+
+  @Test
   void aHoldersPendingChangesApplyAndItsDelegationIsRecalled() {
     DelegationHolder mount = new DelegationHolder(world, 7, true).holding("/d");
     world.heapNearlyFull = true;
