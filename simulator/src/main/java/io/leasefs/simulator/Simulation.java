@@ -99,6 +99,9 @@ public final class Simulation {
     if (workloads.contains(Workload.BLACKOUT)) {
       return new BlackoutRun(seed, trace, maxEvents).run();
     }
+    if (workloads.contains(Workload.SHORTAGE)) {
+      return new ShortageRun(seed, trace, maxEvents).run();
+    }
     EventLoop loop = new EventLoop(seed, trace);
     loop.cutAfter(maxEvents);
     try {

@@ -81,7 +81,8 @@ record PlantedBug(
           Workload.EVICTION,
           Workload.BUCKETS,
           Workload.OVERLOAD,
-          Workload.BLACKOUT);
+          Workload.BLACKOUT,
+          Workload.SHORTAGE);
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 

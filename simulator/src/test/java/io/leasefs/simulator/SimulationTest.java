@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import com.google.common.collect.Streams;
 import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.runtime.ExemptionTally;
 import io.leasefs.simulator.runtime.SplitMixRandom;
@@ -125,6 +126,26 @@ class SimulationTest {
     assertThat(outcome.acknowledged()).isPositive();
   }
 
+  static LongStream shortageSeeds() {
+    return LongStream.iterate(1, seed -> seed + 1).filter(SimulationTest::isShortage).limit(6);
+  }
+
+  private static boolean isShortage(long seed) {
+    return Workload.draw(seed).contains(Workload.SHORTAGE)
+        && !isOverload(seed)
+        && !isBlackout(seed);
+  }
+
+  @ParameterizedTest
+  @MethodSource("shortageSeeds")
+  @Tag("slow")
+  void trashGivesWayToWritesAndOnlyAsFarAsNeeded(long seed) {
+    Outcome outcome = outcomeOf(seed);
+
+    assertPassed(outcome);
+    assertThat(outcome.workloads()).containsExactly("SHORTAGE");
+  }
+
   /** A drain leaves three servers for three replicas, and one of them is slow. */
   @Test
   @Tag("slow")
@@ -163,7 +184,9 @@ class SimulationTest {
   @Test
   void theseSeedsRunEveryWorkload() {
     assertThat(seeds().boxed().flatMap(seed -> Workload.draw(seed).stream()))
-        .hasSameElementsAs(EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD, Workload.BLACKOUT)));
+        .hasSameElementsAs(
+            EnumSet.complementOf(
+                EnumSet.of(Workload.OVERLOAD, Workload.BLACKOUT, Workload.SHORTAGE)));
   }
 
   @ParameterizedTest
@@ -195,8 +218,11 @@ class SimulationTest {
         .forEach(row -> missing.add(row.group(1)));
     assertThat(missing).contains("I1", "I28");
 
-    LongStream.concat(
-            LongStream.concat(seeds(), LongStream.concat(overloadSeeds(), blackoutSeeds())),
+    Streams.concat(
+            seeds(),
+            overloadSeeds(),
+            blackoutSeeds(),
+            shortageSeeds(),
             LongStream.rangeClosed(1, 100))
         .takeWhile(_ -> !missing.isEmpty())
         .forEach(seed -> missing.removeAll(outcomeOf(seed).coverage().evaluated().keySet()));
@@ -265,7 +291,10 @@ class SimulationTest {
     int withThree = 0;
     int elections = 0;
     for (long seed = 33; withThree < 4; seed++) {
-      if (SimulatedGroup.size(seed) != 3 || isOverload(seed) || isBlackout(seed)) {
+      if (SimulatedGroup.size(seed) != 3
+          || isOverload(seed)
+          || isBlackout(seed)
+          || isShortage(seed)) {
         continue;
       }
       withThree++;

@@ -173,7 +173,7 @@ public final class ReplicaCore {
       case ReplicaEvent.DiskDone(long throughId) -> diskDone(throughId);
       case ReplicaEvent.DiskFailed(String reason, boolean full) -> diskFailed(reason, full);
       case ReplicaEvent.DiskStalled() -> replica.disk.markStalled();
-      case ReplicaEvent.SpaceChanged(boolean nearlyFull) -> replica.nearlyFull(nearlyFull);
+      case ReplicaEvent.SpaceChanged(boolean nearlyFull) -> spaceChanged(nearlyFull);
       case ReplicaEvent.RecordsRead read -> {
         if (seed != null) {
           seed.read(read.id(), read.records());
@@ -670,6 +670,14 @@ public final class ReplicaCore {
       if (target != null) {
         target.durable();
       }
+    }
+  }
+
+  /** A primary that refuses writes for this member sends nothing that would prompt a report. */
+  private void spaceChanged(boolean nearlyFull) {
+    replica.nearlyFull(nearlyFull);
+    if (!nearlyFull && secondary != null && !replica.log.sealed()) {
+      secondary.reportProgress();
     }
   }
 

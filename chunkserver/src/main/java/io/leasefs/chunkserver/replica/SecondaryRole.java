@@ -186,6 +186,11 @@ final class SecondaryRole {
     }
   }
 
+  /** Makes this step end with a progress report. */
+  void reportProgress() {
+    progressDue = true;
+  }
+
   /** Sends at most one progress report upstream. Called at the end of each step. */
   void flush() {
     if (progressDue) {

@@ -217,11 +217,20 @@ public final class ServerRegistry {
           : diskTurns.get(Math.floorMod(placements, diskTurns.size()));
     }
 
+    /** The disks that take replicas unless they are full. */
+    public List<DiskReport> workingDisks() {
+      return disks.stream().filter(this::works).toList();
+    }
+
+    private boolean works(DiskReport disk) {
+      return !disk.failed() && !disk.stalled() && !disk.details().draining() && stillHas(disk);
+    }
+
     private List<DiskReport> computeDiskTurns() {
       List<DiskReport> usable = new ArrayList<>(disks.size());
       long maxFree = 0;
       for (DiskReport disk : disks) {
-        if (!disk.full() && !disk.stalled() && !disk.details().draining() && stillHas(disk)) {
+        if (!disk.full() && works(disk)) {
           usable.add(disk);
           maxFree = Math.max(maxFree, disk.freeBytes());
         }

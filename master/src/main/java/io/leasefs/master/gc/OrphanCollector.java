@@ -59,8 +59,10 @@ public final class OrphanCollector {
 
   private final ReplicaFacts facts;
   private final RemovalGate gate;
+  private final ComingSpace comingSpace;
 
-  public OrphanCollector(TermContext context, ReplicaFacts facts, RemovalGate gate) {
+  public OrphanCollector(
+      TermContext context, ReplicaFacts facts, RemovalGate gate, ComingSpace comingSpace) {
     this.settings = context.settings();
     this.clock = context.clock();
     this.metadata = context.metadata();
@@ -69,6 +71,7 @@ public final class OrphanCollector {
 
     this.facts = facts;
     this.gate = gate;
+    this.comingSpace = comingSpace;
   }
 
   /**
@@ -107,6 +110,7 @@ public final class OrphanCollector {
       }
     }
     purged.add(chunk);
+    comingSpace.purged(chunk);
   }
 
   /**

@@ -11,6 +11,7 @@ import io.leasefs.master.log.Operation.ReconfigurationReason;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.placer.SpaceDemand;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ReconfigurationKind;
@@ -56,6 +57,7 @@ public final class TrashCollector {
   private final OrphanCollector orphans;
   private final ReplicaDeleter deleter;
   private final RetentionPolicy retention;
+  private final SpaceEvictor space;
   private final VersionEvictor evictor;
   private final ReconfigurationRequests requests;
 
@@ -70,7 +72,8 @@ public final class TrashCollector {
       ReplicaDeleter deleter,
       ReconfigurationRequests requests,
       Heap heap,
-      SpaceDemand demand) {
+      ReplicaPlacer placer,
+      ComingSpace comingSpace) {
     this.requests = requests;
     this.settings = context.settings();
     this.expiry = expiry;
@@ -83,7 +86,18 @@ public final class TrashCollector {
     this.orphans = orphans;
     this.deleter = deleter;
     this.retention = new RetentionPolicy(context);
-    this.evictor = new VersionEvictor(context, log, heap, demand, this::purgeBatch);
+    this.space =
+        new SpaceEvictor(
+            context,
+            new ShortageMeter(context, placer),
+            comingSpace,
+            this::isPurging,
+            this::evictSoon);
+    this.evictor = new VersionEvictor(context, log, heap, space, this::purgeBatch);
+  }
+
+  public SpaceDemand spaceDemand() {
+    return space;
   }
 
   public RetentionPolicy retention() {
@@ -161,6 +175,15 @@ public final class TrashCollector {
     }
   }
 
+  private void evictSoon() {
+    tasks.background(evictor::evictBatch);
+  }
+
+  /** Whether more chunks are about to leave the log than the deleted files show. */
+  private boolean isPurging() {
+    return purging || paused || metadata.read(StateView::hasLeftovers);
+  }
+
   private void purgeBatch() {
     if (purging) {
       return;
@@ -180,6 +203,7 @@ public final class TrashCollector {
         (committed, _) -> {
           purging = false;
           batch.forEach(retention::forget);
+          space.purgeEnded();
           if (removedAny(committed)) {
             purgeUnlessBehind();
           }

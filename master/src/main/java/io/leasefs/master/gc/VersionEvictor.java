@@ -1,21 +1,14 @@
 package io.leasefs.master.gc;
 
 import com.google.common.base.Ascii;
-import com.google.common.math.LongMath;
 import io.leasefs.common.api.Problem;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.master.cluster.ServerRegistry.Server;
-import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.log.Operation.EvictVersions;
 import io.leasefs.master.log.OperationResult.Applied;
 import io.leasefs.master.log.OperationResult.Counted;
-import io.leasefs.master.placement.SpaceReserve;
-import io.leasefs.master.placer.SpaceDemand;
 import io.leasefs.master.state.removal.Evictions;
-import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.Heap;
 import io.leasefs.master.term.Proposer;
-import io.leasefs.master.term.ServerView;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
@@ -32,24 +25,6 @@ import org.slf4j.LoggerFactory;
 final class VersionEvictor {
   private static final Logger logger = LoggerFactory.getLogger(VersionEvictor.class);
   private static final int BATCH = 1_000;
-
-  /** A server is low on space with less than this fraction of its capacity free. */
-  private static final int FREE_FRACTION = 20;
-
-  /** It is also low on space without room for this many chunks. */
-  private static final int FREE_CHUNKS = 2;
-
-  /** The time for purging a batch, deleting its replicas and reporting the free space. */
-  private static final long SETTLE_NANOS = 5_000_000_000L;
-
-  /** Purging waits for open files, so the time above starts at most this long after an eviction. */
-  private static final long MAX_PURGE_NANOS = 10_000_000_000L;
-
-  /** By this factor a round evicts more than the last one, if writers are still waiting. */
-  private static final int GROWTH = 4;
-
-  /** After this time without an eviction for space, the rounds start small again. */
-  private static final long ROUNDS_END_NANOS = 20_000_000_000L;
 
   /** The versions that one search for temporary names visits. */
   private static final int NAME_SEARCH = 4 * BATCH;
@@ -69,51 +44,33 @@ final class VersionEvictor {
     }
   }
 
-  private final ControlSettings settings;
   private final Clock clock;
   private final StateReads metadata;
   private final Proposer log;
   private final TermTasks tasks;
-  private final ServerView servers;
   private final Heap heap;
-  private final SpaceDemand demand;
+  private final SpaceEvictor space;
   private final Runnable purge;
   private boolean inFlight;
-
-  /** What is left to evict of the shortage that was last measured. */
-  private long shortageBytes;
-
-  private long lastRoundBytes;
-  private long evictedNanos;
   private long lastNameSeen;
 
   /** The log has no reasons, so a new leader can only name the possible ones. */
   private String lastReason = "for lack of quota, disk space or master heap; add some to keep more";
 
   /** Runs {@code purge} after each eviction. */
-  VersionEvictor(TermContext context, Proposer log, Heap heap, SpaceDemand demand, Runnable purge) {
-    this.settings = context.settings();
+  VersionEvictor(TermContext context, Proposer log, Heap heap, SpaceEvictor space, Runnable purge) {
     this.clock = context.clock();
     this.metadata = context.metadata();
     this.log = log;
     this.tasks = context.tasks();
-    this.servers = context.servers();
     this.purge = purge;
     this.heap = heap;
-    this.demand = demand;
-    this.evictedNanos = clock.nanos();
+    this.space = space;
   }
 
   /** Called once a second. */
   void tick() {
-    long sinceEviction = clock.nanos() - evictedNanos;
-    if (demand.isBeingFreed()) {
-      if (sinceEviction < MAX_PURGE_NANOS && metadata.read(view -> view.evictions().isPurging())) {
-        demand.expectRoomWithin(SETTLE_NANOS);
-      }
-    } else if (!inFlight) {
-      measureShortage(sinceEviction);
-    }
+    space.tick(clock.nanos());
     evictBatch();
   }
 
@@ -135,23 +92,7 @@ final class VersionEvictor {
     return Optional.of(new Problem(Problem.Kind.TRASH_EVICTED, "", cause, ""));
   }
 
-  /**
-   * Evicted files may free little, because snapshots or other names keep their data, and a writer
-   * may fill the room at once. Each round therefore takes more while writers keep waiting.
-   */
-  private void measureShortage(long sinceEviction) {
-    long wanted = demand.wantedBytes();
-    shortageBytes = Math.max(shortageBytes(), wanted);
-    if (sinceEviction > ROUNDS_END_NANOS) {
-      lastRoundBytes = 0;
-    }
-    if (wanted > 0) {
-      shortageBytes = Math.max(shortageBytes, LongMath.saturatedMultiply(lastRoundBytes, GROWTH));
-      lastRoundBytes = shortageBytes;
-    }
-  }
-
-  private void evictBatch() {
+  void evictBatch() {
     if (!inFlight) {
       var _ = evictForQuotas() || evictForSpace() || evictForHeap() || evictNames();
     }
@@ -162,13 +103,7 @@ final class VersionEvictor {
   }
 
   private boolean evictForSpace() {
-    Evictions.Batch oldest = metadata.read(view -> view.evictions().oldest(shortageBytes, BATCH));
-    shortageBytes -= oldest.bytes();
-    if (!oldest.deletions().isEmpty()) {
-      evictedNanos = clock.nanos();
-      demand.expectRoomWithin(SETTLE_NANOS);
-    }
-    return evict(oldest.deletions(), Reason.SPACE);
+    return evict(space.next(), Reason.SPACE);
   }
 
   private boolean evictForHeap() {
@@ -209,33 +144,5 @@ final class VersionEvictor {
           }
         });
     return true;
-  }
-
-  /**
-   * A new chunk goes to the roomiest servers, so the cluster is low on space if the fullest of them
-   * is. Returns what that server lacks. Servers in maintenance count, because new chunks go to them
-   * when the others are full.
-   */
-  private long shortageBytes() {
-    List<Long> shortages =
-        servers.where(ServerStatus::mayTakeReplica).stream()
-            .filter(server -> server.totalBytes() > 0)
-            .map(this::shortageBytes)
-            .sorted()
-            .limit(settings.replication())
-            .toList();
-    return shortages.isEmpty() ? 0 : shortages.getLast();
-  }
-
-  private long shortageBytes(Server server) {
-    double load = (double) metadata.read(view -> view.bytesAt(server.id())) / server.totalBytes();
-    long reserved =
-        server.disks().stream()
-            .mapToLong(disk -> SpaceReserve.WRITES.bytes(disk.totalBytes(), load))
-            .sum();
-    long wanted =
-        Math.max(
-            server.totalBytes() / FREE_FRACTION, reserved + FREE_CHUNKS * settings.chunkBytes());
-    return Math.max(0, wanted - server.freeBytes());
   }
 }

@@ -254,6 +254,16 @@ public final class FileEdits {
         .flatMap(this::copyFailure);
   }
 
+  /** The chunk into which a write at this offset goes, unless that needs a copy or a new chunk. */
+  public Optional<ChunkEntry> changedInPlaceAt(FileId file, long offset) {
+    return metadata.read(view ->
+        view.chunkAt(file, offset)
+            .filter(chunk -> !view.references().isImmutable(chunk))
+            .filter(chunk ->
+                offset - view.fileOffset(file, chunk.index())
+                    < chunk.loggedLength().orElse(chunk.spec().capacityBytes())));
+  }
+
   private Optional<LeaseFsException> copyFailure(ChunkEntry chunk) {
     return metadata.isImmutable(chunk) ? copies.failure(chunk) : Optional.empty();
   }

@@ -17,6 +17,7 @@ import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.SlowServers;
 import io.leasefs.master.erasure.StripeConverter;
 import io.leasefs.master.gc.ClientCollector;
+import io.leasefs.master.gc.ComingSpace;
 import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.RecoverySources;
 import io.leasefs.master.gc.RemovalGate;
@@ -306,7 +307,8 @@ public final class LeaderState {
                 deleter,
                 new RecoverySources(servers, replicaFacts, parts.restored(), parts.driver())),
             deleter);
-    orphans = new OrphanCollector(context, replicaFacts, removals);
+    ComingSpace comingSpace = new ComingSpace(context);
+    orphans = new OrphanCollector(context, replicaFacts, removals, comingSpace);
     dispatcher = new EffectsDispatcher(context, reconfigurator, closer, edits, orphans);
     log.setDispatcher(dispatcher::dispatch);
     mutations =
@@ -335,7 +337,9 @@ public final class LeaderState {
             deleter,
             parts.requests(),
             environment.heap(),
-            placer.demand());
+            placer,
+            comingSpace);
+    placer.onShortage(trash.spaceDemand());
     mirrorMonitor = new MirrorMonitor(context, log, sites, caches, closer);
     mirrors = new MirrorStatuses(clock, term, sites);
     endedClients = new ClientCollector(context, log, heap);

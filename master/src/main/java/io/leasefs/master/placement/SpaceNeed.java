@@ -1,5 +1,6 @@
 package io.leasefs.master.placement;
 
+import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,13 @@ public record SpaceNeed(long freeBytes, @Nullable SpaceReserve reserve, long spa
   public boolean isMetBy(Candidate candidate) {
     return candidate.freeBytes() >= freeBytes
         && (reserve == null || reserve.room(candidate) >= spareBytes);
+  }
+
+  /** The bytes that a disk must free to meet this need, on a server with this load. */
+  public long lackingBytes(DiskReport disk, double load) {
+    // A disk that is full takes no replica of any size.
+    SpaceReserve kept = reserve == null ? SpaceReserve.REPAIR : reserve;
+    return Math.max(freeBytes, kept.bytes(disk.totalBytes(), load) + spareBytes) - disk.freeBytes();
   }
 
   /** A need that is at most an eighth smaller, and that similar needs have in common. */

@@ -1,11 +1,14 @@
 package io.leasefs.master.placer;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
+import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -31,9 +34,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +73,10 @@ public final class ReplicaPlacer {
   /** Used only where a drain would otherwise stop writes. Includes silent servers. */
   private final CandidateSampler draining;
 
-  private final SpaceDemand demand;
+  /** Like {@link #running}, but includes the servers that are full. Nothing is placed from it. */
+  private final CandidateSampler runningOrFull;
+
+  private SpaceDemand demand = SpaceDemand.IGNORED;
 
   public ReplicaPlacer(
       Clock clock,
@@ -87,16 +97,17 @@ public final class ReplicaPlacer {
     this.writeStreams = writeStreams;
     this.policy = policy;
     this.random = random;
-    inService = sampler(ServerStatus::isPreferredForReplicas);
-    reachable = sampler(ReplicaPlacer::isReachable);
-    running = sampler(ReplicaPlacer::isRunning);
-    expected = sampler(ReplicaPlacer::isExpected);
-    draining = sampler(ReplicaPlacer::mayStandIn);
-    demand = new SpaceDemand(clock, metadata);
+    inService = sampler(ServerStatus::isPreferredForReplicas, Server::nextDisk);
+    reachable = sampler(ReplicaPlacer::isReachable, Server::nextDisk);
+    running = sampler(ReplicaPlacer::isRunning, Server::nextDisk);
+    expected = sampler(ReplicaPlacer::isExpected, Server::nextDisk);
+    draining = sampler(ReplicaPlacer::mayStandIn, Server::nextDisk);
+    runningOrFull = sampler(ReplicaPlacer::isRunning, ReplicaPlacer::anyWorkingDisk);
   }
 
-  public SpaceDemand demand() {
-    return demand;
+  /** Sets who is told when room is lacking. */
+  public void onShortage(SpaceDemand listener) {
+    demand = listener;
   }
 
   /** Places the replicas of a new chunk in chain order; throws if too few servers qualify. */
@@ -129,7 +140,7 @@ public final class ReplicaPlacer {
     }
     if (chosen.size() < least) {
       LeaseFsException refusal = tooFew(least, chosen.size(), capacityBytes, accepts);
-      throw waitOr(refusal, least - chosen.size(), capacityBytes);
+      throw waitOr(refusal, least, chosen.size(), capacityBytes);
     }
     return chosen.stream().map(this::place).toList();
   }
@@ -177,18 +188,18 @@ public final class ReplicaPlacer {
   }
 
   /**
-   * Returns the answer to a placement that lacks this many servers. If silent ones or evictions
-   * from the trash would make up for them, that is STARTING, which clients of every release retry
-   * until their timeout. Otherwise it is the refusal.
+   * Returns the answer to a placement that has found too few servers. If silent ones, evictions
+   * from the trash or deletions would make up for them, that is STARTING, which clients of every
+   * release retry until their timeout. Otherwise it is the refusal.
    */
-  public LeaseFsException waitOr(LeaseFsException refusal, int missing, long capacityBytes) {
-    if (refusal.code() == ErrorCode.NO_SPACE && demand.await(capacityBytes)) {
-      return new LeaseFsException(
-          ErrorCode.STARTING,
-          ErrorReason.WAITING_FOR_CHUNK,
-          "a new chunk waits for the space of expendable versions in the trash");
-    }
+  public LeaseFsException waitOr(
+      LeaseFsException refusal, int least, int found, long capacityBytes) {
     SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes);
+    if (refusal.code() == ErrorCode.NO_SPACE
+        && demand.await(new RoomRequest.NewReplicas(least, need, Set.of()))) {
+      return waitingForRoom("a new chunk");
+    }
+    int missing = least - found;
     int awaited = expected.countUpTo(missing, need, id -> !servers.status(id).isResponsive());
     if (servers.drainingCount() > 0) {
       awaited += draining.countUpTo(missing, need, id -> hasUnfinishedDrain(id) && !standsIn(id));
@@ -205,17 +216,70 @@ public final class ReplicaPlacer {
             "a new chunk waits for chunkservers that do not respond; see 'leasefs node ls'");
   }
 
+  /**
+   * Why a write into this chunk has to wait or to fail, if a replica is on a full disk. The primary
+   * refuses such a write, but only the master knows whether room can be made.
+   */
+  public Optional<LeaseFsException> lackOfRoomIn(ChunkEntry chunk) {
+    Map<ServerId, DiskId> full = new TreeMap<>();
+    for (Member member : chunk.active().members()) {
+      fullDisk(member.server(), replicas.diskOf(chunk.handle(), member))
+          .ifPresent(disk -> full.put(member.server(), disk.disk()));
+    }
+    if (full.isEmpty()) {
+      return Optional.empty();
+    }
+    if (demand.await(new RoomRequest.Overwrite(full, chunk.spec().capacityBytes()))) {
+      return Optional.of(waitingForRoom("a write into chunk " + chunk.handle()));
+    }
+    // A reconfiguration may yet leave the full servers out.
+    return chunk.isSealed() || chunk.pending().isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            new LeaseFsException(
+                ErrorCode.NO_SPACE,
+                "chunk %s has a replica on a full disk of %s"
+                    .formatted(chunk.handle(), full.keySet().iterator().next().name()),
+                "free some space"));
+  }
+
+  /** The disk's report, if its server is running and has said that it is full. */
+  public Optional<DiskReport> fullDisk(ServerId id, DiskId disk) {
+    Server server = servers.find(id);
+    return server == null
+        ? Optional.empty()
+        : server.disks().stream()
+            .filter(one -> one.disk().equals(disk) && one.full() && !one.failed())
+            .filter(_ -> servers.status(server).isResponsive())
+            .findFirst();
+  }
+
+  /** Asks for room for another replica of the chunk, on a server that has none. */
+  public void askForRoom(ChunkEntry entry, Set<ServerId> occupied) {
+    Set<ServerId> excluded = new TreeSet<>(occupied);
+    excluded.addAll(restOfStripe(entry));
+    SpaceNeed need = SpaceNeed.free(entry.spec().capacityBytes());
+    demand.repairNeeds(new RoomRequest.NewReplicas(1, need, excluded));
+  }
+
+  private static LeaseFsException waitingForRoom(String what) {
+    return new LeaseFsException(
+        ErrorCode.STARTING,
+        ErrorReason.WAITING_FOR_CHUNK,
+        what + " waits for the space of removed files");
+  }
+
   private LeaseFsException tooFew(
       int least, int found, long capacityBytes, Predicate<ServerId> accepts) {
-    if (running.countUpTo(least, SpaceNeed.NONE, accepts) == least) {
+    if (servers.areReconnecting(pauses.excusedNanos(clock.nanos()) > 0)) {
+      return new LeaseFsException(
+          ErrorCode.STARTING, "the master is waiting for chunkservers to reconnect", "try again");
+    }
+    if (runningOrFull.countUpTo(least, SpaceNeed.NONE, accepts) == least) {
       return new LeaseFsException(
           ErrorCode.NO_SPACE,
           "no chunkservers have room for another chunk of " + capacityBytes + " bytes",
           "free some space, or add chunkservers");
-    }
-    if (servers.areReconnecting(pauses.excusedNanos(clock.nanos()) > 0)) {
-      return new LeaseFsException(
-          ErrorCode.STARTING, "the master is waiting for chunkservers to reconnect", "try again");
     }
     return new LeaseFsException(
         ErrorCode.TOO_FEW_SERVERS,
@@ -468,8 +532,13 @@ public final class ReplicaPlacer {
     return status.mayStoreWritesDespiteDrain();
   }
 
-  private CandidateSampler sampler(Predicate<ServerStatus> includes) {
-    CandidateSampler sampler = new CandidateSampler(new Eligible(includes), clock.nanos());
+  private static @Nullable DiskReport anyWorkingDisk(Server server) {
+    return Iterables.getFirst(server.workingDisks(), null);
+  }
+
+  private CandidateSampler sampler(
+      Predicate<ServerStatus> includes, Function<Server, @Nullable DiskReport> disk) {
+    CandidateSampler sampler = new CandidateSampler(new Eligible(includes, disk), clock.nanos());
     registry.onChanged(sampler::update);
     return sampler;
   }
@@ -477,9 +546,11 @@ public final class ReplicaPlacer {
   /** The servers that meet a condition and have a disk for a replica. */
   private final class Eligible implements CandidateSampler.Servers {
     private final Predicate<ServerStatus> includes;
+    private final Function<Server, @Nullable DiskReport> diskOf;
 
-    Eligible(Predicate<ServerStatus> includes) {
+    Eligible(Predicate<ServerStatus> includes, Function<Server, @Nullable DiskReport> diskOf) {
       this.includes = includes;
+      this.diskOf = diskOf;
     }
 
     @Override
@@ -498,7 +569,7 @@ public final class ReplicaPlacer {
     }
 
     private @Nullable Candidate describe(Server server, ServerStatus status) {
-      var disk = server.nextDisk();
+      DiskReport disk = diskOf.apply(server);
       if (disk == null) {
         return null;
       }

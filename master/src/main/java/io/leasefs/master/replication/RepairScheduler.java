@@ -18,6 +18,7 @@ import io.leasefs.master.replication.ReplicationPlanner.LeaveOut;
 import io.leasefs.master.replication.ReplicationPlanner.Step;
 import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.inode.FileEntry;
 import io.leasefs.master.term.Slice;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
@@ -256,6 +257,9 @@ public final class RepairScheduler {
       return;
     }
     queue.dependOnAll(chunk);
+    if (target.isEmpty() && priority != RepairQueue.MISPLACED && isInUse(entry)) {
+      placer.askForRoom(entry, repairFacts.occupied(entry));
+    }
     if (target.isPresent()) {
       parked.computeIfAbsent(target.get().server(), _ -> new RepairQueue()).add(chunk, priority);
     } else if (add.good() == 0) {
@@ -263,6 +267,11 @@ public final class RepairScheduler {
     } else {
       useOccupiedServer(entry, add);
     }
+  }
+
+  /** One removed file does not have to give way to the repair of another. */
+  private boolean isInUse(ChunkEntry entry) {
+    return metadata.file(entry).filter(file -> file.place() == FileEntry.Place.VISIBLE).isPresent();
   }
 
   /** A sample of the best servers for a copy. They are busy only if the copy should wait. */

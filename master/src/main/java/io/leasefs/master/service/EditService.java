@@ -55,7 +55,7 @@ final class EditService {
     });
   }
 
-  /** Tells the writer if a copy on write has no room, or is worth waiting for. */
+  /** Tells the writer if the chunk or its copy has no room, or is worth waiting for. */
   private static void prepared(
       LeaderState leader, FileId file, long offset, CompletableFuture<Void> reply) {
     leader
@@ -64,6 +64,7 @@ final class EditService {
         .filter(failure ->
             failure.code() == ErrorCode.NO_SPACE
                 || failure.reason() == ErrorReason.WAITING_FOR_COPY)
+        .or(() -> leader.edits.changedInPlaceAt(file, offset).flatMap(leader.placer::lackOfRoomIn))
         .ifPresentOrElse(reply::completeExceptionally, () -> reply.complete(null));
   }
 

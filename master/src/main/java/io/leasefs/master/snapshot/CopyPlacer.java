@@ -61,7 +61,7 @@ final class CopyPlacer {
     }
     if (places.size() < least) {
       throw placer.waitOr(
-          tooFew(source, least, places), least - places.size(), source.spec().capacityBytes());
+          tooFew(source, least, places), least, places.size(), source.spec().capacityBytes());
     }
     return places;
   }

@@ -182,8 +182,7 @@ public final class RandomOperations {
       case 20 -> random.nextBoolean() ? setAttributes() : truncate();
       case 21 ->
           wall % 3 == 0
-              ? new Operation.EvictVersions(
-                  state.evictions().oldest(wall, 2).deletions(), wall % 3 == 0)
+              ? new Operation.EvictVersions(state.evictions().overCount(0, 2), wall % 3 == 0)
               : new Operation.EmptyTrash(
                   random.nextBoolean() ? Optional.of(call()) : Optional.empty(),
                   wall - random.nextInt(2_000));

@@ -125,7 +125,7 @@ class RetainedBytesTest {
     ok(limit(10, 19), evict(client.state.evictions().overQuota(10)));
     assertThat(trash()).doesNotContain("/q/a/third").contains("/q/fourth");
 
-    ok(evict(client.state.evictions().oldest(1, 10).deletions()));
+    ok(evict(client.state.evictions().overCount(0, 1)));
     assertThat(trash()).containsExactly("/q/b", "/q/fourth", "/q/held", "/q/kept");
   }
 

@@ -70,7 +70,7 @@ class UndoableRemovalTest {
       ok(client.put(name, 0644, 5), unlink(name, 1));
     }
     ok(client.setQuota("/q", 20, Quota.UNLIMITED), evict(evictions().overQuota(1)));
-    ok(evict(evictions().oldest(1, 10).deletions()), evict(evictions().overCount(2, 10)));
+    ok(evict(evictions().overCount(0, 1)), evict(evictions().overCount(2, 10)));
     assertThat(trash()).containsExactly("/q/d.tmp", "/q/document");
   }
 

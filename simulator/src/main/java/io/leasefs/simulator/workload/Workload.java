@@ -72,7 +72,12 @@ public enum Workload {
    * All servers lose power under default settings. It replaces all faults and other workloads,
    * except {@link #OVERLOAD}.
    */
-  BLACKOUT(20);
+  BLACKOUT(20),
+  /**
+   * Disks are short of space. It replaces all faults and other workloads, except {@link #OVERLOAD}
+   * and {@link #BLACKOUT}.
+   */
+  SHORTAGE(30);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -20,8 +20,9 @@ class WorkloadTest {
   void everyPairMeetsOftenAndIndependently(long first) {
     List<Set<Workload>> draws =
         LongStream.range(first, first + SEEDS).mapToObj(Workload::draw).toList();
-    // Overload and blackout runs have loads of their own, and ignore the other workloads.
-    Set<Workload> combined = EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD, Workload.BLACKOUT));
+    // These runs have loads of their own, and ignore the other workloads.
+    Set<Workload> combined =
+        EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD, Workload.BLACKOUT, Workload.SHORTAGE));
     for (Workload one : combined) {
       for (Workload other : combined) {
         if (one != other && !TOGETHER.equals(Set.of(one, other))) {

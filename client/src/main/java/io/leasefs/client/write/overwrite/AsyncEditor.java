@@ -687,11 +687,8 @@ public final class AsyncEditor {
         if (refusal == ErrorCode.INVALID_ARGUMENT) {
           failPastEnd();
         } else if (refusal == ErrorCode.NO_SPACE) {
-          fail(
-              new LeaseFsException(
-                  refusal,
-                  "a disk that holds chunk " + frame.chunk() + " is nearly full",
-                  "free some space"));
+          // The master makes room, or else refuses the next lookup.
+          retry("room on the disks of chunk " + frame.chunk());
         } else {
           retry("the primary of chunk " + frame.chunk());
         }

@@ -22,9 +22,6 @@ import java.util.TreeSet;
  * beyond a read of the state.
  */
 public final class Evictions {
-  /** Some versions, and their total length. */
-  public record Batch(List<Long> deletions, long bytes) {}
-
   /** Some versions, and the ordinal after which the search continues. */
   public record Page(List<Long> deletions, long last) {}
 
@@ -60,9 +57,9 @@ public final class Evictions {
     return RetainedTable.bytes(core.lookup.root(), Kind.EXPENDABLE);
   }
 
-  /** Whether files that have been deleted permanently still take space. */
-  public boolean isPurging() {
-    return RetainedTable.bytes(core.lookup.root(), Kind.PURGING) > 0;
+  /** Starts a query for the disk space that deletions free. */
+  public Reclaimable reclaimable() {
+    return new Reclaimable(core);
   }
 
   /** The versions by which the cluster has more than this many. */
@@ -108,19 +105,14 @@ public final class Evictions {
       int room = limit - chosen.size();
       if (room > 0 && !above.contains(directory.id)) {
         chosen.addAll(
-            first(nextBelow(directory, room), RetainedTable.excessBytes(directory), room)
-                .deletions());
+            first(nextBelow(directory, room), RetainedTable.excessBytes(directory), room));
       }
     }
     return chosen;
   }
 
-  /** The versions of the whole cluster whose lengths add up to at least this much. */
-  public Batch oldest(long bytes, int limit) {
-    return first(retained.evictable(), Math.min(bytes, expendableBytes()), limit);
-  }
-
-  private static Batch first(Collection<Charge> versions, long bytes, int limit) {
+  /** The first versions whose lengths add up to at least this much. */
+  private static List<Long> first(Collection<Charge> versions, long bytes, int limit) {
     List<Long> chosen = new ArrayList<>();
     long left = bytes;
     for (Charge version : versions) {
@@ -130,7 +122,7 @@ public final class Evictions {
       chosen.add(version.ordinal());
       left -= version.bytes();
     }
-    return new Batch(chosen, bytes - left);
+    return chosen;
   }
 
   /** Enters only the directories that have expendable bytes, and visits no other files. */
