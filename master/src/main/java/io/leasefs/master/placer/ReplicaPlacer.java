@@ -279,7 +279,7 @@ public final class ReplicaPlacer {
       return new LeaseFsException(
           ErrorCode.NO_SPACE,
           "no chunkservers have room for another chunk of " + capacityBytes + " bytes",
-          "free some space, or add chunkservers");
+          "free some space, or add disks; see 'leasefs status'");
     }
     return new LeaseFsException(
         ErrorCode.TOO_FEW_SERVERS,

@@ -164,7 +164,7 @@ final class CopyPlacer {
         ? new LeaseFsException(
             ErrorCode.NO_SPACE,
             problem + " with room; found " + places.size(),
-            "free some space, or add chunkservers")
+            "free some space, or add disks; see 'leasefs status'")
         : new LeaseFsException(
             ErrorCode.TOO_FEW_SERVERS,
             problem + "; found " + places.size(),
