@@ -109,7 +109,7 @@ class LauncherFlagsTest {
 
     Files.writeString(own, (512 << 20) + "\n");
     assertThat(launch(Map.of(), "master"))
-        .contains("-XX:MaxRAMPercentage=35")
+        .contains("-XX:MaxRAMPercentage=35", "-XX:MarkSweepDeadRatio=0")
         .doesNotContain(CONCURRENT_GC)
         .doesNotContain(LINUX_ONLY);
   }
