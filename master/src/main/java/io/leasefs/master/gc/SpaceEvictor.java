@@ -133,6 +133,12 @@ final class SpaceEvictor implements SpaceDemand {
     }
   }
 
+  /** The length of the expendable entries, or 0 if they have been found to free no more room. */
+  long usefulBytes() {
+    Demand headroom = demands.get(HEADROOM);
+    return headroom == null || headroom.failed == null ? expendableBytes() : 0;
+  }
+
   private Demand note(RoomRequest request, long lifeNanos, int maxDemands) {
     Demand demand = demands.get(request);
     if (demand == null) {

@@ -100,6 +100,11 @@ public final class TrashCollector {
     return space;
   }
 
+  /** At most how much evictions could free on one server. */
+  public long evictableBytes() {
+    return space.usefulBytes();
+  }
+
   public RetentionPolicy retention() {
     return retention;
   }

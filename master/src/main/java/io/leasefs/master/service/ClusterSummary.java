@@ -52,7 +52,8 @@ final class ClusterSummary {
     int draining = 0;
     int dead = 0;
     ServerProblems ofServers =
-        new ServerProblems(leader.settings, leader.servers, leader.placer, view);
+        new ServerProblems(
+            leader.settings, leader.servers, leader.placer, view, leader.trash.evictableBytes());
 
     for (Server server : leader.servers.all()) {
       NodeState state = state(leader.metadata, leader.servers, server);

@@ -31,15 +31,21 @@ final class ServerProblems {
   private final ServerView servers;
   private final ReplicaPlacer placer;
   private final StateView view;
+  private final long evictableBytes;
   private int working;
   private int withRoom;
 
   ServerProblems(
-      ControlSettings settings, ServerView servers, ReplicaPlacer placer, StateView view) {
-    this.view = view;
+      ControlSettings settings,
+      ServerView servers,
+      ReplicaPlacer placer,
+      StateView view,
+      long evictableBytes) {
     this.settings = settings;
     this.servers = servers;
     this.placer = placer;
+    this.view = view;
+    this.evictableBytes = evictableBytes;
   }
 
   void add(Server server, NodeState state, long now) {
@@ -83,7 +89,7 @@ final class ServerProblems {
 
   /** Expendable trash counts as room, because a write would have it evicted. */
   private boolean hasRoom(Server server, DiskReport disk) {
-    long expendable = Math.min(view.evictions().expendableBytes(), view.bytesAt(server.id()));
+    long expendable = Math.min(evictableBytes, view.bytesAt(server.id()));
     long reserve = SpaceReserve.WRITES.bytes(disk.totalBytes(), placer.load(server.id(), 0));
     return (!disk.full() || expendable > 0)
         && !disk.details().draining()

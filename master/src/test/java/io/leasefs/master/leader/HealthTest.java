@@ -71,6 +71,16 @@ class HealthTest {
   }
 
   @Test
+  void expendableTrashThatASnapshotKeepsIsNoRoom() {
+    world.writeSmallFiles(List.of("/d/f"));
+    world.get(world.client.createSnapshot(world.request(), FilePath.parse("/d"), "s"));
+    world.get(world.client.deleteExpendable(world.request(), FilePath.parse("/d/f")));
+    world.servers.values().forEach(server -> server.freeBytes = (64 << 20) - 1);
+    world.pass(4 * SECOND);
+    assertThat(problems()).containsExactly("no_space");
+  }
+
+  @Test
   void deadServerIsNamedAndKeepsItsReplicas() {
     world.closed("/f");
     world.server("a").kill();
