@@ -1,4 +1,4 @@
-package io.leasefs.simulator.rules;
+package io.leasefs.simulator.workload;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
