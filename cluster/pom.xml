@@ -98,7 +98,7 @@
   </build>
 
   <profiles>
-    <!-- RestoreModelTest uses the Hadoop connector. A build with -Dmaven.test.skip downloads none of this. -->
+    <!-- RandomRestoreTest uses the Hadoop connector. A build with -Dmaven.test.skip downloads none of this. -->
     <profile>
       <id>test-dependencies</id>
       <activation><property><name>maven.test.skip</name><value>!true</value></property></activation>

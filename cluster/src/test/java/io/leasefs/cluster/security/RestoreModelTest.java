@@ -6,11 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
-import io.leasefs.client.FileWriter;
 import io.leasefs.client.History;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.RestorePlan;
-import io.leasefs.cluster.loopback.Interfaces;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -22,17 +20,11 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
-import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,43 +35,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Changes files through all {@link Interfaces}, and compares restores with a model of what was
- * kept, in secure mode and beside a second user.
- */
+/** What users of a secure cluster may restore, and what they get. */
 @Tag("slow")
 @Timeout(180)
 class RestoreModelTest {
-  private static final List<String> DIRECTORIES = List.of("/a", "/a/b", "/c");
-
-  /** The stay of one content at one path. */
-  private static final class Stay {
-    final String content;
-
-    /** The content is kept for the times of all steps before this one. */
-    int keptBeforeStep = Integer.MAX_VALUE;
-
-    int lastSnapshotStep;
-
-    Stay(String content) {
-      this.content = content;
-    }
-  }
-
-  private record Moment(Instant time, Map<String, Stay> files) {}
-
   private static MiniCluster cluster;
-  private static Interfaces interfaces;
 
   @AutoClose private final LeaseFs admin = cluster.connect();
   @AutoClose private final LeaseFs alice = cluster.connect(new Identity("alice", Role.USER));
   @AutoClose private final LeaseFs bob = cluster.connect(new Identity("bob", Role.USER));
 
-  private final Map<String, Stay> files = new TreeMap<>();
-  private final List<Moment> moments = new ArrayList<>();
   private String root = "";
-  private String tree = "";
-  private int exactFiles;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
@@ -88,147 +54,37 @@ class RestoreModelTest {
             MiniConfig.in(
                     directory,
                     1,
-                    List.of("--replication", "1", "--console-access", "write"),
+                    List.of("--replication", "1"),
                     List.of())
                 .withSecure(true)
                 .withJvmFlags("-XX:TieredStopAtLevel=1"));
-    interfaces = new Interfaces(cluster, new Identity("alice", Role.USER), directory);
   }
 
   @AfterAll
-  static void stop() throws IOException {
-    try (MiniCluster _ = cluster) {
-      if (interfaces != null) {
-        interfaces.close();
-      }
-    }
+  static void stop() {
+    cluster.close();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4})
-  void everyKeptFileComesBackAndEveryOtherIsReported(int seed) throws Exception {
-    Random random = new Random(seed);
-    share("/random" + seed);
-    tree = alice.mkdir(root + "/tree", false, 0755).path().text();
+  @Test
+  void userLearnsNoNameInAPrivateDirectory() {
+    share("/private");
+    put(alice, root + "/mine", "mine", 0644);
     bob.mkdir(root + "/bob", false, 0700);
-    for (int step = 0; step < 150; step++) {
-      change(random, step);
-      if (step % 10 == 0) {
-        put(bob, root + "/bob/secret" + random.nextInt(2), "secret", 0644);
-      }
-      moments.add(new Moment(tick(), new TreeMap<>(files)));
-    }
-    assertThat(exactFiles).isGreaterThan(15);
-
+    put(bob, root + "/bob/secret0", "secret", 0644);
+    put(bob, root + "/bob/secret1", "secret", 0644);
+    Instant time = tick();
+    put(bob, root + "/bob/secret0", "other", 0644);
+    bob.rename(root + "/bob/secret1", root + "/bob/secret2", false);
     bob.delete(root + "/bob", true, false);
+    alice.delete(root + "/mine");
+
     admin.mkdir(root + ".out", false, 0777);
-    RestorePlan plan = alice.history().planAt(root, moments.get(100).time(), root + ".out/all");
+    RestorePlan plan = alice.history().planAt(root, time, root + ".out/all");
     assertThat(List.of(plan.changes(), plan.apply(), alice.history().trash(root)).toString())
-        .contains("/tree")
         .doesNotContain("secret");
+    assertThat(alice.exists(root + ".out/all/mine")).isTrue();
     assertThat(alice.history().versions(root + "/bob/secret0")).isEmpty();
     assertThat(bob.history().versions(root + "/bob/secret0")).isNotEmpty();
-  }
-
-  private void change(Random random, int step) throws Exception {
-    Interfaces.Editor editor = interfaces.all().get(step % interfaces.all().size());
-    String directory = DIRECTORIES.get(random.nextInt(DIRECTORIES.size()));
-    String name = directory + "/f" + random.nextInt(3);
-    List<String> existing = List.copyOf(files.keySet());
-    String old = existing.isEmpty() ? "" : existing.get(random.nextInt(existing.size()));
-    String content = "v" + step;
-    switch (old.isEmpty() ? -1 : random.nextInt(20)) {
-      case 0 -> {
-        editor.delete(tree + old);
-        end(old, editor);
-      }
-      case 1 -> {
-        alice.delete(tree + old, false, true);
-        lose(old);
-      }
-      case 2, 3 -> {
-        if (alice.exists(tree + directory)) {
-          if (random.nextBoolean()) {
-            alice.delete(tree + directory, true, false);
-          } else {
-            removeOnTheMount(tree + directory);
-          }
-          files.keySet().removeIf(path -> path.startsWith(directory + "/"));
-        }
-      }
-      case 4, 5 -> {
-        if (!name.equals(old)) {
-          alice.mkdirs(tree + directory);
-          editor.rename(tree + old, tree + name);
-          end(name, editor);
-          files.put(name, new Stay(lose(old).content));
-        }
-      }
-      case 6, 7 -> {
-        try (FileWriter writer = alice.append(tree + old)) {
-          writer.write(ByteBuffer.wrap(content.getBytes(UTF_8)));
-        }
-        files.put(old, new Stay(lose(old).content + content));
-      }
-      case 8 -> {
-        admin.snapshots().create(random.nextBoolean() ? root : tree, content);
-        files.values().forEach(stay -> stay.lastSnapshotStep = step);
-      }
-      case 9, 10, 11 -> restore(random.nextInt(step), random.nextBoolean() ? tree : tree + step);
-      default -> {
-        alice.mkdirs(tree + directory);
-        editor.put(tree + name, content);
-        end(name, editor);
-        files.put(name, new Stay(content));
-      }
-    }
-  }
-
-  /** Ends the stay, if there is one, at a path that the editor has deleted or replaced. */
-  private void end(String name, Interfaces.Editor editor) {
-    if (editor.usesTrash()) {
-      files.remove(name);
-    } else if (files.containsKey(name)) {
-      lose(name);
-    }
-  }
-
-  /** Ends a stay in a way that leaves nothing in the trash. */
-  private Stay lose(String name) {
-    Stay stay = files.remove(name);
-    stay.keptBeforeStep = stay.lastSnapshotStep;
-    return stay;
-  }
-
-  private void restore(int step, String target) throws IOException {
-    Moment then = moments.get(step);
-    RestorePlan plan = alice.history().planAt(tree, then.time(), target);
-    List<String> reported = plan.apply().stream().map(RestorePlan.Problem::path).toList();
-    Map<String, String> found = new TreeMap<>();
-    read(target, "", found);
-    then.files()
-        .forEach((name, stay) -> {
-          if (step < stay.keptBeforeStep) {
-            assertThat(found).as("step %d", step).containsEntry(name, stay.content);
-            assertThat(reported).doesNotContain(target + name);
-            exactFiles++;
-          }
-        });
-    found.forEach((name, content) -> {
-      Stay stay = then.files().get(name);
-      if (stay == null || !stay.content.equals(content)) {
-        assertThat(reported).as("step %d", step).contains(target + name);
-      }
-    });
-    if (target.equals(tree)) {
-      List<String> changed = plan.changes().stream().map(RestorePlan.Change::path).toList();
-      files.keySet().retainAll(found.keySet());
-      found.forEach((name, content) -> {
-        if (changed.contains(tree + name)) {
-          files.put(name, new Stay(content));
-        }
-      });
-    }
   }
 
   @Test
@@ -326,28 +182,6 @@ class RestoreModelTest {
 
   private void share(String directory) {
     root = admin.mkdir(directory, false, 0777).path().text();
-  }
-
-  private void read(String top, String below, Map<String, String> found) throws IOException {
-    for (FileStatus child : alice.entries(top + below)) {
-      String name = below + "/" + child.path().name();
-      if (child.isDirectory()) {
-        read(top, name, found);
-      } else {
-        try (InputStream in = alice.newInputStream(top + name)) {
-          found.put(name, new String(in.readAllBytes(), UTF_8));
-        }
-      }
-    }
-  }
-
-  private void removeOnTheMount(String path) throws Exception {
-    if (alice.stat(path).isDirectory()) {
-      for (FileStatus child : alice.entries(path)) {
-        removeOnTheMount(child.path().text());
-      }
-    }
-    interfaces.mount().delete(path);
   }
 
   private static void removeAsAMount(LeaseFs fs, String path) {

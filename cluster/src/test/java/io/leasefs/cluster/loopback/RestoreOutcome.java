@@ -1,0 +1,125 @@
+package io.leasefs.cluster.loopback;
+
+import static io.leasefs.cluster.loopback.TreeCopy.areNested;
+import static io.leasefs.cluster.loopback.TreeCopy.isWithin;
+
+import com.google.common.collect.Sets;
+import io.leasefs.cluster.loopback.TreeCopy.Entry;
+import io.leasefs.cluster.loopback.TreeCopy.State;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Judges one run of {@code leasefs restore} by copies of the tree. It knows nothing of the trash or
+ * of the master's records.
+ *
+ * @param then the whole tree at the time that was asked for
+ * @param before the whole tree just before the command
+ * @param after the same just after it, or the target if that lies outside
+ * @param lost the states of {@code then} that the cluster need not have kept
+ * @param named the paths that the command has reported as not exact
+ */
+record RestoreOutcome(
+    String source,
+    String target,
+    TreeCopy then,
+    TreeCopy before,
+    TreeCopy after,
+    Predicate<State> lost,
+    Set<String> named) {
+
+  /** Empty if the command did right. */
+  List<String> faults() {
+    List<String> faults = new ArrayList<>();
+    TreeCopy wanted = then.moved(source, target);
+    TreeCopy found = after.within(target);
+    for (String path : Sets.union(wanted.entries().keySet(), found.entries().keySet())) {
+      String expected = describe(path, wanted, found);
+      String actual = describe(path, found, wanted);
+      if (expected.equals(actual)) {
+        continue;
+      }
+      String difference = "%s is %s, but was %s".formatted(path, actual, expected);
+      if (named.stream().noneMatch(top -> isWithin(path, top))) {
+        faults.add("not named: " + difference);
+      } else if (!mayBeInexact(path)) {
+        faults.add("could have been exact: " + difference);
+      }
+    }
+    named.stream()
+        .filter(path -> !mayBeInexact(path))
+        .forEach(path -> faults.add("named without need: " + path));
+    if (source.equals(target)) {
+      checkOlderFiles(faults);
+      checkOutside(faults);
+    }
+    return faults;
+  }
+
+  /** The number of entries that had to change, and for which no excuse would have been accepted. */
+  long demandedChanges() {
+    TreeCopy wanted = then.moved(source, target);
+    return Sets.union(wanted.entries().keySet(), before.within(target).entries().keySet()).stream()
+        .filter(path -> !looks(wanted, path).equals(looks(before, path)) && !mayBeInexact(path))
+        .count();
+  }
+
+  /** Includes the file's other names, as far as both trees have such a path without an excuse. */
+  private String describe(String path, TreeCopy tree, TreeCopy other) {
+    Entry entry = tree.entries().get(path);
+    List<String> links =
+        entry == null
+            ? List.of()
+            : tree.namesOf(entry.id()).stream()
+                .filter(name -> !name.equals(path) && other.entries().containsKey(name))
+                .filter(name -> !mayBeInexact(name))
+                .toList();
+    return looks(tree, path) + (links.isEmpty() ? "" : ", linked to " + links);
+  }
+
+  private static String looks(TreeCopy tree, String path) {
+    Entry entry = tree.entries().get(path);
+    return entry == null ? "absent" : entry.looks();
+  }
+
+  private boolean mayBeInexact(String path) {
+    Entry former = (source.equals(target) ? then : then.moved(source, target)).entries().get(path);
+    return (former != null && lost.test(former.state()))
+        || strangers().stream().anyMatch(stranger -> areNested(path, stranger));
+  }
+
+  /** The older files that have been moved in from outside, which a restore must not remove. */
+  private List<String> strangers() {
+    TreeCopy inside = then.within(source);
+    return after.within(target).paths(entry -> then.has(entry.id()) && !inside.has(entry.id()));
+  }
+
+  /** Naming a path does not allow the command to remove a file that already existed then. */
+  private void checkOlderFiles(List<String> faults) {
+    TreeCopy inside = then.within(source);
+    for (String path : before.paths(entry -> then.has(entry.id()) && !after.has(entry.id()))) {
+      Entry older = Objects.requireNonNull(before.entries().get(path));
+      if (inside.namesOf(older.id()).stream().noneMatch(after.entries()::containsKey)) {
+        faults.add("removed although it is older: " + path);
+      }
+    }
+  }
+
+  /** Outside the target, only files that were moved in and missing ancestors may appear. */
+  private void checkOutside(List<String> faults) {
+    for (String path : Sets.union(before.entries().keySet(), after.entries().keySet())) {
+      Entry old = before.entries().get(path);
+      Entry now = after.entries().get(path);
+      boolean allowed =
+          old == null
+              ? isWithin(target, path) || before.within(target).has(Objects.requireNonNull(now).id())
+              : old.equals(now) || (now != null && then.within(source).entries().containsValue(now));
+      if (!allowed && !isWithin(path, target)) {
+        faults.add("changed outside: %s is %s, but was %s".formatted(path, now, old));
+      }
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.collect.Maps;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileStatus;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** A small tree in memory, by path, as plain listings and reads have shown it. */
+record TreeCopy(SortedMap<String, Entry> entries) {
+  enum Kind {
+    DIRECTORY,
+    FILE,
+    SYMLINK
+  }
+
+  /** One content of one file. The tests never write the same text twice. */
+  record State(FileId id, String content) {}
+
+  /**
+   * @param content a file's text or a symbolic link's target
+   * @param modifiedMillis 0 except for a file
+   */
+  record Entry(FileId id, Kind kind, String content, int mode, long modifiedMillis) {
+    State state() {
+      return new State(id, content);
+    }
+
+    /** All that a copy must keep. */
+    String looks() {
+      return "%s '%s', mode %o, time %d".formatted(kind, content.replace('\n', '|'), mode, modifiedMillis);
+    }
+  }
+
+  /** It is empty if the path does not exist. */
+  static TreeCopy of(LeaseFs fs, String path) throws IOException {
+    TreeCopy copy = new TreeCopy(new TreeMap<>());
+    if (fs.exists(path)) {
+      copy.add(fs, fs.stat(path));
+    }
+    return copy;
+  }
+
+  private void add(LeaseFs fs, FileStatus status) throws IOException {
+    String path = status.path().text();
+    if (status.isDirectory()) {
+      entries.put(path, new Entry(status.id(), Kind.DIRECTORY, "", status.mode(), 0));
+      for (FileStatus child : fs.entries(path)) {
+        add(fs, child);
+      }
+    } else if (status.isSymlink()) {
+      String target = status.details().linkTarget().orElseThrow();
+      entries.put(path, new Entry(status.id(), Kind.SYMLINK, target, status.mode(), 0));
+    } else {
+      try (InputStream in = fs.newInputStream(path)) {
+        String text = new String(in.readAllBytes(), UTF_8);
+        entries.put(
+            path, new Entry(status.id(), Kind.FILE, text, status.mode(), status.modifiedMillis()));
+      }
+    }
+  }
+
+  static boolean isWithin(String path, String top) {
+    return path.equals(top) || path.startsWith(top + "/");
+  }
+
+  static boolean areNested(String one, String other) {
+    return isWithin(one, other) || isWithin(other, one);
+  }
+
+  /** The part at and below a path. */
+  TreeCopy within(String top) {
+    return new TreeCopy(Maps.filterKeys(entries, path -> isWithin(path, top)));
+  }
+
+  /** The same part, as if it had been moved. */
+  TreeCopy moved(String from, String to) {
+    SortedMap<String, Entry> moved = new TreeMap<>();
+    within(from).entries.forEach((path, entry) -> moved.put(to + path.substring(from.length()), entry));
+    return new TreeCopy(moved);
+  }
+
+  List<String> paths(Predicate<Entry> test) {
+    return List.copyOf(Maps.filterValues(entries, test::test).keySet());
+  }
+
+  List<String> namesOf(FileId id) {
+    return paths(entry -> entry.id.equals(id));
+  }
+
+  boolean has(FileId id) {
+    return !namesOf(id).isEmpty();
+  }
+}
