@@ -8,6 +8,12 @@ import java.util.List;
 final class TrashWorkload implements Workload {
   private static final int FILE_BYTES = 512 << 10;
 
+  private final RestoreSteps restores;
+
+  TrashWorkload(RestoreSteps restores) {
+    this.restores = restores;
+  }
+
   @Override
   public List<Step> steps() {
     return List.of(
@@ -15,7 +21,9 @@ final class TrashWorkload implements Workload {
         new Step("put-replace", this::replace),
         new Step("trash-purge", this::purge),
         new Step("trash-restore-entry", this::restoreEntry),
-        new Step("trash-purge-entry", this::purgeEntry));
+        new Step("trash-purge-entry", this::purgeEntry),
+        new Step("restore-at", restores::restoreAt),
+        new Step("restore-tree", restores::undoRemoval));
   }
 
   private void deleteAndRestore(CheckedDirectory directory) throws InterruptedException {
