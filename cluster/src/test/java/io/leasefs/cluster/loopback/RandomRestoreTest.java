@@ -73,7 +73,9 @@ class RandomRestoreTest {
 
   static LongStream seeds() {
     String ci = System.getenv("LEASEFS_CI_SEED");
-    long first = Long.getLong("restore.seed", ci == null ? Instant.now().getEpochSecond() : Long.parseLong(ci));
+    long first =
+        Long.getLong(
+            "restore.seed", ci == null ? Instant.now().getEpochSecond() : Long.parseLong(ci));
     return LongStream.range(first, first + Integer.getInteger("restore.runs", 24));
   }
 

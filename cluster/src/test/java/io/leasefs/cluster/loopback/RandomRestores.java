@@ -32,8 +32,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The random changes and restores of one seed, in a directory of their own. It copies the tree after
- * each step, and notes only which states a step has made unrecoverable.
+ * The random changes and restores of one seed, in a directory of their own. It copies the tree
+ * after each step, and notes only which states a step has made unrecoverable.
  */
 final class RandomRestores {
   private static final List<String> NAMES = List.of("a", "b", "c");
@@ -154,7 +154,8 @@ final class RandomRestores {
     if (argument.isEmpty()) {
       return argument;
     }
-    boolean permanent = Set.of(Effect.CLOBBER, Effect.RENAME_CLOBBER, Effect.DESTROY).contains(effect);
+    boolean permanent =
+        Set.of(Effect.CLOBBER, Effect.RENAME_CLOBBER, Effect.DESTROY).contains(effect);
     if (permanent || effect == Effect.COPY) {
       closeFileInOwnStep();
     }
@@ -262,7 +263,8 @@ final class RandomRestores {
   private void emptyTrash() throws Exception {
     closeFileInOwnStep();
     leasefs("trash empty --yes").mustBe(0);
-    Set<State> live = now().entries().values().stream().map(Entry::state).collect(Collectors.toSet());
+    Set<State> live =
+        now().entries().values().stream().map(Entry::state).collect(Collectors.toSet());
     moments.stream()
         .flatMap(moment -> moment.tree.entries().values().stream())
         .filter(entry -> !live.contains(entry.state()))
@@ -321,7 +323,9 @@ final class RandomRestores {
     demandedChanges += outcome.demandedChanges();
   }
 
-  /** The time is taken first, because reading makes a mount send the changes that it has delayed. */
+  /**
+   * The time is taken first, because reading makes a mount send the changes that it has delayed.
+   */
   private void endStep() throws IOException {
     Instant time = tick();
     TreeCopy tree = TreeCopy.of(fs, root);
@@ -329,7 +333,8 @@ final class RandomRestores {
       loseOpenFile();
       // A restore can change a mode too.
       for (Entry old : now().entries().values()) {
-        if (!tree.paths(one -> one.state().equals(old.state()) && one.mode() != old.mode()).isEmpty()) {
+        if (!tree.paths(one -> one.state().equals(old.state()) && one.mode() != old.mode())
+            .isEmpty()) {
           lose(old);
         }
       }

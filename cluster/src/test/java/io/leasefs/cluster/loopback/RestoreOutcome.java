@@ -115,8 +115,10 @@ record RestoreOutcome(
       Entry now = after.entries().get(path);
       boolean allowed =
           old == null
-              ? isWithin(target, path) || before.within(target).has(Objects.requireNonNull(now).id())
-              : old.equals(now) || (now != null && then.within(source).entries().containsValue(now));
+              ? isWithin(target, path)
+                  || before.within(target).has(Objects.requireNonNull(now).id())
+              : old.equals(now)
+                  || (now != null && then.within(source).entries().containsValue(now));
       if (!allowed && !isWithin(path, target)) {
         faults.add("changed outside: %s is %s, but was %s".formatted(path, now, old));
       }

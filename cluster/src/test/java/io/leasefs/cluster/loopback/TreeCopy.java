@@ -35,7 +35,8 @@ record TreeCopy(SortedMap<String, Entry> entries) {
 
     /** All that a copy must keep. */
     String looks() {
-      return "%s '%s', mode %o, time %d".formatted(kind, content.replace('\n', '|'), mode, modifiedMillis);
+      return "%s '%s', mode %o, time %d"
+          .formatted(kind, content.replace('\n', '|'), mode, modifiedMillis);
     }
   }
 
@@ -83,7 +84,9 @@ record TreeCopy(SortedMap<String, Entry> entries) {
   /** The same part, as if it had been moved. */
   TreeCopy moved(String from, String to) {
     SortedMap<String, Entry> moved = new TreeMap<>();
-    within(from).entries.forEach((path, entry) -> moved.put(to + path.substring(from.length()), entry));
+    within(from)
+        .entries
+        .forEach((path, entry) -> moved.put(to + path.substring(from.length()), entry));
     return new TreeCopy(moved);
   }
 

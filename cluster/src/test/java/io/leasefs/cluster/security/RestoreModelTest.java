@@ -51,11 +51,7 @@ class RestoreModelTest {
   static void start(@TempDir Path directory) throws Exception {
     cluster =
         MiniCluster.start(
-            MiniConfig.in(
-                    directory,
-                    1,
-                    List.of("--replication", "1"),
-                    List.of())
+            MiniConfig.in(directory, 1, List.of("--replication", "1"), List.of())
                 .withSecure(true)
                 .withJvmFlags("-XX:TieredStopAtLevel=1"));
   }

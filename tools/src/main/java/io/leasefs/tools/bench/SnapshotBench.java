@@ -1,5 +1,6 @@
 package io.leasefs.tools.bench;
 
+import com.google.common.collect.ImmutableMap;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
@@ -15,15 +16,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Measures how long snapshots take, and what other clients notice. */
+/** Measures how long snapshots and restores take, and what other clients notice. */
 public final class SnapshotBench {
   private static final int PIECE_BYTES = 1 << 20;
   private static final int SMALL_FILE_BYTES = 100;
@@ -32,11 +37,13 @@ public final class SnapshotBench {
   private static final int WARM_UP_SNAPSHOTS = 5;
   private static final int MEASURED_PAUSES = 20;
   private static final int CALLS_BETWEEN_SNAPSHOTS = 20;
+  private static final Duration RESTORE_LIMIT = Duration.ofSeconds(10);
   private static final byte[] RECORD = new byte[1024];
 
   private final MiniCluster cluster;
   private final LeaseFs client;
   private final Results results;
+  private int treeFiles;
 
   public SnapshotBench(MiniCluster cluster, LeaseFs client, Results results) {
     this.cluster = cluster;
@@ -79,17 +86,16 @@ public final class SnapshotBench {
       var _ = client.snapshots().create("/warm-up", "s" + i);
       client.snapshots().delete("/warm-up", "s" + i);
     }
-    int files = 0;
     double first = 0;
     for (int size : sizes) {
-      fill("/tree", files, size);
+      fill("/tree", treeFiles, size);
       double millis = measureTree(size);
-      if (files == 0) {
+      if (treeFiles == 0) {
         first = millis;
       } else {
         report("  as a multiple of the first", millis / first, "x");
       }
-      files = size;
+      treeFiles = size;
     }
   }
 
@@ -113,6 +119,42 @@ public final class SnapshotBench {
       // Otherwise the next snapshot would copy only the files that have been added.
       client.snapshots().delete("/tree", "s" + files);
       return millis;
+    }
+  }
+
+  /**
+   * Undoes single changes in a tree of so many files. The command runs in a process of its own, so
+   * it has its usual heap, and the times include its start.
+   */
+  public void restores(int files, List<String> launcher) throws IOException, InterruptedException {
+    fill("/tree", treeFiles, files);
+    treeFiles = files;
+    String directory = "/tree/dir-0";
+    String file = directory + "/file-0";
+    Map<String, Runnable> changes =
+        ImmutableMap.of(
+            "removal", () -> client.delete(file),
+            "truncation", () -> client.truncate(file, 0),
+            "rename", () -> client.rename(directory, "/tree/renamed", false));
+    for (var change : changes.entrySet()) {
+      List<String> command = new ArrayList<>(launcher);
+      command.addAll(List.of("-m", cluster.masterAddress().toString(), "restore", "/tree"));
+      command.addAll(List.of("--at", Instant.now().toString()));
+      Thread.sleep(2);
+      change.getValue().run();
+      long began = System.nanoTime();
+      Process restore = new ProcessBuilder(command).redirectErrorStream(true).start();
+      String output = restore.inputReader().readAllAsString();
+      require(restore.waitFor() == 0, "the restore failed: " + output.strip());
+      double millis = millisSince(began);
+      report("undo a " + change.getKey() + " in " + files + " files", millis, "ms");
+      require(
+          client.usage("/tree").files() == files
+              && client.find(file).filter(one -> one.lengthBytes() == SMALL_FILE_BYTES).isPresent(),
+          "the restore did not undo the " + change.getKey());
+      require(
+          millis < RESTORE_LIMIT.toMillis(),
+          "the restore took more than " + RESTORE_LIMIT.toSeconds() + " s");
     }
   }
 

@@ -9,6 +9,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.bench.SnapshotBench;
+import io.leasefs.tools.torture.run.Distribution;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,13 +20,15 @@ import picocli.CommandLine.Parameters;
 /** {@code leasefs bench snapshot}. */
 @Command(
     name = "snapshot",
-    description = "Measure snapshots, on a temporary mini-cluster.",
+    description = "Measure snapshots and restores, on a temporary mini-cluster.",
     footer =
         """
 
         pause: how long an appender waits while its directory is snapshotted. file: a snapshot
         of one large file, against a copy of it. tree: snapshots of many small files, and their
-        effect on other clients. The defaults need 21 GiB of disk and 4 GB of RAM.
+        effect on other clients. restore: 'leasefs restore --at' undoes one change in the
+        largest tree, which fails if it takes 10 s. The defaults need 21 GiB of disk and 4 GB
+        of RAM.
 
         Examples:
           leasefs bench snapshot
@@ -36,6 +39,7 @@ final class SnapshotBenchCommand extends BaseCommand {
   enum Part {
     PAUSE,
     TREE,
+    RESTORE,
     FILE
   }
 
@@ -53,11 +57,11 @@ final class SnapshotBenchCommand extends BaseCommand {
   @Parameters(
       paramLabel = "PART",
       arity = "0..*",
-      description = "pause, tree or file. Default: all.")
+      description = "pause, tree, restore or file. Default: all.")
   private List<Part> parts = new ArrayList<>();
 
   @Override
-  protected int run() throws IOException {
+  protected int run() throws IOException, InterruptedException {
     long bytes = Quantities.parseSize(size);
     List<Integer> sizes = files.stream().sorted().distinct().toList();
     if (bytes < 1 || sizes.isEmpty() || sizes.getFirst() < 1) {
@@ -74,6 +78,7 @@ final class SnapshotBenchCommand extends BaseCommand {
           switch (part) {
             case PAUSE -> bench.appenderPause();
             case TREE -> bench.trees(sizes);
+            case RESTORE -> bench.restores(sizes.getLast(), Distribution.launcher());
             case FILE -> bench.largeFile(bytes);
           }
         }

@@ -93,7 +93,8 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put("erasure", new ErasureWorkload());
     workloads.put(ConcatRaceWorkload.NAME, new ConcatRaceWorkload(clients));
     workloads.put(RenameWorkload.NAME, new RenameWorkload(clients));
-    workloads.put("trash", new TrashWorkload(new RestoreSteps(clients, upgrade, cluster.masters().size())));
+    workloads.put(
+        "trash", new TrashWorkload(new RestoreSteps(clients, upgrade, cluster.masters().size())));
     workloads.put("versioning", new VersioningWorkload(clients, upgrade));
     workloads.put("snapshots", new SnapshotWorkload(clients, upgrade));
     workloads.put("snapshot-all", new SnapshotAllWorkload(clients, root));
