@@ -122,7 +122,8 @@ class HistoryPlannerTest {
             /* lengthIncomplete= */ false,
             FileDetails.UNKNOWN);
     Version version =
-        new Version(store, new Node(status, since, since, false, false, false, 0, 1, 0));
+        new Version(
+            store, new Node(status, since, since, false, false, false, 0, 1, 0, Node.NO_PARENT));
     versions.add(version);
     return version;
   }
@@ -140,6 +141,7 @@ class HistoryPlannerTest {
     Store store = version.store();
     boolean here = version.path().equals(query.path());
     return switch (query.listing()) {
+      case NAMES -> false;
       case CURRENT -> store.isLive() && here;
       case TRASH -> store.isTrash() && here;
       case TRASH_BELOW -> store.isTrash() && !here && version.path().isWithin(query.path());

@@ -261,6 +261,9 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /** One page of the present and former versions that the caller may see. */
   CompletableFuture<Versions.Page> listVersions(Versions.Query query);
 
+  /** One page of the records of changes that the caller may see. */
+  CompletableFuture<Changes.Page> listChanges(Changes.Query query);
+
   /** One version of a key, or one page of a bucket's old versions, as the caller may see them. */
   CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query);
 

@@ -123,8 +123,21 @@ public sealed interface PathChange {
    * @param expendable whether it may be removed from the trash early. With {@code skipTrash} and
    *     without {@code recursive}, this is a mount's removal: it succeeds wherever a permanent
    *     deletion would, but from feature level 4 on it leaves an expendable trash entry.
+   * @param process tells apart the processes that share a client, so that a restore can undo the
+   *     removals of one of them; otherwise 0
    */
-  record Delete(boolean recursive, boolean skipTrash, boolean expendable) implements PathChange {
+  record Delete(boolean recursive, boolean skipTrash, boolean expendable, long process)
+      implements PathChange {
+    public Delete(boolean recursive, boolean skipTrash, boolean expendable) {
+      this(recursive, skipTrash, expendable, /* process= */ 0);
+    }
+
+    /** Returns the same removal, made by this process. */
+    @Internal
+    public Delete by(long caller) {
+      return new Delete(recursive, skipTrash, expendable, caller);
+    }
+
     /** Deletes a file or an empty directory without the trash. */
     @Internal
     public static Delete entryPermanently() {

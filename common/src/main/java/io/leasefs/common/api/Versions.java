@@ -1,5 +1,6 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.List;
@@ -25,7 +26,9 @@ public final class Versions {
     /** The trash entries below the path. */
     TRASH_BELOW,
     /** The entries of the directory at the path. */
-    CHILDREN
+    CHILDREN,
+    /** Each name that one of the files has now, in the tree or in the trash. */
+    NAMES
   }
 
   /**
@@ -33,9 +36,20 @@ public final class Versions {
    *
    * @param entry for {@link Listing#CHILDREN}, the trash entry that has the directory, or 0
    * @param cursor empty for the first page
+   * @param files for {@link Listing#NAMES}, at most {@link Changes#MAX_IDS} files and directories.
+   *     The caller then knows the names in {@code path}, even if it may not list them.
    */
   @Internal
-  public record Query(Listing listing, FilePath path, long entry, String cursor) {}
+  public record Query(
+      Listing listing, FilePath path, long entry, String cursor, List<FileId> files) {
+    public Query {
+      files = List.copyOf(files);
+    }
+
+    public Query(Listing listing, FilePath path, long entry, String cursor) {
+      this(listing, path, entry, cursor, List.of());
+    }
+  }
 
   /**
    * A tree that holds versions: a trash entry, a snapshot, or {@link #LIVE}.
@@ -77,6 +91,8 @@ public final class Versions {
    * @param treeEntries likewise, the number of its files and directories, including itself
    * @param evictedMillis for a directory that the caller may list, the time of the last removal
    *     below it whose trash entry has been evicted; otherwise 0
+   * @param parent in a listing of {@link Listing#NAMES}, the id of the directory that it is in or
+   *     was removed from; otherwise {@link #NO_PARENT}
    */
   @Internal
   public record Node(
@@ -88,7 +104,10 @@ public final class Versions {
       boolean hasSettings,
       long treeBytes,
       long treeEntries,
-      long evictedMillis) {}
+      long evictedMillis,
+      long parent) {
+    public static final long NO_PARENT = -1;
+  }
 
   /** What a store has at a path. A listing of children leaves the store to the caller. */
   @Internal

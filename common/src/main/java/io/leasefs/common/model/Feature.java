@@ -12,6 +12,7 @@ public enum Feature {
   ELAPSED_EXPIRY(5, "expiry by the time that the cluster has run"),
   HOLDS_AFTER_RESTORE(5, "holding the buckets with object lock after a restore"),
   WITHHELD_CHECKSUMS(5, "withholding checksums from users who may only write"),
+  CHANGE_RECORDS(5, "recording the changes of the namespace"),
   LOCK_FENCING(5, "fencing a mount that has lost its locks");
 
   private final int level;

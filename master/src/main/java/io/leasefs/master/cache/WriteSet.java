@@ -117,6 +117,7 @@ final class WriteSet {
           Operation.RemoveStripe _,
           Operation.RecordStop _,
           Operation.RecordRebalance _,
+          Operation.LimitChanges _,
           Operation.RegisterServer _,
           Operation.DrainServer _,
           Operation.SetMaintenance _,

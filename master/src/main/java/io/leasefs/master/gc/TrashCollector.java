@@ -58,6 +58,7 @@ public final class TrashCollector {
   private final RetentionPolicy retention;
   private final VersionEvictor evictor;
   private final ReconfigurationRequests requests;
+  private final ChangeLimiter changes;
 
   public TrashCollector(
       TermContext context,
@@ -82,6 +83,7 @@ public final class TrashCollector {
     this.closer = closer;
     this.orphans = orphans;
     this.deleter = deleter;
+    this.changes = new ChangeLimiter(metadata, log, heap);
     this.retention = new RetentionPolicy(context);
     this.evictor = new VersionEvictor(context, log, heap, demand, this::purgeBatch);
   }
@@ -94,6 +96,7 @@ public final class TrashCollector {
   public void tick() {
     sealDeletedChunks();
     evictor.tick();
+    changes.tick();
     long keptMillis = keptMillis();
     long lastOrdinal = metadata.read(view -> elapsed.lastOrdinalOlderThan(view, keptMillis));
     expireBatch(expiry.millis(keptMillis) - keptMillis, lastOrdinal);

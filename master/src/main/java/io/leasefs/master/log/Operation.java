@@ -246,6 +246,9 @@ public sealed interface Operation {
   /** Records the rebalance that a new leader should continue, or that there is none. */
   record RecordRebalance(long term, Optional<Rebalance.Settings> running) implements Operation {}
 
+  /** Sets the heap that the records of changes may take, and evicts those that exceed it. */
+  record LimitChanges(long maxBytes) implements Operation {}
+
   /** Changes the record of a mirrored directory. */
   sealed interface MirrorOperation extends Operation {}
 

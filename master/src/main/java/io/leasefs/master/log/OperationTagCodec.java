@@ -30,6 +30,7 @@ final class OperationTagCodec {
           to.setRegisterServer(ClusterOperationCodec.toProto(o)).build();
       case Operation.RecordRebalance o ->
           to.setRecordRebalance(ClusterOperationCodec.toProto(o)).build();
+      case Operation.LimitChanges o -> to.setLimitChanges(o.maxBytes()).build();
       case Operation.SetMaintenance o ->
           to.setSetMaintenance(ClusterOperationCodec.toProto(o)).build();
       case Operation.DrainServer o -> to.setDrainServer(ClusterOperationCodec.toProto(o)).build();
@@ -117,6 +118,7 @@ final class OperationTagCodec {
       case RECORD_STOP -> ClusterOperationCodec.toModel(from.getRecordStop());
       case REGISTER_SERVER -> ClusterOperationCodec.toModel(from.getRegisterServer());
       case RECORD_REBALANCE -> ClusterOperationCodec.toModel(from.getRecordRebalance());
+      case LIMIT_CHANGES -> new Operation.LimitChanges(from.getLimitChanges());
       case SET_MAINTENANCE -> ClusterOperationCodec.toModel(from.getSetMaintenance());
       case DRAIN_SERVER -> ClusterOperationCodec.toModel(from.getDrainServer());
       case REMOVE_SERVER -> ClusterOperationCodec.toModel(from.getRemoveServer());

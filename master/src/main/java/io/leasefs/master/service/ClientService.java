@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ClientDescription;
@@ -594,6 +595,12 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(Scope.ofSubtree(query.path()), view -> view.versions(query, caller));
+  }
+
+  @Override
+  public CompletableFuture<Changes.Page> listChanges(Changes.Query query) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(Scope.ofSubtree(query.path()), view -> view.changes(query, caller));
   }
 
   @Override

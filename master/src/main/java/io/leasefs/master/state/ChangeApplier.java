@@ -129,6 +129,7 @@ final class ChangeApplier {
       List<SmallFiles.Change> members, FileAccess access, ChangeContext in) {
     List<OperationResult> results = new ArrayList<>();
     List<Runnable> undo = new ArrayList<>();
+    undo.add(namespace.changes.undoFromHere());
     try {
       for (SmallFiles.Change member : members) {
         Rule<Inode> rule = ChangeRules.of(member);

@@ -77,11 +77,13 @@ public final class Concatenation {
       namespace.tree.setChunks(source, ChunkList.empty());
       Inode.Directory parent = Objects.requireNonNull(source.parent);
       namespace.edit(parent).setModified(operation.wallMillis());
+      namespace.changes.leaving(source, operation.wallMillis());
       // At once, so that a reader of the source gets an error instead of an empty file.
       namespace.purges.purge(source);
     }
     namespace.tree.setChunks(target, target.chunks.plus(added.build().toArray()));
     namespace.edit(target).setModified(operation.wallMillis());
+    namespace.changes.written(target, operation.wallMillis());
     return target;
   }
 

@@ -372,6 +372,9 @@ final class FileApplier {
           last.get(), operation.sealed().orElseThrow().seal(), operation.wallMillis());
     }
     namespace.writers.close(operation.file(), session, operation.openNumber());
+    if (withContent || operation.writtenMillis().isPresent() || times.openChunks(file) > 0) {
+      namespace.changes.written(file, operation.wallMillis());
+    }
     // A mirror that has stopped the writers may have sent the file's time in its last round.
     if (open
         && operation.writtenMillis().isPresent()

@@ -154,6 +154,7 @@ public final class MetadataState extends StateView {
     } catch (LeaseFsException e) {
       return new Rejected(e);
     } finally {
+      namespace.changes.commit();
       effects = chunks.effects().take(namespace.quotas.endEntry(), tablesOf(operation));
     }
   }
@@ -206,6 +207,7 @@ public final class MetadataState extends StateView {
       case RegisterServer o -> applied(sessionApplier.register(o, at));
       case Operation.SetMaintenance o -> applied(sessionApplier.setMaintenance(o));
       case Operation.RecordRebalance o -> applied(recordRebalance(o, term));
+      case Operation.LimitChanges o -> applied(limitChanges(o));
       case DrainServer o -> applied(sessionApplier.drain(o));
       case RemoveServer o -> applied(sessionApplier.remove(o));
       case EndSessions o -> applied(sessionApplier.end(o, at, term));
@@ -357,6 +359,7 @@ public final class MetadataState extends StateView {
     if (mirrors().isPromoting(call)) {
       namespace.quotas.waiveForEntry();
     }
+    namespace.changes.begin(call.id().client());
     return sessionApplier.once(call, forgotten, ordinal, body);
   }
 
@@ -399,6 +402,11 @@ public final class MetadataState extends StateView {
     return Done.DONE;
   }
 
+  private Value limitChanges(Operation.LimitChanges operation) {
+    namespace.changes.limit(operation.maxBytes());
+    return Done.DONE;
+  }
+
   private Value raise(RaiseGeneration operation, long ordinal) {
     if (operation.generation() <= generation) {
       throw invalid("the generation is " + generation + " already");
@@ -431,6 +439,7 @@ public final class MetadataState extends StateView {
       sessionApplier.end(session.session(), ordinal, wallMillis);
     }
     restoreApplier.resume(lastApplied);
+    namespace.changes.resume(lastApplied, wallMillis);
   }
 
   private Value forget(ForgetClients operation, long entryTerm) {

@@ -85,6 +85,7 @@ final class ModificationTimes {
           new WriterTable.ProvisionalTime(wallMillis, former.modifiedMillis, former.changedMillis));
     }
     namespace.edit(file).setModified(wallMillis);
+    namespace.changes.written(file, wallMillis);
   }
 
   /** The file's times without a provisional one, unless that may stand for another writer. */
@@ -138,13 +139,16 @@ final class ModificationTimes {
     Inode.File file = namespace.lookup.requireFile(id);
     if (namespace.writers.hasFinalTime(id)) {
       namespace.writers.setFinalTime(id, openChunks(file) > 0);
+      if (hasData && !namespace.writers.openings(id).isEmpty()) {
+        namespace.changes.written(file, wallMillis);
+      }
     } else if (hasData) {
       contentChanged(file, wallMillis);
     }
   }
 
   /** Counts no further than two, because a file may have hundreds. */
-  private long openChunks(Inode.File file) {
+  long openChunks(Inode.File file) {
     return namespace.chunks.inUse(new FileId(file.id)).stream()
         .filter(namespace.chunks.unsealed()::contains)
         .limit(2)

@@ -162,6 +162,10 @@ final class PathChangeApplier {
   }
 
   Inode delete(FilePath path, PathChange.Delete delete, ChangeContext in) {
+    return namespace.changes.byProcess(delete.process(), () -> remove(path, delete, in));
+  }
+
+  private Inode remove(FilePath path, PathChange.Delete delete, ChangeContext in) {
     if (delete.skipTrash() && delete.expendable() && !delete.recursive()) {
       return namespace.removals.unlink(path, in.user(), in.trashOrdinal(), in.wallMillis());
     }
@@ -209,6 +213,9 @@ final class PathChangeApplier {
     set.mode().ifPresent(mode -> namespace.inodes.setMode(inode, mode));
     set.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
     namespace.edit(inode).changedMillis = in.wallMillis();
+    if (set.mode().isPresent() || inode instanceof Inode.File) {
+      namespace.changes.attributesSet(inode, in.wallMillis());
+    }
     return entry(path, inode);
   }
 
@@ -217,6 +224,9 @@ final class PathChangeApplier {
     set.modified().ifPresent(modified -> times.set(inode, modified.toEpochMilli()));
     namespace.inodes.setExactTimes(inode, inode.exactTimes().with(set));
     namespace.edit(inode).changedMillis = in.wallMillis();
+    if (inode instanceof Inode.File) {
+      namespace.changes.attributesSet(inode, in.wallMillis());
+    }
     return entry(path, inode);
   }
 
@@ -227,6 +237,7 @@ final class PathChangeApplier {
         set.owner().orElse(inode.attributes.owner()),
         set.group().orElse(inode.attributes.group()));
     inode.changedMillis = Math.max(inode.changedMillis, in.wallMillis());
+    namespace.changes.attributesSet(inode, in.wallMillis());
     return entry(path, inode);
   }
 
@@ -245,6 +256,7 @@ final class PathChangeApplier {
     }
     namespace.inodes.setPermissions(inode, set.modeAfter(inode.attributes.mode(), old), acl);
     inode.changedMillis = in.wallMillis();
+    namespace.changes.attributesSet(inode, in.wallMillis());
     return entry(path, inode);
   }
 
@@ -259,6 +271,7 @@ final class PathChangeApplier {
         storable ? defaults : defaults.withDurability(FileDefaults.NONE.durability());
     namespace.inodes.setFileDefaults(directory, stored.checked());
     directory.changedMillis = in.wallMillis();
+    namespace.changes.attributesSet(directory, in.wallMillis());
     return directory;
   }
 
@@ -298,6 +311,7 @@ final class PathChangeApplier {
   private Inode store(Inode entry, Xattrs xattrs, long now) {
     namespace.inodes.setXattrs(entry.named(), xattrs);
     entry.named().changedMillis = now;
+    namespace.changes.attributesSet(entry.named(), now);
     return entry;
   }
 

@@ -166,6 +166,7 @@ final class RestoreApplier {
   private void contentChanged(ChunkEntry chunk, AdoptReplicas operation, long ordinal) {
     Inode.File file = namespace.lookup.requireFile(chunk.spec().file());
     namespace.edit(file).setModified(operation.wallMillis());
+    namespace.changes.written(file, operation.wallMillis());
     noteNewerContent(chunk);
     namespace.inodes.newContentVersion(file, ordinal);
   }

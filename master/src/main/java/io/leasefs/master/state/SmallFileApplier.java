@@ -229,6 +229,7 @@ final class SmallFileApplier {
     reservation.ifPresent(reserved -> attach(file, rewrite.content().orElseThrow(), reserved));
     namespace.inodes.newContentVersion(file, in.trashOrdinal());
     namespace.privileged.beforeWrite(file, in.call().caller());
+    namespace.changes.written(file, in.wallMillis());
     namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
     file.changedMillis = in.wallMillis();
     namespace.objectLocks.closed(rewrite.file(), in.wallMillis());

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
@@ -28,6 +29,7 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.bucket.ObjectLocks;
+import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
@@ -40,6 +42,7 @@ import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Recoveries;
+import io.leasefs.master.state.reads.ChangeReads;
 import io.leasefs.master.state.reads.ChecksumReads;
 import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.reads.KeyVersionReads;
@@ -548,6 +551,14 @@ public abstract sealed class StateView permits MetadataState {
 
   public Versions.Page versions(Versions.Query query, Optional<Identity> caller) {
     return new VersionReads(namespace, files, namespace.accessByName(caller)).page(query);
+  }
+
+  public Changes.Page changes(Changes.Query query, Optional<Identity> caller) {
+    return new ChangeReads(namespace, namespace.accessByName(caller), query).page();
+  }
+
+  public ChangeLog.Size changeLogSize() {
+    return namespace.changes.size();
   }
 
   public KeyVersions.Page keyVersions(KeyVersions.Query query, Optional<Identity> caller) {

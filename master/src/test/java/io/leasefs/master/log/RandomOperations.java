@@ -195,7 +195,7 @@ public final class RandomOperations {
       case 27 -> leaseOperation();
       case 28 -> order();
       case 29 -> wall % 3 == 0 ? readmit() : join();
-      case 30 -> remove();
+      case 30 -> wall % 5 == 0 ? new Operation.LimitChanges(wall % 7 * 20_000) : remove();
       case 31 ->
           wall % 3 != 0 ? serverOperation() : wall % 2 == 0 ? recordRebalance() : recordStop();
       case 32 ->
@@ -724,7 +724,8 @@ public final class RandomOperations {
       case 14 -> new PathChange.SetTimes(new ExactTimes(anyTime(), anyTime())).at(existingEntry());
       case 26 -> whiteout().at(existingEntry());
       case 15 -> new PathChange.HoldOpen().at(byId());
-      case 16 -> new PathChange.Delete(true, random.nextBoolean(), false).at(existingEntry());
+      case 16 ->
+          new PathChange.Delete(true, random.nextBoolean(), false, wall % 3).at(existingEntry());
       default -> smallChange();
     };
   }

@@ -522,6 +522,7 @@ class LockedContentTest {
           new SetMaintenance(List.of(server), NOW, 1_000),
           new RemoveServer(server),
           new RecordRebalance(1, empty()),
+          new Operation.LimitChanges(0),
           new ChangeMirror(call, new MirrorApi.Transition(BUCKET, 0, 0, pair), NOW),
           new ExpireSiteLease(1, BUCKET, 1),
           new DrainMirror(BUCKET),

@@ -34,7 +34,16 @@ import java.util.stream.Stream;
 public final class MasterGroupServer extends RpcService {
 
   private static final Set<String> FOLLOWER_READS =
-      Set.of("Greet", "Stat", "List", "Usage", "GetQuota", "Layout", "ListTrash", "ListVersions");
+      Set.of(
+          "Greet",
+          "Stat",
+          "List",
+          "Usage",
+          "GetQuota",
+          "Layout",
+          "ListTrash",
+          "ListVersions",
+          "ListChanges");
 
   private final MasterServer master;
   private final MastersApi group;

@@ -65,7 +65,8 @@ public final class PathChangeCodec {
       to.getDeleteBuilder()
           .setRecursive(delete.recursive())
           .setSkipTrash(delete.skipTrash())
-          .setExpendable(delete.expendable());
+          .setExpendable(delete.expendable())
+          .setProcess(delete.process());
     } else if (value instanceof PathChange.Restore) {
       to.setRestore(PathChangeProto.Restore.getDefaultInstance());
     } else if (value instanceof PathChange.RestoreEntry restore) {
@@ -138,7 +139,8 @@ public final class PathChangeCodec {
           new PathChange.Delete(
               from.getDelete().getRecursive(),
               from.getDelete().getSkipTrash(),
-              from.getDelete().getExpendable());
+              from.getDelete().getExpendable(),
+              from.getDelete().getProcess());
       case RESTORE -> new PathChange.Restore();
       case RESTORE_ENTRY ->
           new PathChange.RestoreEntry(

@@ -3,7 +3,9 @@ package io.leasefs.common.rpc.codec;
 import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import io.leasefs.common.api.Versions;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Loops;
 import io.leasefs.proto.v1.ListVersionsRequest;
 import io.leasefs.proto.v1.ListVersionsResponse;
 import java.util.Optional;
@@ -21,6 +23,7 @@ public final class VersionsCodec {
         .setPath(value.path().text())
         .setEntry(value.entry())
         .setCursor(value.cursor())
+        .addAllFiles(Loops.map(value.files(), FileId::value))
         .build();
   }
 
@@ -46,8 +49,11 @@ public final class VersionsCodec {
   }
 
   private static ListVersionsResponse.Node.Builder toProto(Versions.Node value) {
-    return ListVersionsResponse.Node.newBuilder()
-        .setStatus(ProtoCodec.toProto(value.status()))
+    var to = ListVersionsResponse.Node.newBuilder();
+    if (value.parent() != Versions.Node.NO_PARENT) {
+      to.setParent(value.parent());
+    }
+    return to.setStatus(ProtoCodec.toProto(value.status()))
         .setSinceMillis(value.sinceMillis())
         .setContentKey(value.contentKey())
         .setLinked(value.linked())
@@ -63,7 +69,8 @@ public final class VersionsCodec {
         LISTING.toModel(from.getListing()),
         new FilePath(from.getPath()),
         from.getEntry(),
-        from.getCursor());
+        from.getCursor(),
+        Loops.map(from.getFilesList(), FileId::new));
   }
 
   public static Versions.Page toModel(ListVersionsResponse from) {
@@ -94,6 +101,7 @@ public final class VersionsCodec {
         from.getHasSettings(),
         from.getTreeBytes(),
         from.getTreeEntries(),
-        from.getEvictedMillis());
+        from.getEvictedMillis(),
+        from.hasParent() ? from.getParent() : Versions.Node.NO_PARENT);
   }
 }

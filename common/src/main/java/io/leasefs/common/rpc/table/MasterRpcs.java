@@ -5,6 +5,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ClientDescription;
@@ -35,6 +36,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.ChangesCodec;
 import io.leasefs.common.rpc.codec.ChecksumsCodec;
 import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.DetailsCodec;
@@ -74,6 +76,7 @@ import io.leasefs.proto.v1.GetOpeningRequest;
 import io.leasefs.proto.v1.GetQuotaRequest;
 import io.leasefs.proto.v1.GreetRequest;
 import io.leasefs.proto.v1.LayoutRequest;
+import io.leasefs.proto.v1.ListChangesRequest;
 import io.leasefs.proto.v1.ListKeyVersionsRequest;
 import io.leasefs.proto.v1.ListRequest;
 import io.leasefs.proto.v1.ListResponse;
@@ -932,6 +935,19 @@ public interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     return LIST_VERSIONS.call(calls(), VersionsCodec.toProto(query));
+  }
+
+  Rpc<ListChangesRequest, Changes.Page> LIST_CHANGES =
+      TABLE.add(
+          MasterServiceGrpc.getListChangesMethod(),
+          Access.CLIENTS,
+          (master, request) -> master.listChanges(ChangesCodec.toModel(request)),
+          ChangesCodec::toProto,
+          ChangesCodec::toModel);
+
+  @Override
+  default CompletableFuture<Changes.Page> listChanges(Changes.Query query) {
+    return LIST_CHANGES.call(calls(), ChangesCodec.toProto(query));
   }
 
   Rpc<ListKeyVersionsRequest, KeyVersions.Page> LIST_KEY_VERSIONS =

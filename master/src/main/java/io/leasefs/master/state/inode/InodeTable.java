@@ -118,7 +118,7 @@ public final class InodeTable {
     }
   }
 
-  void forEach(Consumer<Inode> visitor) {
+  public void forEach(Consumer<Inode> visitor) {
     pages.values().forEach(slot -> Arrays.asList(slot.page.inodes).forEach(visitor));
   }
 

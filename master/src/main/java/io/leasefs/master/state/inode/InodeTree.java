@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Links inodes to directories and keeps each directory's subtree totals current. */
 public final class InodeTree {
+  /** Learns of each name that comes or goes, while the entry is in its directory. */
+  public interface NameListener {
+    void arrived(Inode entry, long wallMillis);
+
+    void leaving(Inode entry, long wallMillis);
+  }
 
   public final RetainedTable retained = new RetainedTable();
   public final LinkTable links;
@@ -31,6 +37,7 @@ public final class InodeTree {
   public final InodeTable inodes;
   private final ChunkTable chunks;
   private final SharedEntries shared;
+  private @Nullable NameListener names;
 
   public InodeTree(InodeTable inodes, ChunkTable chunks, SharedEntries shared) {
     this.shared = shared;
@@ -43,6 +50,10 @@ public final class InodeTree {
       fileChanged(position.file(), change);
     });
     chunks.onReservationChange(this::reservationChanged);
+  }
+
+  public void reportNamesTo(NameListener listener) {
+    names = listener;
   }
 
   public FileIndex index(Inode.File file) {
@@ -78,13 +89,16 @@ public final class InodeTree {
     fileChanged(new FileId(file.id), ChunkTable.sum(usage(file), before, -1));
   }
 
+  /** Gives an entry its name. Unlike {@link #link}, this is a change that users see. */
   public void attach(Inode.Directory parent, Inode child, long wallMillis) {
     link(parent, child);
+    Objects.requireNonNull(names).arrived(child, wallMillis);
     inodes.edit(parent).setModified(wallMillis);
   }
 
   /** Returns the former parent. */
   public Inode.Directory detach(Inode child, long wallMillis) {
+    Objects.requireNonNull(names).leaving(child, wallMillis);
     Inode.Directory parent = unlink(child);
     if (child instanceof Inode.Link link) {
       inodes.edit(link.file).changedMillis = wallMillis;

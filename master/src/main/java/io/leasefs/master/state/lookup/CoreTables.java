@@ -1,6 +1,7 @@
 package io.leasefs.master.state.lookup;
 
 import io.leasefs.common.model.Feature;
+import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.clock.LockClock;
@@ -38,11 +39,13 @@ public abstract class CoreTables {
   public final LockClock lockClock = new LockClock();
   public final DeletedInodes deleted =
       new DeletedInodes(tree, trash, retainedChunks, holdTable, level);
+  public final ChangeLog changes = new ChangeLog(tree, trash, level);
   public final InodeLookup lookup;
 
   /** {@code addInodes} must add at least the root. */
   protected CoreTables(Consumer<InodeTree> addInodes) {
     addInodes.accept(tree);
+    tree.reportNamesTo(changes);
     lookup = new InodeLookup(tree, shared, trash, deleted, InodeCodec.directory(inodes, ROOT_ID));
   }
 }

@@ -32,8 +32,8 @@ public final class EntryExchange {
     namespace.versions.checkMove(other, there, here);
     checkMove(namespace, one, other, there);
     checkMove(namespace, other, one, here);
-    Inode.Directory parent = namespace.tree.unlink(one);
-    Inode.Directory otherParent = namespace.tree.unlink(other);
+    Inode.Directory parent = namespace.tree.detach(one, wallMillis);
+    Inode.Directory otherParent = namespace.tree.detach(other, wallMillis);
     place(namespace, one, otherParent, there, wallMillis);
     place(namespace, other, parent, here, wallMillis);
     namespace.versions.exchanged(one, here, other, there, wallMillis);

@@ -162,6 +162,7 @@ public final class Namespace extends CoreTables {
     }
     if (source.format() >= 14) {
       arrivals.read(source);
+      changes.read(source);
     }
   }
 
@@ -502,6 +503,9 @@ public final class Namespace extends CoreTables {
     objectLocks.capture(snapshot);
     if (has(Feature.ARRIVAL_TIMES)) {
       arrivals.capture(snapshot);
+    }
+    if (has(Feature.CHANGE_RECORDS)) {
+      changes.capture(snapshot);
     }
   }
 

@@ -94,6 +94,11 @@ public final class WriterTable {
     return openings.keySet().stream().map(FileId::new);
   }
 
+  /** A view of the ids of the open files above this one, in order. */
+  public Iterable<Long> openFilesAfter(long file) {
+    return openings.tailMap(file, false).keySet();
+  }
+
   public long fenceFloor(FileId file) {
     return fenceFloors.getOrDefault(file.value(), 0L);
   }

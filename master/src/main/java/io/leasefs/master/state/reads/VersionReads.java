@@ -13,6 +13,7 @@ import io.leasefs.common.api.Versions.Query;
 import io.leasefs.common.api.Versions.Store;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -21,6 +22,7 @@ import io.leasefs.master.state.access.TrashAccess;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.trash.FormerAncestors;
 import io.leasefs.master.state.trash.Trash;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -56,6 +58,7 @@ public final class VersionReads {
           case TRASH -> trashAt(path, ordinal(query.cursor()));
           case TRASH_BELOW -> trashBelow(path, ordinal(query.cursor()));
           case CHILDREN -> children(path, query.entry(), query.cursor());
+          case NAMES -> names(query.files(), path, query.cursor());
         };
     return new Page(items, next);
   }
@@ -194,6 +197,56 @@ public final class VersionReads {
     return Optional.empty();
   }
 
+  /** The cursor is the number of files that are done. */
+  private Optional<String> names(List<FileId> ids, FilePath given, String cursor) {
+    ChangeReads.checkCount(ids);
+    for (long next = cursor.isEmpty() ? 0 : number(cursor); next < ids.size(); next++) {
+      if (work.isUsedUp()) {
+        return Optional.of(Long.toString(next));
+      }
+      Inode inode = namespace.inodes.get(ids.get((int) next).value());
+      if (inode != null && inode == inode.named() && !namespace.shared.isStoredCopy(inode)) {
+        namespace.tree.links.entries(inode).forEach(entry -> addName(entry, given));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void addName(Inode entry, FilePath given) {
+    Inode top = entry.top();
+    Trash.Entry removal = namespace.trash.ofInode(top.id);
+    if (removal == null && top != namespace.lookup.root()) {
+      return;
+    }
+    FilePath path = namespace.lookup.pathOf(entry);
+    work.add(VISIT_WORK + path.text().length());
+    FilePath known = path;
+    while (!given.isWithin(known)) {
+      known = known.parent();
+    }
+    if (!mayLearnNames(entry, path.names().size() - known.names().size())
+        || (removal != null
+            && (trash.find(removal, path) == null || !mayLearnPath(removal, known)))) {
+      return;
+    }
+    FormerAncestors.Entry former = namespace.deleted.formerAncestors.of(entry);
+    long parent =
+        entry.parent != null ? entry.parent.id : former != null ? former.parent() : Node.NO_PARENT;
+    add(removal == null ? Store.LIVE : store(removal), path, entry, parent);
+  }
+
+  /** Whether the caller reaches an entry from the top of its tree, and may list its last names. */
+  private boolean mayLearnNames(Inode entry, int unknownNames) {
+    int left = unknownNames;
+    for (Inode at = entry; at.parent != null; at = at.parent, left--) {
+      if (!at.isListed()
+          || !access.permits(at.parent, left > 0 ? FileAccess.LIST : FileMode.EXECUTE)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private Store store(Trash.Entry entry) {
     return new Store(
         entry.ordinal(),
@@ -205,11 +258,16 @@ public final class VersionReads {
   }
 
   private void add(Store store, FilePath path, @Nullable Inode entry) {
-    work.add(PageWork.ITEM + store.root().text().length() + path.text().length());
-    items.add(new Item(store, Optional.ofNullable(entry).map(found -> node(store, path, found))));
+    add(store, path, entry, Node.NO_PARENT);
   }
 
-  private Node node(Store store, FilePath path, Inode entry) {
+  private void add(Store store, FilePath path, @Nullable Inode entry, long parent) {
+    work.add(PageWork.ITEM + store.root().text().length() + path.text().length());
+    items.add(
+        new Item(store, Optional.ofNullable(entry).map(found -> node(store, path, found, parent))));
+  }
+
+  private Node node(Store store, FilePath path, Inode entry, long parent) {
     FileStatus status = access.withXattrs(files.status(path, entry));
     work.add(
         status.details().xattrs().sizeBytes() + entry.named().linkTarget().orElse("").length());
@@ -226,7 +284,8 @@ public final class VersionReads {
         usage == null ? 0 : usage.files() + usage.folders(),
         entry instanceof Inode.Directory && access.permits(entry, FileAccess.LIST)
             ? namespace.evicted.lastRemovedMillisBelow(entry)
-            : 0);
+            : 0,
+        parent);
   }
 
   /** Removing one name sets the change time of a file, but makes no new version of it. */
@@ -257,7 +316,7 @@ public final class VersionReads {
     return cursor.isEmpty() ? Long.MAX_VALUE : number(cursor);
   }
 
-  private static long number(String cursor) {
+  static long number(String cursor) {
     Long number = Longs.tryParse(cursor);
     if (number == null || number < 0) {
       throw invalid("not a cursor of this listing");

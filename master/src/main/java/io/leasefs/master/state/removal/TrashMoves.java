@@ -90,6 +90,7 @@ public final class TrashMoves {
     if (exposed) {
       core.inodes.setMode(named, named.attributes.mode() & ~FormerAncestors.GROUP_AND_OTHERS);
       core.inodes.edit(named).changedMillis = wallMillis;
+      core.changes.attributesSet(named, wallMillis);
     }
     return inode;
   }

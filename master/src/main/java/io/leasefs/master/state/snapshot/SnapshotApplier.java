@@ -325,7 +325,9 @@ public final class SnapshotApplier {
     Inode.Directory holder = Objects.requireNonNull(directory.snapshotHolder());
     Inode.Directory former = (Inode.Directory) root;
     namespace.tree.unlink(holder);
+    directory.children.forEach(old -> namespace.changes.leaving(old, operation.wallMillis()));
     namespace.tree.exchangeEntries(directory, former);
+    directory.children.forEach(made -> namespace.changes.arrived(made, operation.wallMillis()));
     namespace.tree.link(directory, holder);
     if (namespace.has(RuleChange.RESTORE_KEEPS_SETTINGS)) {
       namespace.settings.passOn(former, directory);
@@ -386,6 +388,7 @@ public final class SnapshotApplier {
       namespace.inodes.markSparse(file);
     }
     file.setModified(operation.wallMillis());
+    namespace.changes.written(file, operation.wallMillis());
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     namespace.tree.shareChunks(file);

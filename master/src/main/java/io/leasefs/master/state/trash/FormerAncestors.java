@@ -142,13 +142,13 @@ public final class FormerAncestors {
   }
 
   /** Writes only the attributes that decide about access. */
-  static void writeDirectory(StateSink sink, InodeAttributes directory) {
+  public static void writeDirectory(StateSink sink, InodeAttributes directory) {
     ModeCodec.write(sink, directory.mode(), directory.acl());
     sink.text(directory.owner());
     sink.text(directory.group());
   }
 
-  static InodeAttributes readDirectory(StateSource source, InodeTable inodes) {
+  public static InodeAttributes readDirectory(StateSource source, InodeTable inodes) {
     ModeCodec.Permissions permissions = ModeCodec.read(source);
     return inodes.share(
         InodeAttributes.ofDirectory(0)

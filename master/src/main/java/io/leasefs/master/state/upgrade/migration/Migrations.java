@@ -1,5 +1,6 @@
 package io.leasefs.master.state.upgrade.migration;
 
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.state.inode.Inode;
@@ -43,6 +44,9 @@ public final class Migrations {
       // Unfinished copies and parity have no origin, so restoring a later backup would not find
       // them.
       abandonCopies.run();
+    }
+    if (!former.has(Feature.CHANGE_RECORDS) && namespace.has(Feature.CHANGE_RECORDS)) {
+      namespace.changes.start();
     }
   }
 

@@ -1,0 +1,109 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import java.util.List;
+import java.util.Optional;
+
+/** The messages with which a client reads the master's records of changes to the namespace. */
+@Internal
+public final class Changes {
+  /** The most ids in one query. */
+  public static final int MAX_IDS = 4096;
+
+  private Changes() {}
+
+  /** What has happened. */
+  @Internal
+  public enum Kind {
+    /** A new or an older file got a name, in any way but a rename. */
+    CREATED,
+    /** A name was removed, with everything below it. */
+    REMOVED,
+    /** A rename. In an exchange, the second one leaves the name that the first one has taken. */
+    MOVED,
+    /** The file's content was replaced, and another file keeps the former content. */
+    REPLACED,
+    /** The content was changed in place, at this time or earlier. */
+    WRITTEN,
+    /** Permissions, extended attributes, file defaults or the times of a file were set. */
+    ATTRIBUTES,
+    /** The file may have writes that are not recorded yet. These follow all records. */
+    OPEN
+  }
+
+  /** An entry of a directory. */
+  @Internal
+  public record Name(FileId directory, String name) {}
+
+  /**
+   * One record. A change of content or attributes has one for each name of the file.
+   *
+   * @param position orders the records
+   * @param millis by the clock of the leader, or of a delegation's holder, so it can go back
+   * @param file the same for all hard links
+   * @param from the name that was removed or renamed, if the caller may see it
+   * @param to the name that the file has afterwards, if it has one that the caller may see
+   * @param entry the ordinal of the trash entry that a removal has made, or 0
+   * @param former for {@link Kind#REPLACED}, the file with the former content and attributes
+   * @param command equal for the changes of one client, and of one of its {@linkplain
+   *     PathChange.Delete#process processes}; never 0
+   * @param partial whether this is a removal, and the records of earlier removals by the same
+   *     command have been evicted
+   */
+  @Internal
+  public record Change(
+      long position,
+      long millis,
+      Kind kind,
+      FileId file,
+      boolean directory,
+      Optional<Name> from,
+      Optional<Name> to,
+      long entry,
+      Optional<FileId> former,
+      long command,
+      boolean partial) {}
+
+  /**
+   * A request for one page.
+   *
+   * @param path the holders of delegations at and below it send their changes first
+   * @param ids selects the records of these files and directories, and of what was below them at
+   *     the time of the record. They need not exist any more.
+   * @param name if not empty, selects only the records of this name in those directories, which the
+   *     caller then need not be able to list
+   * @param sinceMillis selects the records that are dated after it
+   * @param command if not 0, selects the records of that command
+   * @param cursor empty for the first page
+   */
+  @Internal
+  public record Query(
+      FilePath path, List<FileId> ids, String name, long sinceMillis, long command, String cursor) {
+    public Query {
+      ids = List.copyOf(ids);
+    }
+
+    /** The query for the page with this cursor. */
+    public Query at(String next) {
+      return new Query(path, ids, name, sinceMillis, command, next);
+    }
+  }
+
+  /**
+   * A part of the selected records, oldest first. Even an empty one may have a successor.
+   *
+   * @param hidden the files and directories with selected records that the caller may not see
+   * @param incomplete those of the query's ids for which records from after its time may have been
+   *     evicted, or were never made
+   */
+  @Internal
+  public record Page(
+      List<Change> changes, List<FileId> hidden, List<FileId> incomplete, Optional<String> next) {
+    public Page {
+      changes = List.copyOf(changes);
+      hidden = List.copyOf(hidden);
+      incomplete = List.copyOf(incomplete);
+    }
+  }
+}
