@@ -324,6 +324,7 @@ final class ChunkApplier {
     chunks.put(active);
     if (chunk.isSealed()) {
       times.reopened(chunk.spec().file());
+      namespace.changes.reopened.add(chunk);
     }
     return Done.DONE;
   }
@@ -494,7 +495,8 @@ final class ChunkApplier {
   /** Sealing again, as a repair does, or sealing an empty chunk does not modify the file. */
   private void touchFile(ChunkEntry before, ChunkSeal seal, long wallMillis) {
     if (!before.isSealed()) {
-      times.sealed(before.spec().file(), seal.lengthBytes() > 0, wallMillis);
+      boolean written = namespace.changes.reopened.differs(before.handle(), seal);
+      times.sealed(before.spec().file(), seal.lengthBytes() > 0, written, wallMillis);
     }
   }
 

@@ -372,7 +372,7 @@ final class FileApplier {
           last.get(), operation.sealed().orElseThrow().seal(), operation.wallMillis());
     }
     namespace.writers.close(operation.file(), session, operation.openNumber());
-    if (withContent || operation.writtenMillis().isPresent() || times.openChunks(file) > 0) {
+    if (withContent || operation.writtenMillis().isPresent()) {
       namespace.changes.written(file, operation.wallMillis());
     }
     // A mirror that has stopped the writers may have sent the file's time in its last round.

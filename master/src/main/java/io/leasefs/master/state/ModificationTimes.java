@@ -76,6 +76,11 @@ final class ModificationTimes {
 
   /** The master has learned of a change of the content. */
   void contentChanged(Inode.File file, long wallMillis) {
+    namespace.changes.written(file, wallMillis);
+    advance(file, wallMillis);
+  }
+
+  private void advance(Inode.File file, long wallMillis) {
     FileId id = new FileId(file.id);
     mayBeWritten(id);
     if (namespace.has(RuleChange.PROVISIONAL_TIMES) && !namespace.writers.openings(id).isEmpty()) {
@@ -85,7 +90,6 @@ final class ModificationTimes {
           new WriterTable.ProvisionalTime(wallMillis, former.modifiedMillis, former.changedMillis));
     }
     namespace.edit(file).setModified(wallMillis);
-    namespace.changes.written(file, wallMillis);
   }
 
   /** The file's times without a provisional one, unless that may stand for another writer. */
@@ -134,21 +138,27 @@ final class ModificationTimes {
     }
   }
 
-  /** An open chunk of the file has been sealed. */
-  void sealed(FileId id, boolean hasData, long wallMillis) {
+  /**
+   * An open chunk of the file has been sealed.
+   *
+   * @param written false if the chunk has the content with which it was opened
+   */
+  void sealed(FileId id, boolean hasData, boolean written, long wallMillis) {
     Inode.File file = namespace.lookup.requireFile(id);
+    // With a final time and no writer, the change that has set that time has left a record.
+    if (written
+        && !(namespace.writers.hasFinalTime(id) && namespace.writers.openings(id).isEmpty())) {
+      namespace.changes.written(file, wallMillis);
+    }
     if (namespace.writers.hasFinalTime(id)) {
       namespace.writers.setFinalTime(id, openChunks(file) > 0);
-      if (hasData && !namespace.writers.openings(id).isEmpty()) {
-        namespace.changes.written(file, wallMillis);
-      }
     } else if (hasData) {
-      contentChanged(file, wallMillis);
+      advance(file, wallMillis);
     }
   }
 
   /** Counts no further than two, because a file may have hundreds. */
-  long openChunks(Inode.File file) {
+  private long openChunks(Inode.File file) {
     return namespace.chunks.inUse(new FileId(file.id)).stream()
         .filter(namespace.chunks.unsealed()::contains)
         .limit(2)

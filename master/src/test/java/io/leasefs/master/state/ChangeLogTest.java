@@ -186,6 +186,19 @@ class ChangeLogTest {
   }
 
   @Test
+  void theTimesThatAClockHasRepeatedAreIncomplete() {
+    long hour = 3_600_000;
+    for (long time : List.of(5 * hour, 2 * hour, 6 * hour)) {
+      admin.wallMillis = time;
+      ok(admin.put("/f", 0644, 1));
+    }
+    assertThat(
+            Stream.of(hour, 3 * hour, 6 * hour - 1, 6 * hour)
+                .map(time -> read(admin, query(time, id("/"))).incomplete().size()))
+        .containsExactly(0, 1, 1, 0);
+  }
+
+  @Test
   void namesStayHiddenIfTheirDirectoryWasOrIsClosed() {
     StateClient bob = admin.user("bob");
     ok(

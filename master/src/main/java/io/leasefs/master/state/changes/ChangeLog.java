@@ -8,6 +8,7 @@ import io.leasefs.common.api.Changes.Kind;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Feature;
 import io.leasefs.master.state.changes.ChangeRecord.Place;
+import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.Inode;
@@ -36,9 +37,6 @@ public final class ChangeLog implements InodeTree.NameListener {
   /** Further records of one log entry count as evicted. Logged entries depend on it. */
   private static final int MAX_DRAFTS = 50_000;
 
-  /** The most by which the time of a delegated change precedes the leader's. */
-  private static final long MAX_SKEW_MILLIS = 60_000;
-
   private static final ClientId NO_CLIENT = new ClientId(0, 0);
   private static final byte[] NO_NAME = {};
 
@@ -55,6 +53,7 @@ public final class ChangeLog implements InodeTree.NameListener {
       long command) {}
 
   public final MissingChanges missing = new MissingChanges();
+  public final FormerSeals reopened;
 
   private final InodeTree tree;
   private final Trash trash;
@@ -70,14 +69,14 @@ public final class ChangeLog implements InodeTree.NameListener {
 
   private long limitBytes = FIRST_LIMIT_BYTES;
   private long lastPosition;
-  private long latestMillis;
 
   // The state of the log entry that is being applied.
   private final List<Draft> drafts = new ArrayList<>();
   private ClientId client = NO_CLIENT;
   private long process;
 
-  public ChangeLog(InodeTree tree, Trash trash, LoggedLevel level) {
+  public ChangeLog(InodeTree tree, ChunkTable chunks, Trash trash, LoggedLevel level) {
+    this.reopened = new FormerSeals(chunks, level);
     this.tree = tree;
     this.trash = trash;
     this.level = level;
@@ -222,13 +221,10 @@ public final class ChangeLog implements InodeTree.NameListener {
   /** Call at the end of each log entry. */
   public void commit() {
     for (Draft draft : drafts) {
-      if (lastPosition == 0) {
-        missing.startedBy(draft.millis + MAX_SKEW_MILLIS);
-      }
       ChangeRecord change = finish(draft, ++lastPosition);
       queueOf(change.kind()).add(change);
       count(change);
-      latestMillis = Math.max(latestMillis, change.millis());
+      missing.dated(change.millis());
     }
     drafts.clear();
     client = NO_CLIENT;
@@ -283,10 +279,7 @@ public final class ChangeLog implements InodeTree.NameListener {
 
   /** Recording begins. Every earlier change has left its time in an inode. */
   public void start() {
-    tree.inodes.forEach(inode -> latestMillis = Math.max(latestMillis, inode.changedMillis));
-    if (latestMillis > 0) {
-      missing.startAt(latestMillis);
-    }
+    tree.inodes.forEach(inode -> missing.unrecorded(inode.changedMillis));
   }
 
   /**
@@ -295,7 +288,7 @@ public final class ChangeLog implements InodeTree.NameListener {
    */
   public void resume(long ordinal, long wallMillis) {
     if (level.has(Feature.CHANGE_RECORDS)) {
-      missing.addGap(Math.min(latestMillis, wallMillis), wallMillis);
+      missing.resumeAt(wallMillis);
       lastPosition = Math.max(lastPosition, ordinal);
     }
   }
@@ -306,22 +299,22 @@ public final class ChangeLog implements InodeTree.NameListener {
     snapshot.add(sink -> {
       sink.number(limitBytes);
       sink.number(lastPosition);
-      sink.number(latestMillis);
       sink.numbers(partialCommands);
     });
     losses.capture(snapshot);
     others.capture(snapshot);
     missing.capture(snapshot);
+    reopened.capture(snapshot);
   }
 
   public void read(StateSource source) {
     limitBytes = source.number();
     lastPosition = source.number();
-    latestMillis = source.number();
     source.numbers(partialCommands::add);
     losses.read(source, tree.inodes);
     others.read(source, tree.inodes);
     missing.read(source);
+    reopened.read(source);
     losses.after(0, Long.MIN_VALUE).forEach(this::count);
   }
 }

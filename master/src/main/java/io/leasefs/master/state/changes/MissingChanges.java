@@ -1,17 +1,22 @@
 package io.leasefs.master.state.changes;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.SequencedMap;
-import java.util.TreeMap;
 
 /** Remembers where and until when records are missing, so that a restore can say so. */
 public final class MissingChanges {
   /** Beyond this, the oldest time applies to all directories. Logged entries depend on it. */
   private static final int MAX_DIRECTORIES = 16_384;
+
+  private static final int MAX_GAPS = 1_000;
+
+  /** The holders of two delegations may date their changes this far apart. */
+  private static final long MAX_SKEW_MILLIS = 120_000;
 
   /** The time of the last evicted record at or below each directory, least recently set first. */
   private final SequencedMap<Long, Long> below = new LinkedHashMap<>();
@@ -19,16 +24,23 @@ public final class MissingChanges {
   /** The same for the directory's own entries. */
   private final SequencedMap<Long, Long> within = new LinkedHashMap<>();
 
-  /** The starts and ends of the periods whose changes a restored backup has lost. */
-  private final NavigableMap<Long, Long> gaps = new TreeMap<>();
+  /** The periods that a restored backup has lost, or that the clocks have passed through twice. */
+  private final RangeSet<Long> gaps = TreeRangeSet.create();
+
+  /** The highest time of any record so far. */
+  private long latestMillis;
+
+  /** If the clock has gone back and has not reached that time again, the lowest that it showed. */
+  private long behindMillis = Long.MAX_VALUE;
 
   private long everywhereMillis = Long.MIN_VALUE;
   private long anywhereMillis = Long.MIN_VALUE;
 
   /** Whether the state at this time is unknown in the whole namespace. */
   public boolean isEverywhere(long sinceMillis) {
-    Map.Entry<Long, Long> gap = gaps.floorEntry(sinceMillis);
-    return everywhereMillis > sinceMillis || (gap != null && gap.getValue() > sinceMillis);
+    return everywhereMillis > sinceMillis
+        || sinceMillis >= behindMillis
+        || gaps.contains(sinceMillis);
   }
 
   /** Whether any record from after this time has been evicted. */
@@ -46,18 +58,43 @@ public final class MissingChanges {
     return within.getOrDefault(directory, Long.MIN_VALUE) > sinceMillis;
   }
 
-  /** Changes up to this time were not recorded. */
-  void startAt(long wallMillis) {
-    everywhereMillis = wallMillis;
+  /** A change at this time has no record. Only the root of a new cluster has the time 0. */
+  void unrecorded(long wallMillis) {
+    if (wallMillis > 0) {
+      everywhereMillis = Math.max(everywhereMillis, wallMillis);
+    }
   }
 
-  /** Recording has begun by this time, whatever the inodes' times said. */
-  void startedBy(long wallMillis) {
-    everywhereMillis = Math.min(everywhereMillis, wallMillis);
+  /** Call with the time of each new record. */
+  void dated(long millis) {
+    if (latestMillis == 0) {
+      // In old checkpoints, an inode's time can be one that a user has set in the future.
+      everywhereMillis = Math.min(everywhereMillis, millis + MAX_SKEW_MILLIS);
+    }
+    if (millis > latestMillis) {
+      addGap(behindMillis, millis);
+      behindMillis = Long.MAX_VALUE;
+      latestMillis = millis;
+    } else if (millis < latestMillis - MAX_SKEW_MILLIS) {
+      behindMillis = Math.min(behindMillis, millis);
+    }
   }
 
-  void addGap(long fromMillis, long untilMillis) {
-    gaps.merge(fromMillis, untilMillis, Math::max);
+  /** The changes between the last record and this time are lost. */
+  void resumeAt(long wallMillis) {
+    addGap(latestMillis, wallMillis);
+  }
+
+  private void addGap(long fromMillis, long untilMillis) {
+    if (fromMillis >= untilMillis) {
+      return;
+    }
+    gaps.add(Range.closedOpen(fromMillis, untilMillis));
+    if (gaps.asRanges().size() > MAX_GAPS) {
+      Range<Long> oldest = gaps.asRanges().iterator().next();
+      gaps.remove(oldest);
+      everywhereMillis = Math.max(everywhereMillis, oldest.upperEndpoint());
+    }
   }
 
   void add(ChangeRecord evicted) {
@@ -90,7 +127,14 @@ public final class MissingChanges {
     snapshot.add(sink -> {
       sink.number(everywhereMillis);
       sink.number(anywhereMillis);
-      sink.pairs(gaps);
+      sink.number(latestMillis);
+      sink.number(behindMillis);
+      sink.list(
+          gaps.asRanges(),
+          gap -> {
+            sink.number(gap.lowerEndpoint());
+            sink.number(gap.upperEndpoint());
+          });
     });
     snapshot.addPairs(below);
     snapshot.addPairs(within);
@@ -99,7 +143,9 @@ public final class MissingChanges {
   void read(StateSource source) {
     everywhereMillis = source.number();
     anywhereMillis = source.number();
-    source.pairs(gaps::put);
+    latestMillis = source.number();
+    behindMillis = source.number();
+    source.pairs(this::addGap);
     source.pairs(below::put);
     source.pairs(within::put);
   }
