@@ -11,6 +11,9 @@ public final class Changes {
   /** The most ids in one query. */
   public static final int MAX_IDS = 4096;
 
+  /** The extended attribute of a directory that is being restored. Its changes have no records. */
+  public static final String RESTORE_MARK = "system.leasefs.restoring";
+
   private Changes() {}
 
   /** What has happened. */

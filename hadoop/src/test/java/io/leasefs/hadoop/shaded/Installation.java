@@ -107,8 +107,9 @@ final class Installation implements AutoCloseable {
             .redirectOutput(out.toFile())
             .redirectError(err.toFile());
     builder.environment().putAll(environment);
-    started.add(builder.start());
-    return new Command(started.getLast(), out, err);
+    Process process = builder.start();
+    started.add(process);
+    return new Command(process, out, err);
   }
 
   @Override

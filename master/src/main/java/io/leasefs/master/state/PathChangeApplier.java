@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -31,6 +32,7 @@ import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The effects of {@link PathChange}s. Each returns its inode. A rejection has changed nothing. */
@@ -309,9 +311,12 @@ final class PathChangeApplier {
   }
 
   private Inode store(Inode entry, Xattrs xattrs, long now) {
+    Predicate<String> recorded = name -> !name.equals(Changes.RESTORE_MARK);
+    if (!xattrs.filter(recorded).equals(entry.named().xattrs().filter(recorded))) {
+      namespace.changes.attributesSet(entry.named(), now);
+    }
     namespace.inodes.setXattrs(entry.named(), xattrs);
     entry.named().changedMillis = now;
-    namespace.changes.attributesSet(entry.named(), now);
     return entry;
   }
 

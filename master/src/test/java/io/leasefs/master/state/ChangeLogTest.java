@@ -12,6 +12,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import java.io.IOException;
@@ -96,6 +97,17 @@ class ChangeLogTest {
     ok(admin.closeLate(id("/a/f"), 3));
     assertThat(told(admin, 4, id("/b"))).containsExactly("WRITTEN g");
     assertThat(told(admin, 5, id("/b"))).isEmpty();
+  }
+
+  @Test
+  void onlyTheMarkOfARestoreIsAnAttributeWithoutARecord() {
+    ok(admin.mkdir("/d", 0755));
+    for (String name : List.of(Changes.RESTORE_MARK, "user.colour")) {
+      ok(
+          admin.change(
+              "/d", PathChange.SetXattr.createOrReplace(Xattrs.NONE.with(name, new byte[1]))));
+    }
+    assertThat(told(admin, EVER, id("/d"))).containsExactly("CREATED d", "ATTRIBUTES d");
   }
 
   @Test
