@@ -7,7 +7,6 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
-import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,11 +92,12 @@ class RandomRestoreTest {
     }
   }
 
-  /** Waits for another leader first, so that the restarted master does not win the election. */
+  /**
+   * The master that the last call has killed comes back only now, so that a single run needs no
+   * restart.
+   */
   private static void failOver() {
-    ServerChild leader = cluster.leader();
-    leader.kill();
-    var _ = cluster.leader();
-    cluster.restart(leader);
+    cluster.masters().stream().filter(master -> !master.isAlive()).forEach(cluster::restart);
+    cluster.leader().kill();
   }
 }

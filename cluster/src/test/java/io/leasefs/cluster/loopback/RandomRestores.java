@@ -312,7 +312,7 @@ final class RandomRestores {
             target,
             moments.get(step).tree,
             before,
-            source.equals(target) ? now() : TreeCopy.of(fs, target),
+            TreeCopy.of(fs, source.equals(target) ? root : target),
             state -> lostBefore.getOrDefault(state, 0) > step,
             named);
     assertThat(outcome.faults()).as("faults of the last restore").isEmpty();
@@ -328,7 +328,7 @@ final class RandomRestores {
    */
   private void endStep() throws IOException {
     Instant time = tick();
-    TreeCopy tree = TreeCopy.of(fs, root);
+    TreeCopy tree = moments.isEmpty() ? TreeCopy.of(fs, root) : now().refreshed(fs, root);
     if (!moments.isEmpty()) {
       loseOpenFile();
       // A restore can change a mode too.

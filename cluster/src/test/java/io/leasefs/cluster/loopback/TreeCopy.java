@@ -8,6 +8,8 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,29 +44,46 @@ record TreeCopy(SortedMap<String, Entry> entries) {
 
   /** It is empty if the path does not exist. */
   static TreeCopy of(LeaseFs fs, String path) throws IOException {
-    TreeCopy copy = new TreeCopy(new TreeMap<>());
-    if (fs.exists(path)) {
-      copy.add(fs, fs.stat(path));
-    }
-    return copy;
+    return new TreeCopy(new TreeMap<>()).refreshed(fs, path);
   }
 
-  private void add(LeaseFs fs, FileStatus status) throws IOException {
-    String path = status.path().text();
+  /** A new copy, for which closed files with the same id, time and length are not read again. */
+  TreeCopy refreshed(LeaseFs fs, String path) throws IOException {
+    SortedMap<String, Entry> copy = new TreeMap<>();
+    Deque<FileStatus> left = new ArrayDeque<>(fs.find(path).stream().toList());
+    while (!left.isEmpty()) {
+      FileStatus status = left.pop();
+      copy.put(status.path().text(), entry(fs, status));
+      if (status.isDirectory()) {
+        fs.entries(status.path().text()).forEach(left::push);
+      }
+    }
+    return new TreeCopy(copy);
+  }
+
+  private Entry entry(LeaseFs fs, FileStatus status) throws IOException {
     if (status.isDirectory()) {
-      entries.put(path, new Entry(status.id(), Kind.DIRECTORY, "", status.mode(), 0));
-      for (FileStatus child : fs.entries(path)) {
-        add(fs, child);
-      }
-    } else if (status.isSymlink()) {
+      return new Entry(status.id(), Kind.DIRECTORY, "", status.mode(), 0);
+    }
+    if (status.isSymlink()) {
       String target = status.details().linkTarget().orElseThrow();
-      entries.put(path, new Entry(status.id(), Kind.SYMLINK, target, status.mode(), 0));
-    } else {
-      try (InputStream in = fs.newInputStream(path)) {
-        String text = new String(in.readAllBytes(), UTF_8);
-        entries.put(
-            path, new Entry(status.id(), Kind.FILE, text, status.mode(), status.modifiedMillis()));
+      return new Entry(status.id(), Kind.SYMLINK, target, status.mode(), 0);
+    }
+    return new Entry(
+        status.id(), Kind.FILE, text(fs, status), status.mode(), status.modifiedMillis());
+  }
+
+  private String text(LeaseFs fs, FileStatus file) throws IOException {
+    for (Entry known : entries.values()) {
+      if (known.id.equals(file.id())
+          && known.modifiedMillis == file.modifiedMillis()
+          && known.content.length() == file.lengthBytes()
+          && file.openWriters() == 0) {
+        return known.content;
       }
+    }
+    try (InputStream in = fs.newInputStream(file.path().text())) {
+      return new String(in.readAllBytes(), UTF_8);
     }
   }
 
