@@ -74,7 +74,7 @@ public final class Ancestors {
 
   boolean isSame(Ancestors other) {
     boolean same = size() == other.size();
-    for (int i = 0; same && ids != other.ids && i < size(); i++) {
+    for (int i = 0; same && i < size(); i++) {
       same = has(i, other.ids[i], other.attributes[i]);
     }
     return same;
