@@ -214,7 +214,7 @@ public final class History {
   private static String idOf(Version version) {
     Store store = version.store();
     if (store.kept()) {
-      return VersionId.of(version.status().id()).text();
+      return version.status().lastingVersionId().text();
     }
     if (store.isLive()) {
       return "current";

@@ -1,5 +1,6 @@
 package io.leasefs.simulator;
 
+import io.leasefs.simulator.workload.ContentWorkload;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FeatureLevel;
@@ -111,6 +112,7 @@ final class Scenario {
   private static final long VERSIONS = 0x76657273696f6e73L;
   private static final long EVICTION = 0x6576696374000000L;
   private static final long BUCKETS = 0x6275636b65747300L;
+  private static final long CONTENTS = 0x636f6e74656e7473L;
   private static final long OBJECT_LOCKS = 0x6f626a6c6f636b73L;
 
   private static final long MIRROR = 0x6d6972726f720000L;
@@ -408,6 +410,9 @@ final class Scenario {
     }
     if (buckets != null && position < 2) {
       client.run(new ObjectLockWorkload(world, client.stack(), buckets, streamOf(OBJECT_LOCKS)));
+    }
+    if (buckets != null && runs(Workload.CONTENTS) && position == 0) {
+      client.run(new ContentWorkload(world, client.stack(), delegations, streamOf(CONTENTS)));
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));

@@ -80,6 +80,7 @@ record PlantedBug(
           Workload.FILE_DEFAULTS,
           Workload.EVICTION,
           Workload.BUCKETS,
+          Workload.CONTENTS,
           Workload.OVERLOAD,
           Workload.BLACKOUT);
 

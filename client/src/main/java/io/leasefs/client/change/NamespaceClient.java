@@ -68,9 +68,10 @@ public final class NamespaceClient {
     delegations = Optional.of(holder);
   }
 
-  /** Sets whether {@link #remove} deletes permanently. */
+  /** Sets whether {@link #remove}, and a descriptor that empties a file, delete permanently. */
   public void setSkipTrash(boolean skip) {
     skipTrash = skip;
+    files.setSkipTrash(skip);
   }
 
   /**

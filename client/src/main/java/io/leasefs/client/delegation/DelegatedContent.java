@@ -62,7 +62,7 @@ final class DelegatedContent implements DelegatedFiles {
   }
 
   @Override
-  public boolean resize(FileId file, long length, Resize direction) {
+  public boolean resize(FileId file, long length, Resize direction, boolean skipTrash) {
     return underLock(
         file,
         false,
@@ -72,7 +72,7 @@ final class DelegatedContent implements DelegatedFiles {
                     || keptInMemory(
                         session,
                         node,
-                        session.contents.resize(node, length, holder.wallMillis()))));
+                        length == 0 && !skipTrash ? session.contents.replace(node, holder.wallMillis()) : session.contents.resize(node, length, holder.wallMillis()))));
   }
 
   /** After a refusal the writers take over, so the memory must not be read any more. */

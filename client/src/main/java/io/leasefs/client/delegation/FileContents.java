@@ -57,6 +57,11 @@ final class FileContents {
     /** The number of ticks since it became dirty. */
     int ticks;
 
+    /** Whether the next version, and the last one, send the version before them to the trash. */
+    boolean nextReplaces;
+
+    boolean lastReplaces;
+
     boolean createdBefore;
     long storedBefore;
 
@@ -146,6 +151,20 @@ final class FileContents {
     file.contentVersion++;
     dirty.put(file, content);
     return true;
+  }
+
+  /**
+   * Empties a file, and has the master keep its content. Bytes that were written into an empty file
+   * and have been neither closed nor synced, such as a database's journal, are not sent for that.
+   */
+  boolean replace(Node file, long nowMillis) {
+    Content content = contents.get(file);
+    if (content != null && content.storedBytes > content.storedBefore) {
+      commit(file);
+      content.sequence = 0; // The next version must not withdraw this one.
+      content.nextReplaces = true;
+    }
+    return resize(file, 0, nowMillis);
   }
 
   /** The master needs room for each version in full, under each of the file's names. */
@@ -244,12 +263,14 @@ final class FileContents {
     content.synced = sync || content.storedBefore > 0 || (replaced && wasSynced);
     content.storedBytes = content.storedBefore + file.length;
     content.created = true;
+    content.lastReplaces = content.nextReplaces || (replaced && content.lastReplaces);
+    content.nextReplaces = false;
     Draft draft =
         new Draft(
             file.status(),
             content.buffer(),
             content.synced,
-            content.createdBefore ? rewriting(file) : putting(file));
+            content.createdBefore ? rewriting(file, content.lastReplaces) : putting(file));
     content.sequence = add(file, draft);
     if (!content.createdBefore) {
       addTimes(file, file.times.asOf(file.modifiedMillis));
@@ -308,12 +329,12 @@ final class FileContents {
     return stored -> creation.apply(new SmallFiles.Put(request, stored, false, modified, options));
   }
 
-  private static Function<Optional<SmallFiles.Content>, Delegating.Step> rewriting(Node file) {
+  private static Function<Optional<SmallFiles.Content>, Delegating.Step> rewriting(Node file, boolean keepFormer) {
     long modified = file.modifiedMillis;
     long changed = file.changedMillis;
     return stored ->
         new Delegating.Step(
-            new Delegating.Rewrite(file.id, stored, modified), changed, Optional.empty());
+            new Delegating.Rewrite(file.id, stored, modified, keepFormer), changed, Optional.empty());
   }
 
   /** The step has the directory's time, which the file's creation has already moved. */

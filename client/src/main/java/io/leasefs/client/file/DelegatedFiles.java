@@ -39,8 +39,12 @@ public interface DelegatedFiles {
     return Futures.done();
   }
 
-  /** Changes the length in memory, or returns false. */
-  default boolean resize(FileId file, long length, Resize direction) {
+  /**
+   * Changes the length in memory, or returns false.
+   *
+   * @param skipTrash whether a length of zero discards the content, instead of keeping it
+   */
+  default boolean resize(FileId file, long length, Resize direction, boolean skipTrash) {
     return false;
   }
 

@@ -133,7 +133,7 @@ public final class Descriptor {
       count = writes;
       written = writes > writesAtClose;
     }
-    return (written ? file.afterWritersClose() : file.publish()).thenRun(() -> closed(count));
+    return (written ? file.afterWritersClose(this) : file.publish()).thenRun(() -> closed(count));
   }
 
   /** Closes it for the last time. Releasing again has no effect. */

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Other writes at an offset use an <b>editor</b>, through an {@link OverwritePipeline}.
  *   <li>Appends use a shared <b>appender</b>, and each extent is one record.
  * </ul>
+ *
+ * <p>The end of a stream would end a version. In a versioned bucket, a stream therefore carries only
+ * the extent that travels with its close.
  */
 final class ExtentSender {
   private static final long MAX_STREAM_NANOS = 10_000_000_000L;
@@ -132,13 +135,14 @@ final class ExtentSender {
   private CompletableFuture<Void> write(Extent extent) {
     AppendPipeline current = stream.get();
     if (current != null
+        && !owner.isVersioned()
         && current.continuesWith(extent)
         && (owner.keepsOpen() || current.ageNanos() < MAX_STREAM_NANOS)) {
       return sendThrough(current, extent);
     }
     long run = extent.offset == runEnd ? runBytes : 0;
     boolean streams =
-        current == null && run >= context.streamAfterBytes() && !(withoutGaps && owner.keepsOpen());
+        current == null && !owner.isVersioned() && run >= context.streamAfterBytes() && !(withoutGaps && owner.keepsOpen());
     runEnd = extent.end();
     runBytes = streams ? 0 : run + extent.length();
     return (streams ? settle().thenCompose(settled -> tryStream(extent.offset)) : settleAppends())
@@ -329,6 +333,9 @@ final class ExtentSender {
 
   /** Sends the extent, if any, and lets other clients write. Never fails. */
   CompletableFuture<Void> share(@Nullable Extent last) {
+    if (last != null && owner.isVersioned()) {
+      return send(last).thenCompose(sent -> share(null));
+    }
     boolean streamed = isStreaming();
     return endStream(last)
         .thenCompose(ended -> settle())
@@ -440,6 +447,8 @@ final class ExtentSender {
         .editor(permission)
         .thenApply(opened -> {
           opened.useTenures(owner::tenure);
+          opened.setSkipTrash(owner.skipTrash);
+          owner.noteVersion(opened.openedStatus());
           opened.resumeOnlyAfter(() -> owner.writeGate().thenRun(owner::checkMayWrite));
           editor = opened;
           return opened;
@@ -452,7 +461,10 @@ final class ExtentSender {
     }
     return closeAppender()
         .thenCompose(closed -> opener.appender(permission))
-        .thenApply(
-            opened -> appender = new AppendPipeline(context, opened, 0, owner::lostUnsynced));
+        .thenApply(opened -> {
+          owner.noteVersion(opened.status());
+          appender = new AppendPipeline(context, opened, 0, owner::lostUnsynced);
+          return appender;
+        });
   }
 }

@@ -41,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A small file that was created under a delegation is in the memory of {@link DelegatedFiles},
  * and needs neither buffer nor writers.
+ *
+ * <p>A file in a versioned bucket stays open at the master from a descriptor's first write to its
+ * close, so that those writes are one version.
  */
 public final class OpenFile {
   private static final long TICK_NANOS = 250_000_000L;
@@ -62,6 +65,12 @@ public final class OpenFile {
    * @param acknowledged whether the chunkservers have all the writes
    */
   public record Pending(long end, long writtenMillis, boolean acknowledged) {}
+
+  /** Whether a truncation to zero discards the content, instead of keeping it in the trash. */
+  final boolean skipTrash;
+
+  /** Whether the file is known to get a new version each time that its first writer is opened. */
+  private volatile boolean versioned;
 
   private final FileId id;
   private final FilePath path;
@@ -116,8 +125,9 @@ public final class OpenFile {
       FilePath address,
       OpenFileTable.Listener listener,
       Semaphore bufferPermits,
-      DelegatedFiles delegated) {
+      DelegatedFiles delegated, boolean skipTrash) {
     this.delegated = delegated;
+    this.skipTrash = skipTrash;
     this.id = file.id();
     this.path = file.path();
     this.chunkBytes = file.chunkBytes();
@@ -187,6 +197,15 @@ public final class OpenFile {
     return keepers > 0;
   }
 
+  boolean isVersioned() {
+    return versioned;
+  }
+
+  /** Whether closing the writers would end a version that a descriptor is still writing. */
+  private synchronized boolean isWithinVersion(@Nullable Descriptor closing) {
+    return versioned && unclosedWriters.size() > (unclosedWriters.contains(closing) ? 1 : 0);
+  }
+
   /** See {@link DelegatedFiles#tenure}. */
   long tenure() {
     return delegated.tenure(id);
@@ -223,7 +242,7 @@ public final class OpenFile {
   }
 
   /** A writer has closed its descriptor. Under a delegation, the writers await the next one. */
-  CompletableFuture<Void> afterWritersClose() {
+  CompletableFuture<Void> afterWritersClose(Descriptor writer) {
     boolean keeps;
     synchronized (this) {
       keeps = writing && !streaming && keepers == 0 && delegated.mayKeepWriters(id);
@@ -232,7 +251,7 @@ public final class OpenFile {
       }
     }
     return CompletableFuture.allOf(
-        keeps ? share() : CompletableFuture.allOf(delegated.commit(id), finishWrites()),
+        keeps ? share() : CompletableFuture.allOf(delegated.commit(id), finishWrites(writer)),
         after(writers::finish));
   }
 
@@ -295,10 +314,15 @@ public final class OpenFile {
 
   /**
    * Like {@link #share}, and gives the master the final length and time unless a descriptor keeps
-   * the file open.
+   * the file open or is writing a version.
    */
   public CompletableFuture<Void> finishWrites() {
-    return withBuffer(last -> keepers > 0 ? writers.share(last) : writers.close(last));
+    return finishWrites(null);
+  }
+
+  private CompletableFuture<Void> finishWrites(@Nullable Descriptor closing) {
+    return withBuffer(last ->
+        keepers > 0 || isWithinVersion(closing) ? writers.share(last) : writers.close(last));
   }
 
   /** Closes the writers whoever uses them, and fails if that loses bytes. */
@@ -324,6 +348,14 @@ public final class OpenFile {
   /** Notes the modification time that a descriptor has found. A write must give a later one. */
   synchronized void opened(FileStatus status) {
     modifiedMillis = status.modifiedMillis();
+    noteVersion(status);
+  }
+
+  /** A file from before versioning gets its first version id when a writer opens it. */
+  void noteVersion(FileStatus status) {
+    if (!status.versionId().isNull()) {
+      versioned = true;
+    }
   }
 
   /** This is not a step, because a step of another descriptor may be waiting for the creator. */
@@ -432,7 +464,7 @@ public final class OpenFile {
         writer.beforeWrite();
       }
       before = losses;
-      inMemory = !writing && delegated.resize(id, length, direction);
+      inMemory = !writing && delegated.resize(id, length, direction, skipTrash);
       if (inMemory) {
         wroteInMemory(writer);
       }
@@ -704,7 +736,7 @@ public final class OpenFile {
       long now = context.now();
       if (!steps.isIdle()) {
         usedNanos = now; // The application may be waiting for a step.
-      } else if (writing && keepers == 0 && now - usedNanos > idleWritersNanos()) {
+      } else if (writing && keepers == 0 && !isWithinVersion(null) && now - usedNanos > idleWritersNanos()) {
         due = this::finishWrites;
       } else if (streaming
           && now - usedNanos > FLUSH_NANOS

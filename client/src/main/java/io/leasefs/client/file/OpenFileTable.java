@@ -38,6 +38,7 @@ public final class OpenFileTable {
   private final Semaphore bufferPermits;
 
   private volatile DelegatedFiles delegated = DelegatedFiles.NONE;
+  private volatile boolean skipTrash;
 
   // Guarded by this.
   private final Map<FileId, Entry> entries = new LinkedHashMap<>();
@@ -68,6 +69,11 @@ public final class OpenFileTable {
   /** Applies to the files that are opened from now on. */
   public void use(DelegatedFiles delegations) {
     delegated = delegations;
+  }
+
+  /** Sets whether the files that are opened from now on discard their content when emptied. */
+  public void setSkipTrash(boolean skip) {
+    skipTrash = skip;
   }
 
   /** Returns a descriptor of a file that has just been created under a delegation. */
@@ -108,7 +114,7 @@ public final class OpenFileTable {
               file.id(),
               id ->
                   new Entry(
-                      new OpenFile(context, file, address, listener, bufferPermits, delegated)));
+                      new OpenFile(context, file, address, listener, bufferPermits, delegated, skipTrash)));
       entry.descriptors++;
     }
     entry.file.opened(file);

@@ -2,6 +2,7 @@ package io.leasefs.client.nio;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.IoExceptions;
@@ -43,6 +44,7 @@ final class ClusterFileSystem extends FileSystem {
     this.newFiles = settings.newFiles();
     this.usesTrash = settings.usesTrash();
     this.client = LeaseFs.connect(settings.client());
+    InternalAccess.namespace(client).setSkipTrash(!usesTrash);
   }
 
   static FileSystem open(LeaseFsProvider provider, String authority, Map<String, ?> given) {

@@ -133,7 +133,7 @@ class IdentitiesTest {
         List.of(
             m -> m.create(first, create, Locality.UNKNOWN),
             m -> m.addChunk(second, file, -1, Optional.empty(), 0, Locality.UNKNOWN),
-            m -> m.truncate(second, file, 0),
+            m -> m.truncate(second, file, 0, false),
             m -> m.close(second, file, open.openNumber(), Optional.empty(), Optional.empty(), true),
             m -> m.locateWrite(file, open.openNumber(), 0),
             m -> m.renew(client, open.session(), Optional.empty()),

@@ -155,7 +155,7 @@ class OwnershipTest {
     withRequestId(
         "AddChunk",
         id -> master.addChunk(id, file(writable), -1, Optional.empty(), 0, Locality.UNKNOWN));
-    withRequestId("Truncate", id -> master.truncate(id, file(writable), 0));
+    withRequestId("Truncate", id -> master.truncate(id, file(writable), 0, false));
     withRequestId(
         "AllocateSpare",
         id -> master.allocateSpare(id, file(writable), new ChunkHandle(1), Locality.UNKNOWN));
@@ -277,7 +277,7 @@ class OwnershipTest {
         "Truncate",
         "open file",
         UNKNOWN_SESSION,
-        () -> master.truncate(next(OTHER_ID), file(writable), 0));
+        () -> master.truncate(next(OTHER_ID), file(writable), 0, false));
     add(
         "MakeHole",
         "open file",

@@ -99,8 +99,12 @@ public final class Delegating {
    */
   public record NewInode(FileId id, String owner, String group, long changedMillis) {}
 
-  /** Replaces the content of a small file that the same session has created. Only in a step. */
-  public record Rewrite(FileId file, Optional<SmallFiles.Content> content, long modifiedMillis)
+  /**
+   * Replaces the content of a small file that the same session has created. Only in a step.
+   *
+   * @param keepFormer whether the former content goes to the trash, as after a truncation to zero
+   */
+  public record Rewrite(FileId file, Optional<SmallFiles.Content> content, long modifiedMillis, boolean keepFormer)
       implements SmallFiles.Change {
     @Override
     public int pathChars() {

@@ -435,8 +435,10 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
 
   /**
    * Atomically shortens a file that the client has open. INVALID_ARGUMENT if it is shorter already.
+   *
+   * @param skipTrash whether a truncation to zero discards the content, instead of keeping it
    */
-  CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes);
+  CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes, boolean skipTrash);
 
   /**
    * Adds holes to a file that the client has open. Fails with RECORD_TOO_LARGE if the file would be

@@ -69,6 +69,11 @@ public record FileStatus(
     return details.versions().id();
   }
 
+  /** An id of this version that cannot pass to another version, as {@code null} can. */
+  public VersionId lastingVersionId() {
+    return versionId().isNull() ? VersionId.of(id) : versionId();
+  }
+
   /** The retention and legal hold of a file. A retention is still shown after it has ended. */
   public ObjectLock objectLock() {
     return details.versions().lock();

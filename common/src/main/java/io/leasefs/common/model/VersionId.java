@@ -9,7 +9,8 @@ import java.util.Optional;
  * Names one version of a key in a versioned bucket.
  *
  * @param text "null" for the version that was written while versioning was not enabled; otherwise
- *     the file's id in 16 hexadecimal digits, after an "m" for the implied marker above that file
+ *     a number in 16 hexadecimal digits, after an "m" for the implied marker above that version. The
+ *     number is the file's id, unless the file has been written in place.
  */
 public record VersionId(String text) {
   private static final int DIGITS = 16;
@@ -51,7 +52,7 @@ public record VersionId(String text) {
     return text.startsWith("m");
   }
 
-  /** The file that this id names, or the one below an implied marker; empty for {@link #NULL}. */
+  /** The number of this version, or of the one below an implied marker; empty for {@link #NULL}. */
   public Optional<FileId> file() {
     return isNull()
         ? Optional.empty()

@@ -183,6 +183,9 @@ final class ClientMutations {
       }
       Operation operation = attempt.operation.apply(call);
       checkRestoredFiles(operation);
+      if (metadata.read(view -> view.versionedBy(operation)).isPresent()) {
+        heap.requireRoom();
+      }
       new ObjectLockAdmission(settings.retention().objectLocks(), heap, attempt.caller)
           .check(operation);
       return operation;
@@ -217,7 +220,8 @@ final class ClientMutations {
   }
 
   /**
-   * Seals the open chunks of a file that the operation locks, or whose modification time it sets.
+   * Seals the open chunks of a file that the operation locks, keeps as an old version, or whose
+   * modification time it sets.
    */
   private boolean sealFirst(Attempt attempt, Operation operation) {
     Function<StateView, List<ChunkEntry>> toSeal =
@@ -225,6 +229,8 @@ final class ClientMutations {
           List<ChunkEntry> chunks =
               new ArrayList<>(TimeChanges.chunksToSeal(operation, attempt.caller, view));
           chunks.addAll(ObjectLockAdmission.chunksToSeal(operation, view));
+          view.versionedBy(operation)
+              .ifPresent(path -> chunks.addAll(view.chunksOfFormerWriters(path)));
           return chunks;
         };
     if (metadata.read(toSeal).isEmpty()) {

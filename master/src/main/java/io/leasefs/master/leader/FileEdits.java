@@ -184,16 +184,21 @@ public final class FileEdits {
 
   /**
    * Seals the chunks that a truncation affects, and copies the one with the new end if it is
-   * shared. Calls back when nothing is left to do, when a step fails, or at the deadline.
+   * shared. A truncation to zero also waits for an earlier one to be trimmed, so that it can keep
+   * the content. Calls back when nothing is left to do, when a step fails, or at the deadline.
    */
   public void prepareTruncate(FileId file, long length, long deadline, Runnable then) {
     Runnable again = () -> prepareTruncate(file, length, deadline, then);
     List<ChunkEntry> busy = metadata.read(view -> view.busyAmong(view.chunksFrom(file, length)));
     Optional<ChunkEntry> shared = shortenedChunk(file, length).filter(metadata::isImmutable);
+    List<ChunkHandle> fixed = length == 0 ? fixedChunks(file) : List.of();
+    ChunkEntry untrimmed = fixed.isEmpty() ? null : metadata.chunk(fixed.getFirst());
     if (!busy.isEmpty() && term.serving()) {
       sealAndWait(busy, deadline, again, then);
     } else if (shared.isPresent()) {
       copyAndWait(shared.get(), deadline, again, then);
+    } else if (untrimmed != null && term.serving()) {
+      afterChange(untrimmed, deadline, again, then);
     } else {
       then.run();
     }

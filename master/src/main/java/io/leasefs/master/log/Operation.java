@@ -418,7 +418,7 @@ public sealed interface Operation {
       implements Operation {}
 
   /** Opens a file that has no writer, and keeps others out. BUSY until its length is final. */
-  record OpenExclusive(ClientCall call, FilePath path) implements FileOperation {}
+  record OpenExclusive(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
 
   /** Ends the opening of the file's exclusive writer, if it has one. */
   record RecoverLease(ClientCall call, FilePath path) implements FileOperation {}
@@ -441,7 +441,7 @@ public sealed interface Operation {
   }
 
   /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
-  record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)
+  record Truncate(ClientCall call, FileId file, long lengthBytes, boolean skipTrash, long wallMillis)
       implements FileOperation {}
 
   /** Adds holes to a file that the client has open. BUSY while an affected chunk is in use. */

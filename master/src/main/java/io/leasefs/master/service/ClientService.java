@@ -243,11 +243,11 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
-  public CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
+  public CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes, boolean skipTrash) {
     return names.of(
         lengthBytes < 0
             ? Requests.invalid("negative length: " + lengthBytes)
-            : edits.truncate(id, file, lengthBytes),
+            : edits.truncate(id, file, lengthBytes, skipTrash),
         file);
   }
 

@@ -98,14 +98,14 @@ final class EditService {
     return layouts.file(view, id, index, 1);
   }
 
-  CompletableFuture<Void> truncate(RequestId id, FileId file, long length) {
+  CompletableFuture<Void> truncate(RequestId id, FileId file, long length, boolean skipTrash) {
     return edit(
         id,
         file,
         (leader, then) -> leader.edits.prepareTruncate(file, length, deadline(leader), then),
         (leader, call) -> {
           leader.edits.checkTruncate(file, length);
-          return new Operation.Truncate(call, file, length, leader.clock.wallMillis());
+          return new Operation.Truncate(call, file, length, skipTrash, leader.clock.wallMillis());
         });
   }
 
@@ -181,6 +181,15 @@ final class EditService {
   static <T> CompletableFuture<T> retriedWhileBusy(CompletableFuture<T> reply) {
     return reply.exceptionallyCompose(
         failure -> CompletableFuture.failedFuture(retriable(failure)));
+  }
+
+  /** Like {@link #retriedWhileBusy}, but leaves the other causes of BUSY to the client. */
+  static <T> CompletableFuture<T> retriedWhileSealing(CompletableFuture<T> reply) {
+    return reply.exceptionallyCompose(failure ->
+        Causes.unwrap(failure) instanceof LeaseFsException known
+                && known.reason() == ErrorReason.WAITING_FOR_CHUNK
+            ? CompletableFuture.failedFuture(retriable(known))
+            : reply);
   }
 
   /**

@@ -33,7 +33,7 @@ final class ExclusiveWriterService {
     return EditService.retriedWhileBusy(
             loop.mutate(
                 id,
-                (_, call) -> new Operation.OpenExclusive(call, path),
+                (leader, call) -> new Operation.OpenExclusive(call, path, leader.clock.wallMillis()),
                 (_, value) -> (Opened) value))
         .thenCompose(opened ->
             prepareLastChunk(opened)

@@ -2,6 +2,8 @@ package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.common.model.Feature;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -45,10 +47,21 @@ public final class Concatenation {
   }
 
   /** Returns the target. */
-  static Inode.File apply(Namespace namespace, ChunkTable chunks, Operation.Concat operation) {
+  static Inode.File apply(Namespace namespace, ChunkTable chunks, Operation.Concat operation, long ordinal) {
     Inode.File target = requireClosed(namespace, chunks, operation.target());
     Set<Inode.File> sources = checkSources(namespace, chunks, operation, target);
     namespace.quotas.checkConcat(target, sources);
+    // Such a source becomes an old version, and only shares its chunks with the target.
+    Set<Inode.File> versions = new LinkedHashSet<>();
+    for (Inode.File source : sources) {
+      if (namespace.has(Feature.KEPT_CONTENT) && namespace.buckets.bucketOf(source) != null) {
+        namespace.references.checkSharers(source, () -> namespace.lookup.pathOf(source));
+        versions.add(source);
+      }
+    }
+    String user = operation.call().user();
+    namespace.formerContents.beforeConcat(
+        FormerContents.Change.of(target, user, ordinal, operation.wallMillis()), versions);
     FileId id = new FileId(target.id);
     int index = target.chunks.size();
     LongStream.Builder added = LongStream.builder();
@@ -60,6 +73,10 @@ public final class Concatenation {
         added.add(handle);
         ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
         ChunkReference from = new ChunkReference(new FileId(source.id), i);
+        if (versions.contains(source)) {
+          chunks.share(chunk.handle(), new ChunkReference(id, index++));
+          continue;
+        }
         if (!from.equals(chunk.owner())) {
           chunks.release(chunk.handle(), from);
           chunks.share(chunk.handle(), new ChunkReference(id, index++));
@@ -73,6 +90,10 @@ public final class Concatenation {
       }
       if (source.attributes.sparse()) {
         namespace.inodes.markSparse(target);
+      }
+      if (versions.contains(source)) {
+        namespace.versions.removeChecked(source, user, operation.wallMillis());
+        continue;
       }
       namespace.tree.setChunks(source, ChunkList.empty());
       Inode.Directory parent = Objects.requireNonNull(source.parent);

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles.Create;
@@ -181,6 +182,7 @@ final class FileApplier {
     }
     namespace.holds.checkWritable(file, session);
     checkToken(file, operation.token());
+    beforeWriting(file, operation, ordinal);
     if (operation.token() > namespace.writers.fenceFloor(id)) {
       chunks.inUse(id).forEach(chunks.effects()::changed);
     }
@@ -201,10 +203,16 @@ final class FileApplier {
     if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
       throw LeaseFsException.at(operation.path().text(), ErrorCode.BUSY, "is still being closed");
     }
+    beforeWriting(file, operation, ordinal);
     namespace.writers.open(file, new Opening(session, ordinal, 0, /* exclusive= */ true));
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), /* born= */ false, Optional.empty());
+  }
+
+  private void beforeWriting(Inode.File file, Operation.FileOperation opening, long ordinal) {
+    namespace.formerContents.beforeWriting(
+        FormerContents.Change.of(file, opening.call().user(), ordinal, opening.wallMillis()));
   }
 
   Value recoverLease(Operation.RecoverLease operation) {
@@ -328,7 +336,7 @@ final class FileApplier {
   }
 
   Value concat(Operation.Concat operation, long ordinal) {
-    Inode.File target = Concatenation.apply(namespace, chunks, operation);
+    Inode.File target = Concatenation.apply(namespace, chunks, operation, ordinal);
     namespace.inodes.newContentVersion(target, ordinal);
     namespace.privileged.beforeWrite(target, operation.call().caller());
     namespace.objectLocks.closed(new FileId(target.id), operation.wallMillis());

@@ -3,6 +3,7 @@ package io.leasefs.master.state;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.master.state.ChunkApplier.stale;
 
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
@@ -225,9 +226,11 @@ final class SmallFileApplier {
     rewrite
         .content()
         .ifPresent(content -> checkQuota(file, content.lengthBytes(), Optional.empty()));
-    namespace.references.truncate(file, 0, in.ordinal());
+    long ordinal = in.trashOrdinal();
+    namespace.formerContents.empty(
+        FormerContents.Change.of(file, in.user(), ordinal, in.wallMillis()), !rewrite.keepFormer());
     reservation.ifPresent(reserved -> attach(file, rewrite.content().orElseThrow(), reserved));
-    namespace.inodes.newContentVersion(file, in.trashOrdinal());
+    namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, in.call().caller());
     namespace.changes.written(file, in.wallMillis());
     namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
@@ -254,6 +257,7 @@ final class SmallFileApplier {
             members,
             content.seal()));
     namespace.tree.setChunks(file, file.chunks.plus(content.chunk().value()));
+    namespace.versionNumbers.markEmptyVersion(file, /* isEmpty= */ false);
   }
 
   /** Concurrent writers and fencing tokens need a primary to order the writes. */

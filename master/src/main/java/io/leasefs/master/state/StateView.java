@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.master.log.Operation;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Changes;
@@ -578,7 +579,18 @@ public abstract sealed class StateView permits MetadataState {
     return namespace.objectLocks;
   }
 
-  /** The chunks that keep a file without writers from being locked. */
+  /** The file whose present content the operation would keep as an old version, if any. */
+  public Optional<FilePath> versionedBy(Operation operation) {
+    return operation instanceof Operation.FileOperation change && !namespace.buckets.isEmpty()
+        ? change
+            .writtenFile()
+            .filter(path ->
+                namespace.lookup.tryFind(path) instanceof Inode.File file
+                    && namespace.formerContents.makesVersion(file))
+        : Optional.empty();
+  }
+
+  /** The chunks that keep a file without writers from being locked or shared. */
   public List<ChunkEntry> chunksOfFormerWriters(FilePath path) {
     return namespace.lookup.tryFind(path) instanceof Inode.File file
             && namespace.writers.openings(new FileId(file.id)).isEmpty()

@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.log.Operation;
@@ -76,8 +77,22 @@ public final class Truncation {
           "cannot truncate to " + length + " bytes: the file has " + end);
     }
     // Retained chunks record their offsets, so they leave before an earlier chunk is shortened.
-    if (removed > 0) {
+    if (length == 0 && removed > 0) {
+      // Sealing a chunk for this truncation has given the file a provisional time.
+      ModificationTimes.Times before = new ModificationTimes(namespace).settled(file);
+      namespace.formerContents.empty(
+          new FormerContents.Change(
+              file,
+              before.modifiedMillis(),
+              before.changedMillis(),
+              operation.call().user(),
+              ordinal,
+              operation.wallMillis()),
+          operation.skipTrash());
+    } else if (removed > 0) {
       namespace.references.truncate(file, file.chunks.size() - removed, ordinal);
+    }
+    if (removed > 0) {
       namespace.writers.markTruncated(operation.file());
     }
     if (keptZeros > 0) {

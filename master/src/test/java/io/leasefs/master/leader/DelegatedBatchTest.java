@@ -126,7 +126,7 @@ class DelegatedBatchTest {
     assertThat(holder.flush(rewrite(holder, id, 1))).containsExactly("NOT_EMPTY");
     assertThat(holder.flush(rewrite(holder, world.state.lookUp(new FilePath("/d/older")), 1)))
         .containsExactly("INVALID_ARGUMENT");
-    var alone = new Delegating.Rewrite(id, Optional.empty(), 7);
+    var alone = new Delegating.Rewrite(id, Optional.empty(), 7, false);
     assertThat(world.refusal(world.client.writeFiles(holder.request(), batch(alone))))
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
   }
@@ -216,7 +216,7 @@ class DelegatedBatchTest {
   }
 
   private Delegating.Step rewrite(DelegationHolder holder, FileId file, int length) {
-    return holder.step(new Delegating.Rewrite(file, Optional.of(content(holder, length)), 7));
+    return holder.step(new Delegating.Rewrite(file, Optional.of(content(holder, length)), 7, false));
   }
 
   private SmallFiles.Content content(DelegationHolder holder, int length) {

@@ -115,7 +115,7 @@ class ManyFilesTest {
   void largeTruncationDeletesItsReplicasWithoutQuarantine() {
     FilePath path = joinAll();
     FileId file = world.get(world.client.openForWrite(world.request(), path, 0)).status().id();
-    world.get(world.client.truncate(world.request(), file, 0));
+    world.get(world.client.truncate(world.request(), file, 0, /* skipTrash= */ true));
     assertThat(world.state.stat(path).lengthBytes()).isZero();
     assertThat(world.state.hasDetachedChunks()).isTrue();
     assertThat(status().underReplicated()).isZero();

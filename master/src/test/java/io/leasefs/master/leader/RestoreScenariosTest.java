@@ -153,9 +153,9 @@ class RestoreScenariosTest {
   void mixedFileIsReportedUntilAllOfItIsRemoved() {
     mix();
     FileId file = world.get(openForWrite()).status().id();
-    world.get(world.client.truncate(world.request(), file, 100));
+    world.get(world.client.truncate(world.request(), file, 100, false));
     assertThat(mixed()).containsExactly(FILE);
-    world.get(world.client.truncate(world.request(), file, 0));
+    world.get(world.client.truncate(world.request(), file, 0, false));
     assertThat(mixed()).isEmpty();
   }
 

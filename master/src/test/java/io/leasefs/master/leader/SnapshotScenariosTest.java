@@ -289,10 +289,10 @@ class SnapshotScenariosTest {
     fill(List.copyOf(world.servers.values()));
     assertThat(world.refusal(world.client.locateWrite(file, open.openNumber(), 0)))
         .isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(world.refusal(world.client.truncate(world.request(), file, 60)))
+    assertThat(world.refusal(world.client.truncate(world.request(), file, 60, false)))
         .isEqualTo(ErrorCode.NO_SPACE);
     assertThat(why(handle(open))).contains("room");
-    world.get(world.client.truncate(world.request(), file, 0));
+    world.get(world.client.truncate(world.request(), file, 0, false));
   }
 
   @Test
@@ -304,7 +304,7 @@ class SnapshotScenariosTest {
     fill(full);
     world.servers.values().stream().filter(one -> !full.contains(one)).forEach(FakeServer::kill);
     assertThat(overwrite(open).primary()).isEmpty();
-    assertThat(world.refusal(world.client.truncate(world.request(), file, 60)).reaction())
+    assertThat(world.refusal(world.client.truncate(world.request(), file, 60, false)).reaction())
         .isEqualTo(ErrorCode.Reaction.RETRY);
   }
 
@@ -379,7 +379,7 @@ class SnapshotScenariosTest {
     replicas(second).forEach(server -> server.copy(second).length = 100);
     snapshot();
 
-    world.get(world.client.truncate(world.request(), file, 60));
+    world.get(world.client.truncate(world.request(), file, 60, false));
 
     assertThat(chunks(FILE)).doesNotContain(second);
     assertThat(world.get(world.client.chunkLayout(second, 1, 0)).fileOffset()).isEqualTo(100);
@@ -422,7 +422,7 @@ class SnapshotScenariosTest {
       world.pass(10 * MILLIS);
     }
     ChunkHandle copy = ((Operation.ReplaceChunk) world.log.appended.getLast()).copy();
-    CompletableFuture<Void> truncated = world.client.truncate(world.request(), file, 0);
+    CompletableFuture<Void> truncated = world.client.truncate(world.request(), file, 0, /* skipTrash= */ true);
     world.settle();
     world.log.commitNext();
     world.pass(2 * SECOND);

@@ -642,7 +642,7 @@ public final class RandomOperations {
       steps.add(
           random.nextInt(3) == 0
               ? new Delegating.Step(
-                  new Delegating.Rewrite(id, change.content(), wall), wall, Optional.empty())
+                  new Delegating.Rewrite(id, change.content(), wall, wall % 2 == 0), wall, Optional.empty())
               : new Delegating.Step(
                   change,
                   wall - random.nextInt(100_000),
@@ -967,7 +967,7 @@ public final class RandomOperations {
 
   private Operation hdfsOperation() {
     return switch (random.nextInt(6)) {
-      case 0 -> new Operation.OpenExclusive(call(), writtenPath());
+      case 0 -> new Operation.OpenExclusive(call(), writtenPath(), wall);
       case 1 -> new Operation.RecoverLease(call(), writtenPath());
       case 2, 3 -> new Operation.Concat(call(), writtenPath(), List.of(writtenPath()), wall, true);
       default ->
@@ -993,7 +993,7 @@ public final class RandomOperations {
       case 1 ->
           new Operation.MakeHole(
               call(), file, new HoleChange.Punch(random.nextInt(2), 1 << 20), wall);
-      default -> new Operation.Truncate(call(), file, random.nextInt(3), wall);
+      default -> new Operation.Truncate(call(), file, random.nextInt(3), wall % 4 == 0, wall);
     };
   }
 

@@ -103,9 +103,9 @@ class LargeFilesTest {
             call ->
                 new Operation.MakeHole(call, file, new HoleChange.Punch(99_999, 1_200 * BYTES), 0),
             call -> new Operation.MakeHole(call, file, new HoleChange.Extend(100L << 30), 0),
-            call -> new Operation.Truncate(call, file, 1_300 * BYTES + 7, 0),
-            call -> new Operation.Truncate(call, file, 100 * BYTES + 7, 0),
-            call -> new Operation.Truncate(call, file, 2 * BYTES, 0));
+            call -> new Operation.Truncate(call, file, 1_300 * BYTES + 7, false, 0),
+            call -> new Operation.Truncate(call, file, 100 * BYTES + 7, false, 0),
+            call -> new Operation.Truncate(call, file, 2 * BYTES, false, 0));
     for (var edit : edits) {
       atOnce.run(edit);
       inSteps.run(edit);
@@ -133,7 +133,7 @@ class LargeFilesTest {
             clone,
             10_000,
             0));
-    fixture.joined().run(call -> new Operation.Truncate(call, fixture.file, 0, 0));
+    fixture.joined().run(call -> new Operation.Truncate(call, fixture.file, 0, /* skipTrash= */ true, 0));
     fixture.state.invariant();
     fixture.purgeAll();
     assertThat(fixture.chunks()).hasSize(SmallFileLoad.FILES_PER_DIRECTORY);

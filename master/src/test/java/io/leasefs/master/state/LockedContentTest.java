@@ -354,7 +354,7 @@ class LockedContentTest {
     }
 
     List<SmallFiles.Change> batchChanges() {
-      var rewrite = new Delegating.Rewrite(file, content, NOW);
+      var rewrite = new Delegating.Rewrite(file, content, NOW, true);
       var create =
           new SmallFiles.Create(name, true, 1, StateClient.CHUNK, Durability.REPLICATED, 0);
       List<SmallFiles.Change> all = new ArrayList<>(pathChanges());
@@ -395,13 +395,13 @@ class LockedContentTest {
               1),
           new OpenForWrite(call, name, 0, NOW, empty()),
           new OpenForWrite(call, name, 7, NOW, Optional.of(file)),
-          new OpenExclusive(call, name),
+          new OpenExclusive(call, name, NOW),
           new RecoverLease(call, name),
           new AddChunk(call, file, 0, Optional.of(seal), places, NOW, 0),
           new AllocateSpare(call, file, chunk.handle(), places),
           new AttachSpare(call, file, chunk.handle(), seal, true, NOW),
           new CloseFile(call, file, 1, empty(), away, true, NOW, empty()),
-          new Truncate(call, file, 0, NOW),
+          new Truncate(call, file, 0, false, NOW),
           new MakeHole(call, file, new HoleChange.Punch(0, 10), NOW),
           new Concat(call, name, List.of(OTHER), NOW, true),
           new Concat(call, OTHER, List.of(name), NOW, true),

@@ -1095,7 +1095,7 @@ class MetadataStateTest {
     done(lateSeal(opened));
     setTime(FILE, 7);
     if (truncates) {
-      done(new Operation.Truncate(call(WRITER), opened.file(), 0, 40));
+      done(new Operation.Truncate(call(WRITER), opened.file(), 0, false, 40));
     }
     var checkpoint = new ByteArrayOutputStream();
     Checkpoint.write(state, checkpoint);

@@ -261,20 +261,21 @@ class ObjectLockStateTest {
             Optional.empty()));
     assertThat(lockOf(KEY)).isEqualTo(BY_DEFAULT);
 
-    ok(ann.run(call -> new Operation.OpenExclusive(call, path("/b/recovered"))));
+    ok(ann.run(call -> new Operation.OpenExclusive(call, path("/b/recovered"), 0)));
     ok(bob.run(call -> new Operation.RecoverLease(call, path("/b/recovered"))));
     assertThat(lockOf("/b/recovered")).isEqualTo(BY_DEFAULT);
   }
 
   @Test
-  void anEditInPlaceDoesNotLockAFileFromBeforeVersioning() {
+  void anEditInPlaceLocksTheNewVersionAndNotTheOneFromBeforeVersioning() {
     ok(admin.mkdir("/late", 0777), ann.put("/late/file", 0666, 5));
     var defaults = new DefaultRetention(GOVERNANCE, 1, DefaultRetention.Unit.DAYS);
     ok(change(admin, "/late", enableLock(Optional.of(defaults))), ann.open("/late/file"));
 
     endSessionOfWriter("/late/file");
 
-    assertThat(ann.open("/late/file")).isEqualTo("OK");
+    assertThat(ann.open("/late/file")).isEqualTo("PERMISSION");
+    ok(ann.change("/late/file", new PathChange.DeleteVersion(Optional.of(VersionId.NULL), false)));
   }
 
   @Test

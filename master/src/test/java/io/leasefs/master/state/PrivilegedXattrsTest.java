@@ -94,7 +94,7 @@ class PrivilegedXattrsTest {
             () -> alice.copy(Kind.CLONE_INTO_EMPTY, "/d/source", "/d/f"),
             () -> alice.concat("/d/f", "/d/source"),
             () -> alice.open("/d/f"),
-            () -> alice.run(call -> new Operation.OpenExclusive(call, path("/d/f"))));
+            () -> alice.run(call -> new Operation.OpenExclusive(call, path("/d/f"), 0)));
     for (Supplier<String> write : writes) {
       ok(alice.put("/d/f", 0755, 0), set(admin, "/d/f", CAPABILITY), set(admin, "/d/f", TRUSTED));
       ok(write.get());

@@ -135,7 +135,7 @@ class SpareApplierTest {
     ok(
         client.run(this::attachment),
         client.run(_ -> new Operation.SealChunk(spare, 1, FULL, List.of(), 0, 1, 0)),
-        client.run(call -> new Operation.Truncate(call, file, CHUNK, 0)));
+        client.run(call -> new Operation.Truncate(call, file, CHUNK, false, 0)));
     assertThat(client.run(this::attachment)).isEqualTo("NOT_FOUND");
   }
 

@@ -92,7 +92,7 @@ public final class Expirations {
     }
     changes.add(
         new DeleteVersion(
-                Optional.of(VersionId.of(file.id())),
+                Optional.of(file.lastingVersionId()),
                 /* bypassGovernance= */ false,
                 /* onlyIfOld= */ true,
                 age)

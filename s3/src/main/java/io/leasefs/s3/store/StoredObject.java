@@ -79,10 +79,11 @@ public record StoredObject(
         : this;
   }
 
+  /** A version keeps its id when a write in place moves it to another file. */
   private static String derivedEtag(FileStatus status) {
     return status.isDirectory()
         ? EMPTY_MD5
-        : etagOf(status.id() + " " + S3Attributes.contentStamp(status));
+        : etagOf(status.versionId().file().orElse(status.id()) + " " + S3Attributes.contentStamp(status));
   }
 
   /** The suffix, like that of a multipart ETag, tells clients that this is not an MD5. */

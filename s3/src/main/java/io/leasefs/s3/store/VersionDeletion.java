@@ -51,7 +51,7 @@ final class VersionDeletion {
       condition.check(object);
       changes.add(GuardedChanges.unchanged(object.status(), key.address(object.status())));
       // The id "null" may name another file by the time of the change.
-      target = target.map(_ -> VersionId.of(object.status().id()));
+      target = target.map(_ -> object.status().lastingVersionId());
     } else if (target.isEmpty() && live.isEmpty() && isDirectoryOrLink(key)) {
       return Optional.of(Deletion.of(key));
     }

@@ -21,7 +21,7 @@ public record VersionListing(List<Item> items, Optional<VersionMarker> next) {
     /** An id that cannot pass to another version, as "null" can. */
     default VersionId lastingId() {
       return switch (this) {
-        case Version version -> VersionId.of(version.object().status().id());
+        case Version version -> version.object().status().lastingVersionId();
         case Marker marker -> marker.version().lastingId();
         case Prefix _ -> VersionId.NULL;
       };

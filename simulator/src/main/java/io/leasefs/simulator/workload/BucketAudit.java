@@ -159,7 +159,7 @@ public final class BucketAudit {
     FilePath path = version.status().path();
     boolean late = loop.now() > deadline;
     return Copies.unlessRefused(
-            requests.delete(path, VersionId.of(version.status().id()), false),
+            requests.delete(path, version.lastingId(), false),
             ErrorReason.OBJECT_LOCKED)
         .thenCompose(deleted -> {
           if (!deleted && late) {

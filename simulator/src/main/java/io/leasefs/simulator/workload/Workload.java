@@ -72,7 +72,9 @@ public enum Workload {
    * All servers lose power under default settings. It replaces all faults and other workloads,
    * except {@link #OVERLOAD}.
    */
-  BLACKOUT(20);
+  BLACKOUT(20),
+  /** Files are changed in place, and keep their content. It runs only beside {@link #BUCKETS}. */
+  CONTENTS(2);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 
@@ -97,6 +99,9 @@ public enum Workload {
     }
     if (!drawn.contains(LOCKS)) {
       drawn.remove(RANGE_LOCKS);
+    }
+    if (!drawn.contains(BUCKETS)) {
+      drawn.remove(CONTENTS);
     }
     return drawn;
   }

@@ -90,6 +90,7 @@ public final class AsyncEditor {
   private final long token;
   private final long timeoutNanos;
   private final WritableChunks cache = new WritableChunks();
+  private volatile boolean skipTrash;
 
   /** The chunks written since the last sync, by index. Of too many, the inner ones are left out. */
   private final ConcurrentSkipListMap<Integer, ChunkLayout> unsynced =
@@ -169,6 +170,16 @@ public final class AsyncEditor {
    */
   public void resumeOnlyAfter(Supplier<CompletableFuture<Void>> check) {
     resumeCheck = check;
+  }
+
+  /** Sets whether a truncation to zero discards the content, instead of keeping it in the trash. */
+  public void setSkipTrash(boolean skip) {
+    skipTrash = skip;
+  }
+
+  /** The file's status when it was opened. */
+  public FileStatus openedStatus() {
+    return opening.status();
   }
 
   /** Returns a length that the file has had. It may have grown or been truncated since. */
@@ -266,7 +277,7 @@ public final class AsyncEditor {
   /** Shortens the file atomically. Fails with INVALID_ARGUMENT if it is shorter than the length. */
   public CompletableFuture<Void> truncate(long length) {
     knownLength.accumulateAndGet(length, Math::min);
-    return change("truncate ", (master, id) -> master.truncate(id, file, length));
+    return change("truncate ", (master, id) -> master.truncate(id, file, length, skipTrash));
   }
 
   /**

@@ -191,7 +191,7 @@ class SmallFileClientTest {
             true,
             stored ->
                 new Delegating.Step(
-                    new Delegating.Rewrite(file.id(), stored, 0), 0, Optional.empty()));
+                    new Delegating.Rewrite(file.id(), stored, 0, false), 0, Optional.empty()));
     var committed = client.commitInOrder(SESSION, List.of(draft));
     time.pass(SECOND);
 

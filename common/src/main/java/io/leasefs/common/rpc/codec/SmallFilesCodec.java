@@ -126,7 +126,7 @@ public final class SmallFilesCodec {
     } else if (value instanceof Delegating.Rewrite rewrite) {
       to.getRewriteBuilder()
           .setFile(rewrite.file().value())
-          .setModifiedMillis(rewrite.modifiedMillis());
+          .setModifiedMillis(rewrite.modifiedMillis()).setKeepFormer(rewrite.keepFormer());
       rewrite.content().ifPresent(content -> to.getRewriteBuilder().setContent(toProto(content)));
     } else {
       to.setPut(toProto((Put) value));
@@ -188,7 +188,7 @@ public final class SmallFilesCodec {
     return new Delegating.Rewrite(
         new FileId(from.getFile()),
         optional(from.hasContent(), from.getContent(), SmallFilesCodec::toModel),
-        from.getModifiedMillis());
+        from.getModifiedMillis(), from.getKeepFormer());
   }
 
   private static FileBatchProto.Create toProto(Create value) {

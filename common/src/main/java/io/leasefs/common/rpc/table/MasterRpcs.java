@@ -762,16 +762,16 @@ public interface MasterRpcs extends MasterApi {
               master.truncate(
                   ProtoCodec.toModel(request.getId()),
                   new FileId(request.getFile()),
-                  request.getLengthBytes()));
+                  request.getLengthBytes(), request.getSkipTrash()));
 
   @Override
-  default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
+  default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes, boolean skipTrash) {
     return TRUNCATE.call(
         calls(),
         TruncateRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
             .setFile(file.value())
-            .setLengthBytes(lengthBytes)
+            .setLengthBytes(lengthBytes).setSkipTrash(skipTrash)
             .build());
   }
 

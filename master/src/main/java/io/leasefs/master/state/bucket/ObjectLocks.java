@@ -143,6 +143,14 @@ public final class ObjectLocks {
     deadlines(retention.mode()).lock(file.id, millis, ordinals.getAsLong());
   }
 
+  /** Lets the copy of a file that is not locked show the file's last retention. */
+  public void copyEndedRetention(Inode.File file, Inode.File copy) {
+    Shown ended = retentions.get(file.id);
+    if (ended != null) {
+      retentions.put(copy.id, new Shown(copy.id, ended.mode, ended.untilMillis));
+    }
+  }
+
   public void endRetention(Inode.File file) {
     retentions.remove(file.id);
     governance.remove(file.id);
@@ -179,7 +187,7 @@ public final class ObjectLocks {
 
   /**
    * Called when an opening of the file has ended, or the file has got content without one. A file
-   * from before versioning is left out, because its writers do not keep it open between writes.
+   * without a version id is left out, because its writers do not keep it open between writes.
    *
    * @param wallMillis 0 if the entry has no time; the date then counts from the file's last change
    */

@@ -5,7 +5,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Quota;
-import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkReference;
 import java.nio.charset.StandardCharsets;
@@ -66,10 +65,6 @@ public abstract sealed class Inode {
   /** Whether this entry names a file that is not a symbolic link. */
   public boolean isRegularFile() {
     return named() instanceof File file && file.linkTarget().isEmpty();
-  }
-
-  public VersionId versionId() {
-    return attributes.named() ? VersionId.of(new FileId(id)) : VersionId.NULL;
   }
 
   public String nameText() {

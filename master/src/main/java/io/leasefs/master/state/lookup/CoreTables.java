@@ -1,5 +1,6 @@
 package io.leasefs.master.state.lookup;
 
+import io.leasefs.master.state.inode.VersionNumbers;
 import io.leasefs.common.model.Feature;
 import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.chunk.ChunkTable;
@@ -31,6 +32,7 @@ public abstract class CoreTables {
   public final InodeTable inodes = new InodeTable(shared::changed);
   public final InodeTree tree = new InodeTree(inodes, chunks, shared);
   public final ArrivalTimes arrivals = new ArrivalTimes(() -> level.has(Feature.ARRIVAL_TIMES));
+  public final VersionNumbers versionNumbers = new VersionNumbers();
   public final Trash trash = new Trash();
   public final WriterTable writers = new WriterTable();
   public final HoldTable holdTable = new HoldTable();

@@ -2,6 +2,7 @@ package io.leasefs.master.state.namespace;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.error.ErrorCode;
@@ -91,6 +92,7 @@ public final class Namespace extends CoreTables {
   public final ObjectLocks objectLocks;
   public final Quotas quotas;
   public final BucketVersions versions;
+  public final FormerContents formerContents;
   public final Removals removals;
   public final HardLinks links;
   private LongSupplier ordinals =
@@ -129,6 +131,9 @@ public final class Namespace extends CoreTables {
     versions =
         new BucketVersions(
             this, settings, buckets, objectLocks, lockGuard, quotas, moves, this::newOrdinal);
+    formerContents =
+        new FormerContents(
+            this, buckets, versions, objectLocks, references, this::newOrdinal);
     removals = new Removals(this, evicted, snapshots, snapshotLocks, moves, versions);
     links = new HardLinks(this, quotas, purges, versions);
   }
@@ -161,6 +166,9 @@ public final class Namespace extends CoreTables {
       objectLocks.read(source);
     }
     if (source.format() >= 14) {
+      versionNumbers.read(source);
+    }
+    if (source.format() >= 14) {
       arrivals.read(source);
       changes.read(source);
     }
@@ -184,6 +192,7 @@ public final class Namespace extends CoreTables {
     evicted.forget(inode);
     arrivals.forget(inode);
     objectLocks.forget(inode);
+    versionNumbers.forget(inode);
     restores.forget(inode.id);
     retainedChunks.forget(inode.id);
     erasurePolicies.forget(inode.id);
@@ -501,6 +510,9 @@ public final class Namespace extends CoreTables {
     buckets.capture(snapshot);
     trash.captureKept(snapshot);
     objectLocks.capture(snapshot);
+    if (has(Feature.KEPT_CONTENT)) {
+      versionNumbers.capture(snapshot);
+    }
     if (has(Feature.ARRIVAL_TIMES)) {
       arrivals.capture(snapshot);
     }

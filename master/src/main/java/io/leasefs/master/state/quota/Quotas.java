@@ -1,5 +1,7 @@
 package io.leasefs.master.state.quota;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
@@ -343,6 +345,17 @@ public final class Quotas {
   /** Checks keeping an inode after its deletion. */
   public void checkRetain(Inode inode) {
     checkRetain(retained.above(inode), inode);
+  }
+
+  /** Checks keeping the content of several entries, whose chunks are sealed, in one step. */
+  public void checkRetain(List<? extends Inode> entries) {
+    Map<Inode.Directory, Long> added = new LinkedHashMap<>();
+    for (Inode entry : entries) {
+      for (Inode.Directory at = limited(entry.parent); at != null; at = limited(at.parent)) {
+        added.merge(at, bytes(entry), Long::sum);
+      }
+    }
+    added.forEach(this::checkRetained);
   }
 
   /** A bucket's quota of files also limits its old versions and markers, which count apart. */

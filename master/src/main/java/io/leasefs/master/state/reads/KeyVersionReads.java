@@ -106,8 +106,8 @@ public final class KeyVersionReads {
   }
 
   /**
-   * The ordinal below which a listing continues after a version that is gone. File ids grow with
-   * the time of creation, so a binary search finds the versions that were created before it.
+   * The ordinal below which a listing continues after a version that is gone. Version numbers grow
+   * with the time of creation, so a binary search finds the versions that were created before it.
    */
   private long placeOfDeleted(VersionedKey key, VersionId id, Trash.Entry newest) {
     if (id.isNull() && !access.maySee(newest)) {
@@ -120,14 +120,18 @@ public final class KeyVersionReads {
     while (low < high) {
       long middle = high - (high - low) / 2;
       Trash.Entry old = key.newestBelow(middle);
-      if (old == null || namespace.lookup.known(old.inode()).named().id <= lastOlder) {
+      if (old == null || numberOf(namespace.lookup.known(old.inode())) <= lastOlder) {
         low = middle;
       } else {
         high = middle - 1;
       }
     }
     boolean liveIsOlder =
-        low > newest.ordinal() && key.live != null && key.live.named().id <= lastOlder;
+        low > newest.ordinal() && key.live != null && numberOf(key.live) <= lastOlder;
     return liveIsOlder ? Long.MAX_VALUE : low;
+  }
+
+  private long numberOf(Inode entry) {
+    return namespace.versionNumbers.of(entry.named());
   }
 }

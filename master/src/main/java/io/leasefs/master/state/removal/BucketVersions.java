@@ -1,5 +1,9 @@
 package io.leasefs.master.state.removal;
 
+import com.google.common.collect.LinkedHashMultiset;
+import com.google.common.collect.Multiset;
+import java.util.ArrayList;
+import io.leasefs.common.model.Feature;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
 import com.google.common.graph.Traverser;
@@ -96,6 +100,9 @@ public final class BucketVersions {
     }
     if (arrival == Arrival.WHOLE) {
       objectLocks.placed(entry, wallMillis);
+      if (core.level.has(Feature.KEPT_CONTENT)) {
+        core.versionNumbers.markEmptyVersion(entry.named(), core.tree.quotaBytes(entry) == 0);
+      }
     }
   }
 
@@ -105,7 +112,7 @@ public final class BucketVersions {
     return bucket != null && isEnabled(bucket);
   }
 
-  private void name(Inode file) {
+  void name(Inode file) {
     if (!file.attributes.named()) {
       core.inodes.edit(file).attributes = core.inodes.share(file.attributes.withNamed(true));
     }
@@ -113,7 +120,7 @@ public final class BucketVersions {
 
   /** With hard links, a file can return to a key. It is then one version, and not two. */
   private void dropOldName(VersionedKey key, Inode entry) {
-    Trash.Entry old = key.entryOf(entry.named());
+    Trash.Entry old = key.entryWith(core.versionNumbers.of(entry.named()));
     if (old != null) {
       core.deleted.discard(old);
     }
@@ -130,7 +137,7 @@ public final class BucketVersions {
     }
   }
 
-  private void replace(Trash.@Nullable Entry old, Trash.Entry entry) {
+  void replace(Trash.@Nullable Entry old, Trash.Entry entry) {
     if (old != null) {
       core.trash.remove(old);
     }
@@ -269,6 +276,28 @@ public final class BucketVersions {
     }
   }
 
+  /** Removes a regular file from its bucket, once {@link #checkKeep} has allowed that. */
+  public void removeChecked(Inode entry, String user, long wallMillis) {
+    Inode.Directory bucket = Objects.requireNonNull(buckets.bucketOf(entry));
+    var _ = removeFile(bucket, entry, core.lookup.pathOf(entry), Successor.NO_FILE, user, wallMillis);
+  }
+
+  /** Checks one step that gives some live files new versions, and removes others. */
+  void checkKeep(List<Inode> replaced, List<Inode> removed) {
+    Multiset<Inode.Directory> added = LinkedHashMultiset.create();
+    List<Inode> retained = new ArrayList<>();
+    for (Inode entry : Iterables.concat(replaced, removed)) {
+      Inode.Directory bucket = Objects.requireNonNull(buckets.bucketOf(entry));
+      Successor successor = replaced.contains(entry) ? Successor.REGULAR_FILE : Successor.NO_FILE;
+      added.add(bucket, growth(bucket, entry, core.lookup.pathOf(entry), successor));
+      if (keeps(bucket, entry)) {
+        retained.add(entry);
+      }
+    }
+    added.forEachEntry(this::checkRoom);
+    quotas.checkRetain(retained);
+  }
+
   private void checkRemove(
       Inode.Directory bucket, Inode entry, FilePath path, Successor successor) {
     checkRoom(bucket, growth(bucket, entry, path, successor));
@@ -296,7 +325,7 @@ public final class BucketVersions {
     return buckets.of(bucket).state() == Versioning.State.ENABLED;
   }
 
-  private boolean keeps(Inode.Directory bucket, Inode entry) {
+  boolean keeps(Inode.Directory bucket, Inode entry) {
     return isEnabled(bucket) || entry.named().attributes.named();
   }
 
@@ -326,7 +355,7 @@ public final class BucketVersions {
   }
 
   /** An old null version that went by its file id because of the live file keeps that id. */
-  private void leaving(VersionedKey key, Inode entry) {
+  void leaving(VersionedKey key, Inode entry) {
     dropOldName(key, entry);
     Trash.Entry old = core.trash.kept.nullVersion(key.path);
     if (old != null && !entry.named().attributes.named()) {

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.removal;
 
+import java.util.List;
 import com.google.common.collect.Iterables;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileId;
@@ -74,17 +75,19 @@ public final class VersionedKey {
     if (id.isImplied()) {
       return null;
     }
-    Inode file = id.file().map(one -> core.inodes.get(one.value())).orElse(null);
-    if (live != null && live.named() == file) {
+    if (live != null && core.versionNumbers.idOf(live.named()).equals(id)) {
       return latest;
     }
-    Trash.Entry old = id.isNull() ? kept.nullVersion(path) : file == null ? null : entryOf(file);
+    Trash.Entry old =
+        id.isNull() ? kept.nullVersion(path) : entryWith(id.file().orElseThrow().value());
     return old == null ? null : of(old);
   }
 
   public @Nullable Version latest() {
     if (live != null) {
-      return new Version(live, null, live.named().versionId(), /* latest= */ true);
+      Inode file = live.named();
+      VersionId id = file.attributes.named() ? core.versionNumbers.idOf(file) : VersionId.NULL;
+      return new Version(live, null, id, /* latest= */ true);
     }
     Trash.Entry newest = newestBelow(Long.MAX_VALUE);
     if (newest == null) {
@@ -96,7 +99,7 @@ public final class VersionedKey {
         : new Version(
             entry,
             newest,
-            VersionId.impliedAbove(new FileId(entry.named().id)),
+            VersionId.impliedAbove(new FileId(core.versionNumbers.of(entry.named()))),
             /* latest= */ true);
   }
 
@@ -108,7 +111,7 @@ public final class VersionedKey {
     return new Version(
         entry,
         old,
-        isNull ? VersionId.NULL : VersionId.of(new FileId(entry.named().id)),
+        isNull ? VersionId.NULL : core.versionNumbers.idOf(entry.named()),
         live == null && old.isMarker() && kept.newerThan(old) == null);
   }
 
@@ -128,12 +131,15 @@ public final class VersionedKey {
     return Iterables.getFirst(kept.at(path, ordinal), null);
   }
 
-  /** The old version that is this file, or one of its names. */
-  Trash.@Nullable Entry entryOf(Inode file) {
-    for (Inode name : core.tree.links.entries(file)) {
-      Trash.Entry old = core.trash.ofInode(name.id);
-      if (old != null && old.isKept() && old.path().equals(path) && name.named() == file) {
-        return old;
+  /** The old version that is a file with this version number, or one of that file's names. */
+  Trash.@Nullable Entry entryWith(long number) {
+    for (long id : core.versionNumbers.filesWith(number)) {
+      Inode file = core.inodes.get(id);
+      for (Inode name : file == null ? List.<Inode>of() : core.tree.links.entries(file)) {
+        Trash.Entry old = core.trash.ofInode(name.id);
+        if (old != null && old.isKept() && old.path().equals(path) && name.named() == file) {
+          return old;
+        }
       }
     }
     return null;

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.snapshot;
 
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -382,8 +383,10 @@ public final class SnapshotApplier {
   }
 
   private Inode fill(CopyTree operation, Inode.File source, long ordinal) {
-    Inode.File file = namespace.edit(namespace.lookup.requireFile(operation.target()));
-    file.chunks = source.chunks;
+    Inode.File file = namespace.lookup.requireFile(operation.target());
+    namespace.formerContents.beforeWriting(
+        FormerContents.Change.of(file, operation.call().user(), ordinal, operation.wallMillis()));
+    namespace.edit(file).chunks = source.chunks;
     if (source.attributes.sparse()) {
       namespace.inodes.markSparse(file);
     }

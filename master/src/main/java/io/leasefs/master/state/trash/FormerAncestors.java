@@ -100,6 +100,14 @@ public final class FormerAncestors {
     }
   }
 
+  /** Protects a copy like the deleted inode that it was made of. */
+  public void copy(Inode deleted, Inode copy) {
+    Entry entry = of(deleted);
+    if (entry != null) {
+      put(copy.id, entry.parent, entry.restricted);
+    }
+  }
+
   public void remove(Inode inode) {
     entries.remove(inode.id);
   }

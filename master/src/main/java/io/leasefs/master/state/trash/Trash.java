@@ -76,6 +76,10 @@ public final class Trash {
       return Objects.requireNonNull(kept);
     }
 
+    public Entry withInode(long other) {
+      return new Entry(ordinal, other, path, deletedMillis, user, expendable, kept);
+    }
+
     public Entry asNamed() {
       Kept named = new Kept(isMarker(), /* named= */ true, requireKept().directory);
       return ofKept(ordinal, inode, path, deletedMillis, user, named);
