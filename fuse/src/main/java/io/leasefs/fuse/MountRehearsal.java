@@ -98,7 +98,7 @@ public final class MountRehearsal implements AutoCloseable {
     var _ = fs.getAttributes(directory);
     refused(() -> fs.lookUp(directory, name));
     Operations.Created file =
-        fs.create(caller, directory, name, 0600, Operations.OpenFlags.WRITE_NEW_FILE);
+        fs.create(caller, directory, name, 0600, Operations.OpenFlags.WRITE_NEW_FILE, 0);
     long inode = file.stat().inode();
     long handle = file.opened().handle();
     fs.file(handle).beforeOpened().join();
@@ -139,7 +139,7 @@ public final class MountRehearsal implements AutoCloseable {
 
   private void remove(long directory, String name) {
     long inode = fs.lookUp(directory, name).inode();
-    fs.remove(directory, name).join();
+    fs.remove(directory, name, 0).join();
     fs.forget(inode, Long.MAX_VALUE);
   }
 

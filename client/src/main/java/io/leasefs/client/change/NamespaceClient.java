@@ -127,12 +127,16 @@ public final class NamespaceClient {
         .thenCompose(done -> createOpen(path, entry));
   }
 
-  /** Removes a file or an empty directory; see {@link DelegationClient#removing}. */
-  public CompletableFuture<?> remove(FileStatus directory, String name) {
-    PathChange delete = DelegationClient.removing(skipTrash);
+  /**
+   * Removes a file or an empty directory; see {@link DelegationClient#removing}.
+   *
+   * @param process the same for the removals of one command, or 0
+   */
+  public CompletableFuture<?> remove(FileStatus directory, String name, long process) {
+    PathChange.Delete delete = DelegationClient.removing(skipTrash).by(process);
     return route(
         holder ->
-            holder.remove(directory, name, skipTrash).thenApply(last -> last.map(status -> true)),
+            holder.remove(directory, name, delete).thenApply(last -> last.map(status -> true)),
         () -> apply(address(directory, name), delete).thenApply(none -> true));
   }
 

@@ -189,16 +189,16 @@ public final class DelegationClient {
    * The removal of a file or an empty directory. Unless it skips the trash, it leaves an expendable
    * entry there.
    */
-  public static PathChange removing(boolean skipTrash) {
+  public static PathChange.Delete removing(boolean skipTrash) {
     return skipTrash ? PathChange.Delete.entryPermanently() : PathChange.Delete.entryAsMount();
   }
 
   /** Removes a file or an empty directory, and returns its last status. */
   public CompletableFuture<Optional<FileStatus>> remove(
-      FileStatus directory, String name, boolean skipTrash) {
+      FileStatus directory, String name, PathChange.Delete delete) {
     return change(
         directory.path(),
-        in -> in.changes.remove(node(in, directory), name, skipTrash, holder.wallMillis()));
+        in -> in.changes.remove(node(in, directory), name, delete, holder.wallMillis()));
   }
 
   /**

@@ -188,12 +188,12 @@ final class TreeChanges {
   }
 
   /** Removes a file or an empty directory. */
-  FileStatus remove(Node directory, String name, boolean skipTrash, long now) {
+  FileStatus remove(Node directory, String name, PathChange.Delete delete, long now) {
     Node node = existing(directory, name);
     checkRemovable(node);
     FileStatus status = node.status();
     beforeRemoval(node);
-    add(node, DelegationClient.removing(skipTrash).at(directory.addressOf(name)), now, List.of());
+    add(node, delete.at(directory.addressOf(name)), now, List.of());
     delete(node, now);
     return status;
   }

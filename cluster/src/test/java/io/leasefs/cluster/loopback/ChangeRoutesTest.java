@@ -157,7 +157,7 @@ class ChangeRoutesTest {
     connect(tested);
     FileStatus file = join(namespace.create(top, "file", FILE));
     join(namespace.hold(file.id(), file.path()));
-    join(namespace.remove(top, "file"));
+    join(namespace.remove(top, "file", 0));
     assertThat(observer.exists(file.path().text())).isFalse();
     observer.emptyTrash(0);
     assertThat(client.exists(FilePath.ofId(file.id()).text())).isTrue();
@@ -184,8 +184,8 @@ class ChangeRoutesTest {
     assertFails(
         ErrorCode.ALREADY_EXISTS,
         namespace.rename(sub, "file", top, "sub", false, Optional.empty()));
-    assertFails(ErrorCode.NOT_EMPTY, namespace.remove(top, "sub"));
-    assertFails(ErrorCode.NOT_FOUND, namespace.remove(top, "none"));
+    assertFails(ErrorCode.NOT_EMPTY, namespace.remove(top, "sub", 0));
+    assertFails(ErrorCode.NOT_FOUND, namespace.remove(top, "none", 0));
 
     var untagged = new PathChange.Require(file.id(), Optional.empty(), Optional.of(Xattrs.NONE));
     var delete = new PathChange.Delete(false, true, false);
@@ -219,7 +219,7 @@ class ChangeRoutesTest {
       DelegationClient holder = InternalAccess.delegate(client, "routes", false);
       while (holder.directories().isEmpty()) {
         join(namespace.create(top, "first", NewEntry.of(MKDIR)));
-        join(namespace.remove(top, "first"));
+        join(namespace.remove(top, "first", 0));
       }
     }
     requests.clear();

@@ -402,7 +402,7 @@ class ClusterFileSystemTest {
     assertThat(mount.errno(() -> fs.rename(dir, "source", source, "inner", true)))
         .isEqualTo(Errno.EINVAL);
 
-    fs.remove(target, "f").join();
+    fs.remove(target, "f", 0).join();
     fs.rename(dir, "source", dir, "target", true);
     assertThat(fs.lookUp(dir, "target").inode()).isEqualTo(source);
     assertThat(mount.errno(() -> fs.rename(dir, "source", dir, "x", true))).isEqualTo(Errno.ENOENT);
@@ -414,7 +414,7 @@ class ClusterFileSystemTest {
     OpenFile second = mount.open(dir, "f", READ);
     String byId = FilePath.ofId(client.stat(path + "/f").id()).text();
     mount.write(first, 0, "a");
-    fs.remove(dir, "f").join();
+    fs.remove(dir, "f", 0).join();
     client.emptyTrash(0);
     assertThat(mount.errno(() -> fs.lookUp(dir, "f"))).isEqualTo(Errno.ENOENT);
     assertThat(names(dir)).containsExactly(".", "..");
@@ -432,7 +432,7 @@ class ClusterFileSystemTest {
   void fileThatAnotherMountRemovedStaysReadable() {
     mount.put(dir, "f", "a");
     OpenFile file = mount.open(dir, "f", READ_WRITE);
-    other.fs.remove(dir, "f").join();
+    other.fs.remove(dir, "f", 0).join();
     assertThat(mount.read(file)).isEqualTo("a");
     assertThat(fs.getAttributes(file.inode()).links()).isZero();
     mount.close(file);
@@ -441,7 +441,7 @@ class ClusterFileSystemTest {
   @Test
   void fileThatAnotherMountHasRemovedBecomesStaleInTheTrash() throws InterruptedException {
     long inode = mount.put(dir, "f", "a");
-    other.fs.remove(dir, "f").join();
+    other.fs.remove(dir, "f", 0).join();
     assertThat(fs.getAttributes(inode).links()).isZero();
     Thread.sleep(3_100);
     assertThat(mount.errno(() -> fs.getAttributes(inode))).isEqualTo(Errno.ESTALE);
@@ -467,7 +467,7 @@ class ClusterFileSystemTest {
     long fifo = fs.makeNode(ME, dir, "d", FIFO | 0600, 0).inode();
     long handle = fs.openDirectory(dir);
     List<Entry> entries = readDirectory(handle, 0, 3);
-    fs.remove(dir, "a").join();
+    fs.remove(dir, "a", 0).join();
     entries.addAll(readDirectory(handle, entries.getLast().nextOffset(), 100));
     fs.releaseDirectory(handle);
 
@@ -685,8 +685,8 @@ class ClusterFileSystemTest {
     long file = mount.put(sub, "f", "x");
     assertThat(mount.errno(() -> fs.makeDirectory(ME, dir, "sub", 0755))).isEqualTo(Errno.EEXIST);
     assertThat(mount.errno(() -> fs.makeDirectory(ME, file, "x", 0755))).isEqualTo(Errno.ENOTDIR);
-    assertThat(mount.errno(() -> fs.remove(dir, "sub").join())).isEqualTo(Errno.ENOTEMPTY);
-    assertThat(mount.errno(() -> fs.remove(dir, "missing").join())).isEqualTo(Errno.ENOENT);
+    assertThat(mount.errno(() -> fs.remove(dir, "sub", 0).join())).isEqualTo(Errno.ENOTEMPTY);
+    assertThat(mount.errno(() -> fs.remove(dir, "missing", 0).join())).isEqualTo(Errno.ENOENT);
     assertThat(mount.errno(() -> mount.create(dir, "n".repeat(256), EXCLUSIVE)))
         .isEqualTo(Errno.ENAMETOOLONG);
 

@@ -81,7 +81,7 @@ class DelegatedMountTest {
     dir = mount.fs.lookUp(ROOT, path.substring(1)).inode();
     while (!isDelegated()) {
       mount.fs.makeDirectory(ME, dir, "first", 0755);
-      mount.fs.remove(dir, "first").join();
+      mount.fs.remove(dir, "first", 0).join();
     }
   }
 
@@ -125,7 +125,7 @@ class DelegatedMountTest {
     OpenFile stillOpen = mount.create(sub, "open", EXCLUSIVE);
     mount.write(stillOpen, 0, "unsent");
     assertThat(mount.errno(() -> mount.fs.lookUp(sub, "tmp"))).isEqualTo(Errno.ENOENT);
-    assertThat(mount.errno(() -> mount.fs.remove(dir, "sub").join())).isEqualTo(Errno.ENOTEMPTY);
+    assertThat(mount.errno(() -> mount.fs.remove(dir, "sub", 0).join())).isEqualTo(Errno.ENOTEMPTY);
     Stat shownFile = mount.fs.getAttributes(file.inode());
     Stat shownOpen = mount.fs.getAttributes(stillOpen.inode());
     Stat shownDirectory = mount.fs.getAttributes(sub);
@@ -156,7 +156,7 @@ class DelegatedMountTest {
     long inode = mount.put(dir, "tmp", "object");
     mount.fs.link(inode, sub, "one");
     assertThat(mount.fs.link(inode, sub, "two").links()).isEqualTo(3);
-    mount.fs.remove(dir, "tmp").join();
+    mount.fs.remove(dir, "tmp", 0).join();
     Stat shown = mount.fs.lookUp(sub, "one");
     assertThat(shown.links()).isEqualTo(2);
     assertThat(mount.fs.getAttributes(dir).links()).isEqualTo(3);
@@ -254,7 +254,7 @@ class DelegatedMountTest {
     mountAndObtainDelegation(writeBack);
     OpenFile file = mount.create(dir, "tmp", EXCLUSIVE);
     mount.write(file, 0, "before");
-    mount.fs.remove(dir, "tmp").join();
+    mount.fs.remove(dir, "tmp", 0).join();
     mount.write(file, 6, " and after");
 
     assertThat(mount.read(file)).isEqualTo("before and after");
@@ -303,7 +303,7 @@ class DelegatedMountTest {
       mount.put(dir, "new", "new");
       mount.fs.rename(dir, "new", dir, "f", true);
     } else {
-      mount.fs.remove(dir, "f").join();
+      mount.fs.remove(dir, "f", 0).join();
     }
 
     OpenFile file = new OpenFile(inode, mount.fs.open(inode, KernelStandIn.READ).handle());

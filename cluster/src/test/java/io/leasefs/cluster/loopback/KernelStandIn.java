@@ -108,7 +108,7 @@ final class KernelStandIn implements KernelCache, AutoCloseable {
   public void invalidateEntry(long directory, String name) {}
 
   OpenFile create(long directory, String name, OpenFlags flags) {
-    Operations.Created created = fs.create(ME, directory, name, 0644, flags);
+    Operations.Created created = fs.create(ME, directory, name, 0644, flags, 0);
     return new OpenFile(created.stat().inode(), created.opened().handle());
   }
 

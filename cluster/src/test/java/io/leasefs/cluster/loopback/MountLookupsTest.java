@@ -173,7 +173,7 @@ class MountLookupsTest {
   private void obtainDelegation() {
     while (!Waits.join(mount.delegations.settle(new FileId(dir - ROOT - 1)))) {
       mount.fs.makeDirectory(ME, dir, "first", 0755);
-      mount.fs.remove(dir, "first").join();
+      mount.fs.remove(dir, "first", 0).join();
     }
   }
 

@@ -164,7 +164,7 @@ class OneStepCreationTest {
     FileStatus directory = client.stat(path);
     while (route != Route.MASTER && !Waits.join(mount.delegations.settle(directory.id()))) {
       mount.fs.makeDirectory(USER, dir, "early", 0755);
-      mount.fs.remove(dir, "early").join();
+      mount.fs.remove(dir, "early", 0).join();
     }
   }
 

@@ -246,8 +246,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<?> remove(long parent, String name) {
-    return entries.remove(inodes.get(parent), name);
+  public CompletableFuture<?> remove(long parent, String name, int thread) {
+    return entries.remove(inodes.get(parent), name, thread);
   }
 
   @Override
@@ -278,8 +278,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public Created create(Caller caller, long parent, String name, int mode, OpenFlags flags) {
-    return entries.create(caller, inodes.get(parent), name, mode, flags);
+  public Created create(Caller caller, long parent, String name, int mode, OpenFlags flags, int thread) {
+    return entries.create(caller, inodes.get(parent), name, mode, flags, thread);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
@@ -38,6 +39,7 @@ final class DirectoryEntries {
   private final InodeAttributes attributes;
   private final OpenFileTable openFiles;
   private final Owners owners;
+  private final RemovingProcesses processes = new RemovingProcesses(CallingThread::process);
 
   DirectoryEntries(
       LeaseFs fs,
@@ -91,6 +93,7 @@ final class DirectoryEntries {
   }
 
   List<DirectoryHandle.Entry> list(Inode directory, String after, int limit) {
+    directory.listedNanos = System.nanoTime();
     return orNoEntry(() -> lookups.names(directory, after, limit)).stream()
         .map(file ->
             new DirectoryHandle.Entry(
@@ -152,10 +155,13 @@ final class DirectoryEntries {
       Inode directory,
       String name,
       int mode,
-      Operations.OpenFlags flags) {
+      Operations.OpenFlags flags, int thread) {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       try {
-        return createNew(caller, directory, name, mode, flags);
+        var creation = new RemovingProcesses.Creation(thread, directory);
+        Operations.Created created = createNew(caller, directory, name, mode, flags);
+        inodes.get(created.stat().inode()).creation = creation;
+        return created;
       } catch (LeaseFsException failure) {
         if (failure.code() != ErrorCode.ALREADY_EXISTS || flags.exclusive()) {
           throw failure;
@@ -262,11 +268,12 @@ final class DirectoryEntries {
     return Errors.mapping(ErrorCode.NOT_FOUND, Errno.ENOENT, call);
   }
 
-  CompletableFuture<?> remove(Inode directory, String name) {
+  CompletableFuture<?> remove(Inode directory, String name, int thread) {
     FileStatus removed = find(directory, name).orElseThrow(Errno.ENOENT::exception);
+    long process = processes.of(thread, directory, inodes.find(removed.id()).orElse(null));
     CompletableFuture<?> removal =
         orNoEntry(
-            () -> startUnlink(removed, () -> namespace.remove(lookups.status(directory), name)));
+            () -> startUnlink(removed, () -> namespace.remove(lookups.status(directory), name, process)));
     return removal.exceptionally(thrown -> {
       LeaseFsException failure = Futures.failureOf(thrown);
       throw failure.code() == ErrorCode.NOT_FOUND ? Errno.ENOENT.exception() : failure;

@@ -41,6 +41,12 @@ final class Inode {
   /** Whether this mount has created it with O_TMPFILE. */
   volatile boolean createdUnnamed;
 
+  /** Null unless this mount has created the file. */
+  volatile RemovingProcesses.@Nullable Creation creation;
+
+  /** For a directory, when it was last listed. */
+  volatile long listedNanos;
+
   /** Null until the file is first opened. */
   volatile @Nullable PageCache pages;
 

@@ -34,6 +34,10 @@ public final class CallingThread {
 
   private static final Pattern PROCESS = Pattern.compile("\nTgid:\t(\\d+)\n");
 
+  /** The 22nd field of {@code stat}. The second is a name in parentheses, with any characters. */
+  private static final Pattern START_TICKS = Pattern.compile("(?s).*\\) (?:\\S+ ){19}(\\d+) ");
+
+  private static final int PID_BITS = 22;
   private static final int IOVEC_BYTES = 16;
   private static final int MAX_IOVECS = 1024;
   private static final int MAX_ATTEMPTS = 2_000;
@@ -118,6 +122,17 @@ public final class CallingThread {
     Matcher process = PROCESS.matcher(read(thread, "status"));
     return process.find()
         && read(Integer.parseInt(process.group(1)), "comm").strip().equals(program);
+  }
+
+  /**
+   * A number for the thread's process. It includes the start time, because process ids are used
+   * again. If the process is hidden from this one, it is the thread's id.
+   */
+  public static long process(int thread) {
+    Matcher process = PROCESS.matcher(read(thread, "status"));
+    int pid = process.find() ? Integer.parseInt(process.group(1)) : thread;
+    Matcher start = START_TICKS.matcher(read(pid, "stat"));
+    return start.lookingAt() ? Long.parseLong(start.group(1)) << PID_BITS | pid : pid;
   }
 
   /** Whether a signal is ending the thread's process. */

@@ -183,7 +183,7 @@ public interface Operations {
   Stat makeSymlink(Caller caller, long parent, String name, String target);
 
   /** Removes a file or an empty directory; the kernel has checked which it is. */
-  CompletableFuture<?> remove(long parent, String name);
+  CompletableFuture<?> remove(long parent, String name, int thread);
 
   void rename(long parent, String name, long newParent, String newName, boolean replace);
 
@@ -198,7 +198,7 @@ public interface Operations {
   /** Creates a file without a name, for O_TMPFILE. */
   Created createUnnamed(Caller caller, long parent, int mode, OpenFlags flags);
 
-  Created create(Caller caller, long parent, String name, int mode, OpenFlags flags);
+  Created create(Caller caller, long parent, String name, int mode, OpenFlags flags, int thread);
 
   Opened open(long inode, OpenFlags flags);
 

@@ -2,6 +2,11 @@ package io.leasefs.fuse.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.IOException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +33,20 @@ class CallingThreadTest {
     assertThat(IntStream.range(0, 100).filter(gid -> keepsSetgid(gid, 0)))
         .containsExactly(40, 50, 60);
     assertThat(keepsSetgid(7, 1 << 4)).isTrue();
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void theThreadsOfAProcessHaveOneNumberWithItsStartTime() throws IOException {
+    int pid = (int) ProcessHandle.current().pid();
+    int thread =
+        Integer.parseInt(
+            Files.readSymbolicLink(Path.of("/proc/thread-self")).getFileName().toString());
+
+    assertThat(CallingThread.process(thread))
+        .isEqualTo(CallingThread.process(pid))
+        .isGreaterThan(pid);
+    assertThat(CallingThread.process(0)).isZero();
   }
 
   @Test

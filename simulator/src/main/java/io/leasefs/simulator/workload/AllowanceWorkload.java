@@ -97,7 +97,7 @@ public final class AllowanceWorkload extends SteppedWorkload {
                 append(file).thenCompose(_ -> changeAgain(home, name, file)), _ -> file.release()))
         .thenCompose(_ ->
             random.nextInt(6) == 0
-                ? mount.namespace.remove(home, name).thenRun(() -> {})
+                ? mount.namespace.remove(home, name, 0).thenRun(() -> {})
                 : interfere().thenRun(() -> {}))
         .thenCompose(_ -> fill(home, left - 1));
   }

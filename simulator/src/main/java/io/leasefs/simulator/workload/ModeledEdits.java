@@ -213,7 +213,7 @@ final class ModeledEdits {
     return require(path.parent())
         .thenCompose(parent -> {
           change(path, state -> state.remove(path));
-          return client.namespace.remove(parent, path.name());
+          return client.namespace.remove(parent, path.name(), 0);
         });
   }
 

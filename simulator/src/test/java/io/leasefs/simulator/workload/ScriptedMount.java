@@ -90,7 +90,7 @@ public final class ScriptedMount {
   }
 
   public CompletableFuture<?> remove(FileStatus directory, String name) {
-    return client.namespace.remove(directory, name);
+    return client.namespace.remove(directory, name, 0);
   }
 
   /** Removes a file that this mount has open. */
