@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-import io.leasefs.simulator.workload.ContentWorkload;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FeatureLevel;
@@ -30,6 +29,7 @@ import io.leasefs.simulator.workload.CacheWorkload;
 import io.leasefs.simulator.workload.CellLedger;
 import io.leasefs.simulator.workload.CloneWorkload;
 import io.leasefs.simulator.workload.ConcatWorkload;
+import io.leasefs.simulator.workload.ContentWorkload;
 import io.leasefs.simulator.workload.DelegationRules;
 import io.leasefs.simulator.workload.DelegationWorkload;
 import io.leasefs.simulator.workload.DeletionWorkload;

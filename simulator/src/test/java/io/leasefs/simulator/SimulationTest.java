@@ -188,7 +188,16 @@ class SimulationTest {
   void everyInvariantIsEvaluated() throws IOException {
     Set<String> missing =
         new TreeSet<>(
-            Set.of("E1", "BUCKETS", "BUCKETS.lock", "CONCAT", "CONTENTS", "CONTENTS.version", "QUOTA", "RESTORE", "RESTORE.mixed"));
+            Set.of(
+                "E1",
+                "BUCKETS",
+                "BUCKETS.lock",
+                "CONCAT",
+                "CONTENTS",
+                "CONTENTS.version",
+                "QUOTA",
+                "RESTORE",
+                "RESTORE.mixed"));
     Pattern.compile("(?m)^\\| (I\\d+)")
         .matcher(Files.readString(Path.of("../docs/internals/protocol.md")))
         .results()

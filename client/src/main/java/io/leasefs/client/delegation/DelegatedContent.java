@@ -72,7 +72,9 @@ final class DelegatedContent implements DelegatedFiles {
                     || keptInMemory(
                         session,
                         node,
-                        length == 0 && !skipTrash ? session.contents.replace(node, holder.wallMillis()) : session.contents.resize(node, length, holder.wallMillis()))));
+                        length == 0 && !skipTrash
+                            ? session.contents.replace(node, holder.wallMillis())
+                            : session.contents.resize(node, length, holder.wallMillis()))));
   }
 
   /** After a refusal the writers take over, so the memory must not be read any more. */

@@ -329,12 +329,15 @@ final class FileContents {
     return stored -> creation.apply(new SmallFiles.Put(request, stored, false, modified, options));
   }
 
-  private static Function<Optional<SmallFiles.Content>, Delegating.Step> rewriting(Node file, boolean keepFormer) {
+  private static Function<Optional<SmallFiles.Content>, Delegating.Step> rewriting(
+      Node file, boolean keepFormer) {
     long modified = file.modifiedMillis;
     long changed = file.changedMillis;
     return stored ->
         new Delegating.Step(
-            new Delegating.Rewrite(file.id, stored, modified, keepFormer), changed, Optional.empty());
+            new Delegating.Rewrite(file.id, stored, modified, keepFormer),
+            changed,
+            Optional.empty());
   }
 
   /** The step has the directory's time, which the file's creation has already moved. */

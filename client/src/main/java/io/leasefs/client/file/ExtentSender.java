@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Appends use a shared <b>appender</b>, and each extent is one record.
  * </ul>
  *
- * <p>The end of a stream would end a version. In a versioned bucket, a stream therefore carries only
- * the extent that travels with its close.
+ * <p>The end of a stream would end a version. In a versioned bucket, a stream therefore carries
+ * only the extent that travels with its close.
  */
 final class ExtentSender {
   private static final long MAX_STREAM_NANOS = 10_000_000_000L;
@@ -142,7 +142,10 @@ final class ExtentSender {
     }
     long run = extent.offset == runEnd ? runBytes : 0;
     boolean streams =
-        current == null && !owner.isVersioned() && run >= context.streamAfterBytes() && !(withoutGaps && owner.keepsOpen());
+        current == null
+            && !owner.isVersioned()
+            && run >= context.streamAfterBytes()
+            && !(withoutGaps && owner.keepsOpen());
     runEnd = extent.end();
     runBytes = streams ? 0 : run + extent.length();
     return (streams ? settle().thenCompose(settled -> tryStream(extent.offset)) : settleAppends())

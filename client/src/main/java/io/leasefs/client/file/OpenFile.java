@@ -125,7 +125,8 @@ public final class OpenFile {
       FilePath address,
       OpenFileTable.Listener listener,
       Semaphore bufferPermits,
-      DelegatedFiles delegated, boolean skipTrash) {
+      DelegatedFiles delegated,
+      boolean skipTrash) {
     this.delegated = delegated;
     this.skipTrash = skipTrash;
     this.id = file.id();
@@ -736,7 +737,10 @@ public final class OpenFile {
       long now = context.now();
       if (!steps.isIdle()) {
         usedNanos = now; // The application may be waiting for a step.
-      } else if (writing && keepers == 0 && !isWithinVersion(null) && now - usedNanos > idleWritersNanos()) {
+      } else if (writing
+          && keepers == 0
+          && !isWithinVersion(null)
+          && now - usedNanos > idleWritersNanos()) {
         due = this::finishWrites;
       } else if (streaming
           && now - usedNanos > FLUSH_NANOS

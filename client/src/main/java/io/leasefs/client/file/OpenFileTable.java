@@ -114,7 +114,8 @@ public final class OpenFileTable {
               file.id(),
               id ->
                   new Entry(
-                      new OpenFile(context, file, address, listener, bufferPermits, delegated, skipTrash)));
+                      new OpenFile(
+                          context, file, address, listener, bufferPermits, delegated, skipTrash)));
       entry.descriptors++;
     }
     entry.file.opened(file);

@@ -2,8 +2,8 @@ package io.leasefs.client.nio;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import io.leasefs.client.InternalAccess;
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.common.error.LeaseFsException;

@@ -96,7 +96,7 @@ class OneStepCreationTest {
       try (KernelStandIn mount = new KernelStandIn(cluster, route == Route.WRITE_BACK)) {
         long dir = mount.fs.lookUp(mount.fs.lookUp(ROOT, top.name()).inode(), name).inode();
         takeRoute(mount, dir, at(name), route);
-        mount.fs.release(mount.fs.create(USER, dir, "file", 0600, EXCLUSIVE).opened().handle());
+        mount.fs.release(mount.fs.create(USER, dir, "file", 0600, EXCLUSIVE, 0).opened().handle());
         mount.fs.makeDirectory(USER, dir, "directory", 0750);
         mount.fs.makeSymlink(USER, dir, "link", "file");
         mount.fs.makeNode(USER, dir, "empty", 0100640, 0);

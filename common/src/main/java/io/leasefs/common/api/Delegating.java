@@ -104,7 +104,8 @@ public final class Delegating {
    *
    * @param keepFormer whether the former content goes to the trash, as after a truncation to zero
    */
-  public record Rewrite(FileId file, Optional<SmallFiles.Content> content, long modifiedMillis, boolean keepFormer)
+  public record Rewrite(
+      FileId file, Optional<SmallFiles.Content> content, long modifiedMillis, boolean keepFormer)
       implements SmallFiles.Change {
     @Override
     public int pathChars() {

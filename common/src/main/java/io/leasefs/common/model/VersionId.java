@@ -8,8 +8,8 @@ import java.util.Optional;
 /**
  * Names one version of a key in a versioned bucket.
  *
- * @param text "null" for the version that was written while versioning was not enabled; otherwise
- *     a number in 16 hexadecimal digits, after an "m" for the implied marker above that version. The
+ * @param text "null" for the version that was written while versioning was not enabled; otherwise a
+ *     number in 16 hexadecimal digits, after an "m" for the implied marker above that version. The
  *     number is the file's id, unless the file has been written in place.
  */
 public record VersionId(String text) {

@@ -278,7 +278,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public Created create(Caller caller, long parent, String name, int mode, OpenFlags flags, int thread) {
+  public Created create(
+      Caller caller, long parent, String name, int mode, OpenFlags flags, int thread) {
     return entries.create(caller, inodes.get(parent), name, mode, flags, thread);
   }
 

@@ -1,6 +1,5 @@
 package io.leasefs.fuse.fs;
 
-import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
@@ -17,6 +16,7 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.fuse.kernel.CallingThread;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
@@ -155,7 +155,8 @@ final class DirectoryEntries {
       Inode directory,
       String name,
       int mode,
-      Operations.OpenFlags flags, int thread) {
+      Operations.OpenFlags flags,
+      int thread) {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       try {
         var creation = new RemovingProcesses.Creation(thread, directory);
@@ -272,8 +273,8 @@ final class DirectoryEntries {
     FileStatus removed = find(directory, name).orElseThrow(Errno.ENOENT::exception);
     long process = processes.of(thread, directory, inodes.find(removed.id()).orElse(null));
     CompletableFuture<?> removal =
-        orNoEntry(
-            () -> startUnlink(removed, () -> namespace.remove(lookups.status(directory), name, process)));
+        orNoEntry(() ->
+            startUnlink(removed, () -> namespace.remove(lookups.status(directory), name, process)));
     return removal.exceptionally(thrown -> {
       LeaseFsException failure = Futures.failureOf(thrown);
       throw failure.code() == ErrorCode.NOT_FOUND ? Errno.ENOENT.exception() : failure;

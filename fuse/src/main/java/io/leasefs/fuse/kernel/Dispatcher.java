@@ -201,7 +201,8 @@ final class Dispatcher {
   }
 
   private void remove(Request request) {
-    waiting.replyAfter(fs.remove(request.inode(), request.textAt(2), request.thread()), request, request::fail);
+    waiting.replyAfter(
+        fs.remove(request.inode(), request.textAt(2), request.thread()), request, request::fail);
   }
 
   private void entry(Request request, Stat stat) {
@@ -266,7 +267,8 @@ final class Dispatcher {
     Operations.Created created =
         name.equals(UNNAMED)
             ? fs.createUnnamed(request.caller(), request.inode(), mode(request), flags)
-            : fs.create(request.caller(), request.inode(), name, mode(request), flags, request.thread());
+            : fs.create(
+                request.caller(), request.inode(), name, mode(request), flags, request.thread());
     CompletableFuture<Void> ready = fs.file(created.opened().handle()).beforeOpened();
     Stat shown = ready.isDone() ? created.stat() : created.stat().uncached();
     waiting.after(

@@ -249,7 +249,8 @@ final class FileOperationCodec {
     return OperationProto.Truncate.newBuilder()
         .setCall(SharedFieldsCodec.toProto(o.call()))
         .setFile(o.file().value())
-        .setLengthBytes(o.lengthBytes()).setSkipTrash(o.skipTrash())
+        .setLengthBytes(o.lengthBytes())
+        .setSkipTrash(o.skipTrash())
         .setWallMillis(o.wallMillis())
         .build();
   }
@@ -258,7 +259,8 @@ final class FileOperationCodec {
     return new Operation.Truncate(
         SharedFieldsCodec.toModel(from.getCall()),
         new FileId(from.getFile()),
-        from.getLengthBytes(), from.getSkipTrash(),
+        from.getLengthBytes(),
+        from.getSkipTrash(),
         from.getWallMillis());
   }
 
@@ -282,13 +284,16 @@ final class FileOperationCodec {
   private static OperationProto.OpenExclusive toProto(Operation.OpenExclusive o) {
     return OperationProto.OpenExclusive.newBuilder()
         .setCall(SharedFieldsCodec.toProto(o.call()))
-        .setPath(o.path().text()).setWallMillis(o.wallMillis())
+        .setPath(o.path().text())
+        .setWallMillis(o.wallMillis())
         .build();
   }
 
   static Operation toModel(OperationProto.OpenExclusive from) {
     return new Operation.OpenExclusive(
-        SharedFieldsCodec.toModel(from.getCall()), new FilePath(from.getPath()), from.getWallMillis());
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.getWallMillis());
   }
 
   private static OperationProto.RecoverLease toProto(Operation.RecoverLease o) {

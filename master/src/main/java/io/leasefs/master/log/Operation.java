@@ -441,7 +441,8 @@ public sealed interface Operation {
   }
 
   /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
-  record Truncate(ClientCall call, FileId file, long lengthBytes, boolean skipTrash, long wallMillis)
+  record Truncate(
+      ClientCall call, FileId file, long lengthBytes, boolean skipTrash, long wallMillis)
       implements FileOperation {}
 
   /** Adds holes to a file that the client has open. BUSY while an affected chunk is in use. */

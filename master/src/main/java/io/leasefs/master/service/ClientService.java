@@ -243,7 +243,8 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
-  public CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes, boolean skipTrash) {
+  public CompletableFuture<Void> truncate(
+      RequestId id, FileId file, long lengthBytes, boolean skipTrash) {
     return names.of(
         lengthBytes < 0
             ? Requests.invalid("negative length: " + lengthBytes)

@@ -33,7 +33,8 @@ final class ExclusiveWriterService {
     return EditService.retriedWhileBusy(
             loop.mutate(
                 id,
-                (leader, call) -> new Operation.OpenExclusive(call, path, leader.clock.wallMillis()),
+                (leader, call) ->
+                    new Operation.OpenExclusive(call, path, leader.clock.wallMillis()),
                 (_, value) -> (Opened) value))
         .thenCompose(opened ->
             prepareLastChunk(opened)

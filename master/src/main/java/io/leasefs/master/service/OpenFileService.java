@@ -145,11 +145,12 @@ final class OpenFileService {
   private CompletableFuture<OpenFile> open(
       RequestId id, FilePath path, long token, Optional<FileId> expected) {
     Optional<Identity> caller = Caller.current();
-    return EditService.retriedWhileSealing(loop.mutate(
-            id,
-            (leader, call) ->
-                new OpenForWrite(call, path, token, leader.clock.wallMillis(), expected),
-            (_, value) -> (Opened) value))
+    return EditService.retriedWhileSealing(
+            loop.mutate(
+                id,
+                (leader, call) ->
+                    new OpenForWrite(call, path, token, leader.clock.wallMillis(), expected),
+                (_, value) -> (Opened) value))
         .thenApply(opened -> state.read(view -> checkRepeat(view, opened, token, caller)))
         .thenCompose(opened ->
             loop.urgently(

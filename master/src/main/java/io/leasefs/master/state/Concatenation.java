@@ -2,11 +2,10 @@ package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.common.model.Feature;
-import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
@@ -16,6 +15,7 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.ChunkList;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.removal.FormerContents;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -47,7 +47,8 @@ public final class Concatenation {
   }
 
   /** Returns the target. */
-  static Inode.File apply(Namespace namespace, ChunkTable chunks, Operation.Concat operation, long ordinal) {
+  static Inode.File apply(
+      Namespace namespace, ChunkTable chunks, Operation.Concat operation, long ordinal) {
     Inode.File target = requireClosed(namespace, chunks, operation.target());
     Set<Inode.File> sources = checkSources(namespace, chunks, operation, target);
     namespace.quotas.checkConcat(target, sources);

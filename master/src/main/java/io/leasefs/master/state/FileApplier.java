@@ -2,7 +2,6 @@ package io.leasefs.master.state;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles.Create;
@@ -42,6 +41,7 @@ import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.open.WriterTable;
 import io.leasefs.master.state.reads.FileReads;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.removal.Purges;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.upgrade.RuleChange;

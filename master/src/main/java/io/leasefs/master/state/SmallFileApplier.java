@@ -3,7 +3,6 @@ package io.leasefs.master.state;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static io.leasefs.master.state.ChunkApplier.stale;
 
-import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
@@ -30,6 +29,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.inode.FileEntry.Opening;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionTable;
 import io.leasefs.master.state.upgrade.RuleChange;

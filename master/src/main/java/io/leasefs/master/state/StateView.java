@@ -1,6 +1,5 @@
 package io.leasefs.master.state;
 
-import io.leasefs.master.log.Operation;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Changes;
@@ -27,6 +26,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.bucket.ObjectLocks;

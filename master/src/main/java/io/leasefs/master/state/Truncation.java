@@ -1,6 +1,5 @@
 package io.leasefs.master.state;
 
-import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.log.Operation;
@@ -9,6 +8,7 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.inode.FileIndex;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.removal.FormerContents;
 import java.util.OptionalLong;
 
 /**

@@ -216,7 +216,8 @@ class DelegatedBatchTest {
   }
 
   private Delegating.Step rewrite(DelegationHolder holder, FileId file, int length) {
-    return holder.step(new Delegating.Rewrite(file, Optional.of(content(holder, length)), 7, false));
+    return holder.step(
+        new Delegating.Rewrite(file, Optional.of(content(holder, length)), 7, false));
   }
 
   private SmallFiles.Content content(DelegationHolder holder, int length) {

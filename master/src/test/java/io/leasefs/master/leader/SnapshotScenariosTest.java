@@ -422,7 +422,8 @@ class SnapshotScenariosTest {
       world.pass(10 * MILLIS);
     }
     ChunkHandle copy = ((Operation.ReplaceChunk) world.log.appended.getLast()).copy();
-    CompletableFuture<Void> truncated = world.client.truncate(world.request(), file, 0, /* skipTrash= */ true);
+    CompletableFuture<Void> truncated =
+        world.client.truncate(world.request(), file, 0, /* skipTrash= */ true);
     world.settle();
     world.log.commitNext();
     world.pass(2 * SECOND);

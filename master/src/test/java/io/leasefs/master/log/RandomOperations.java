@@ -642,7 +642,9 @@ public final class RandomOperations {
       steps.add(
           random.nextInt(3) == 0
               ? new Delegating.Step(
-                  new Delegating.Rewrite(id, change.content(), wall, wall % 2 == 0), wall, Optional.empty())
+                  new Delegating.Rewrite(id, change.content(), wall, wall % 2 == 0),
+                  wall,
+                  Optional.empty())
               : new Delegating.Step(
                   change,
                   wall - random.nextInt(100_000),

@@ -4,12 +4,12 @@ import static io.leasefs.master.state.StateClient.ok;
 import static io.leasefs.master.state.StateClient.path;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.api.KeyVersions.Query;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.Quota;
@@ -121,7 +121,10 @@ class FormerContentsTest {
     ok(purge("/b/k", ids.get(1)));
 
     assertThat(
-            admin.state.keyVersions(listing("k", Optional.of(ids.get(1))), admin.identity).versions())
+            admin
+                .state
+                .keyVersions(listing("k", Optional.of(ids.get(1))), admin.identity)
+                .versions())
         .extracting(ObjectVersion::id)
         .isEqualTo(ids.subList(2, 4));
   }

@@ -133,7 +133,9 @@ class LargeFilesTest {
             clone,
             10_000,
             0));
-    fixture.joined().run(call -> new Operation.Truncate(call, fixture.file, 0, /* skipTrash= */ true, 0));
+    fixture
+        .joined()
+        .run(call -> new Operation.Truncate(call, fixture.file, 0, /* skipTrash= */ true, 0));
     fixture.state.invariant();
     fixture.purgeAll();
     assertThat(fixture.chunks()).hasSize(SmallFileLoad.FILES_PER_DIRECTORY);

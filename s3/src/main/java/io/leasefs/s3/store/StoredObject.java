@@ -83,7 +83,10 @@ public record StoredObject(
   private static String derivedEtag(FileStatus status) {
     return status.isDirectory()
         ? EMPTY_MD5
-        : etagOf(status.versionId().file().orElse(status.id()) + " " + S3Attributes.contentStamp(status));
+        : etagOf(
+            status.versionId().file().orElse(status.id())
+                + " "
+                + S3Attributes.contentStamp(status));
   }
 
   /** The suffix, like that of a multipart ETag, tells clients that this is not an MD5. */

@@ -159,8 +159,7 @@ public final class BucketAudit {
     FilePath path = version.status().path();
     boolean late = loop.now() > deadline;
     return Copies.unlessRefused(
-            requests.delete(path, version.lastingId(), false),
-            ErrorReason.OBJECT_LOCKED)
+            requests.delete(path, version.lastingId(), false), ErrorReason.OBJECT_LOCKED)
         .thenCompose(deleted -> {
           if (!deleted && late) {
             loop.violated(ObjectLockRules.NAME, path + " is locked long after its deadline");

@@ -1,8 +1,8 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;

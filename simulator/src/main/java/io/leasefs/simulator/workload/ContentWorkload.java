@@ -3,13 +3,13 @@ package io.leasefs.simulator.workload;
 import static io.leasefs.simulator.workload.ContentRules.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.common.error.ErrorReason;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.Resize;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -25,9 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * A mount that changes one new file in place in each step. Outside a bucket, a replaced content must
- * be in the trash. In a versioned bucket, each id that a closed file has shown must go on naming
- * the content that it had.
+ * A mount that changes one new file in place in each step. Outside a bucket, a replaced content
+ * must be in the trash. In a versioned bucket, each id that a closed file has shown must go on
+ * naming the content that it had.
  */
 public final class ContentWorkload extends SteppedWorkload {
   private static final FilePath PLAIN = new FilePath("/contents");
@@ -125,9 +125,7 @@ public final class ContentWorkload extends SteppedWorkload {
     return client
         .mkdirs(bucket)
         .thenCompose(directory ->
-            requests
-                .setState(bucket, Versioning.State.ENABLED)
-                .thenCompose(_ -> create(directory)))
+            requests.setState(bucket, Versioning.State.ENABLED).thenCompose(_ -> create(directory)))
         .thenCompose(file -> changeAndCheck(file, List.of(file.path()), CHANGES));
   }
 
@@ -171,7 +169,8 @@ public final class ContentWorkload extends SteppedWorkload {
     String added = newName();
     content += added;
     var create =
-        new SmallFiles.Create(source, false, target.replication(), target.chunkBytes(), target.durability(), 0644);
+        new SmallFiles.Create(
+            source, false, target.replication(), target.chunkBytes(), target.durability(), 0644);
     return requests
         .smallFiles
         .put(create, UTF_8.encode(added), true, Optional.empty(), PublishOptions.NONE)

@@ -126,7 +126,10 @@ public final class LinkWorkload extends MountWorkload {
     }
     return switch (random.nextInt(otherFile.equals(file.id()) ? 2 : 4)) {
       case 0 ->
-          mount.namespace.remove(name.directory(), name.name(), 0).thenRun(() -> files.remove(name));
+          mount
+              .namespace
+              .remove(name.directory(), name.name(), 0)
+              .thenRun(() -> files.remove(name));
       case 1 -> mount.openForWrite(file).thenCompose(this::append);
       case 2 ->
           mount

@@ -50,6 +50,9 @@ public final class QuotaRules implements Checks.LogObserver {
 
   private final Map<Trashed, Boolean> shortLived = new HashMap<>();
 
+  /** The entries that truncations have added, which are expendable. */
+  private final Set<Trashed> formerContents = new HashSet<>();
+
   private Map<FileId, QuotaUsage> totals = Map.of();
   private List<FileStatus> entries = List.of();
   private long keptBytes;
@@ -106,6 +109,8 @@ public final class QuotaRules implements Checks.LogObserver {
             .toList();
     if (operation instanceof Operation.EvictVersions) {
       checkEvictions(before);
+    } else if (operation instanceof Operation.Truncate) {
+      trash.stream().filter(entry -> !before.contains(entry)).forEach(formerContents::add);
     }
     for (Trashed entry : trash) {
       long created = view.stat(entry.id()).orElseThrow().createdMillis();
@@ -157,8 +162,8 @@ public final class QuotaRules implements Checks.LogObserver {
     }
   }
 
-  private static boolean isVersion(Trashed entry) {
-    return entry.path().name().equals(QuotaWorkload.VERSION);
+  private boolean isVersion(Trashed entry) {
+    return entry.path().name().equals(QuotaWorkload.VERSION) || formerContents.contains(entry);
   }
 
   private static boolean isFromInner(Trashed entry) {

@@ -126,7 +126,8 @@ public final class SmallFilesCodec {
     } else if (value instanceof Delegating.Rewrite rewrite) {
       to.getRewriteBuilder()
           .setFile(rewrite.file().value())
-          .setModifiedMillis(rewrite.modifiedMillis()).setKeepFormer(rewrite.keepFormer());
+          .setModifiedMillis(rewrite.modifiedMillis())
+          .setKeepFormer(rewrite.keepFormer());
       rewrite.content().ifPresent(content -> to.getRewriteBuilder().setContent(toProto(content)));
     } else {
       to.setPut(toProto((Put) value));
@@ -188,7 +189,8 @@ public final class SmallFilesCodec {
     return new Delegating.Rewrite(
         new FileId(from.getFile()),
         optional(from.hasContent(), from.getContent(), SmallFilesCodec::toModel),
-        from.getModifiedMillis(), from.getKeepFormer());
+        from.getModifiedMillis(),
+        from.getKeepFormer());
   }
 
   private static FileBatchProto.Create toProto(Create value) {

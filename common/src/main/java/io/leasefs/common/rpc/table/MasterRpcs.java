@@ -762,16 +762,19 @@ public interface MasterRpcs extends MasterApi {
               master.truncate(
                   ProtoCodec.toModel(request.getId()),
                   new FileId(request.getFile()),
-                  request.getLengthBytes(), request.getSkipTrash()));
+                  request.getLengthBytes(),
+                  request.getSkipTrash()));
 
   @Override
-  default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes, boolean skipTrash) {
+  default CompletableFuture<Void> truncate(
+      RequestId id, FileId file, long lengthBytes, boolean skipTrash) {
     return TRUNCATE.call(
         calls(),
         TruncateRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
             .setFile(file.value())
-            .setLengthBytes(lengthBytes).setSkipTrash(skipTrash)
+            .setLengthBytes(lengthBytes)
+            .setSkipTrash(skipTrash)
             .build());
   }
 

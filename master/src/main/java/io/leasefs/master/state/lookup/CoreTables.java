@@ -1,6 +1,5 @@
 package io.leasefs.master.state.lookup;
 
-import io.leasefs.master.state.inode.VersionNumbers;
 import io.leasefs.common.model.Feature;
 import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.chunk.ChunkTable;
@@ -10,6 +9,7 @@ import io.leasefs.master.state.inode.ArrivalTimes;
 import io.leasefs.master.state.inode.InodeCodec;
 import io.leasefs.master.state.inode.InodeTable;
 import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.inode.VersionNumbers;
 import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.open.HoldTable;
 import io.leasefs.master.state.open.WriterTable;

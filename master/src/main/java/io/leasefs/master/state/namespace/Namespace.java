@@ -2,7 +2,6 @@ package io.leasefs.master.state.namespace;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.error.ErrorCode;
@@ -43,6 +42,7 @@ import io.leasefs.master.state.removal.BucketVersions.Arrival;
 import io.leasefs.master.state.removal.DirectorySettings;
 import io.leasefs.master.state.removal.EvictionTable;
 import io.leasefs.master.state.removal.Evictions;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.removal.Holds;
 import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.removal.Purges;
@@ -132,8 +132,7 @@ public final class Namespace extends CoreTables {
         new BucketVersions(
             this, settings, buckets, objectLocks, lockGuard, quotas, moves, this::newOrdinal);
     formerContents =
-        new FormerContents(
-            this, buckets, versions, objectLocks, references, this::newOrdinal);
+        new FormerContents(this, buckets, versions, objectLocks, references, this::newOrdinal);
     removals = new Removals(this, evicted, snapshots, snapshotLocks, moves, versions);
     links = new HardLinks(this, quotas, purges, versions);
   }

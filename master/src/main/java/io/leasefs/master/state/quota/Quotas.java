@@ -1,7 +1,5 @@
 package io.leasefs.master.state.quota;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
@@ -23,7 +21,9 @@ import io.leasefs.master.state.inode.RetainedTable.Kind;
 import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -157,7 +157,8 @@ public final class FileReads {
     boolean named = file.attributes.named() && !namespace.snapshots.isReadOnly(file);
     ObjectLock lock = namespace.objectLocks.shown(file);
     return named || !lock.isNone()
-        ? new VersionDetails(named ? namespace.versionNumbers.idOf(file) : VersionId.NULL, lock, Versioning.OFF)
+        ? new VersionDetails(
+            named ? namespace.versionNumbers.idOf(file) : VersionId.NULL, lock, Versioning.OFF)
         : VersionDetails.NONE;
   }
 

@@ -1,11 +1,9 @@
 package io.leasefs.master.state.removal;
 
-import com.google.common.collect.LinkedHashMultiset;
-import com.google.common.collect.Multiset;
-import java.util.ArrayList;
-import io.leasefs.common.model.Feature;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
+import com.google.common.collect.LinkedHashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.common.graph.Traverser;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
@@ -13,6 +11,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
@@ -29,6 +28,7 @@ import io.leasefs.master.state.quota.Quotas;
 import io.leasefs.master.state.removal.VersionedKey.Version;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.trash.Trash.Kept;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -279,7 +279,8 @@ public final class BucketVersions {
   /** Removes a regular file from its bucket, once {@link #checkKeep} has allowed that. */
   public void removeChecked(Inode entry, String user, long wallMillis) {
     Inode.Directory bucket = Objects.requireNonNull(buckets.bucketOf(entry));
-    var _ = removeFile(bucket, entry, core.lookup.pathOf(entry), Successor.NO_FILE, user, wallMillis);
+    var _ =
+        removeFile(bucket, entry, core.lookup.pathOf(entry), Successor.NO_FILE, user, wallMillis);
   }
 
   /** Checks one step that gives some live files new versions, and removes others. */

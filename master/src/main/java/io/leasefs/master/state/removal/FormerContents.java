@@ -1,6 +1,5 @@
 package io.leasefs.master.state.removal;
 
-import java.util.Set;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -16,6 +15,7 @@ import io.leasefs.master.state.trash.Trash;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
@@ -135,6 +135,7 @@ public final class FormerContents {
         name,
         copy,
         Trash.Entry.ofExpendable(change.ordinal, copy.id, path, change.wallMillis, userOf(change)));
+    core.changes.replaced(file, copy, change.wallMillis);
     return true;
   }
 
@@ -204,6 +205,9 @@ public final class FormerContents {
         addVersion(change, name, copy);
       } else {
         substitute(old, name, copy, change.wallMillis);
+      }
+      if (name == names.getLast()) {
+        core.changes.replaced(file, copy, change.wallMillis);
       }
     }
     objectLocks.endRetention(file);

@@ -1,6 +1,5 @@
 package io.leasefs.master.state.removal;
 
-import java.util.List;
 import com.google.common.collect.Iterables;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileId;
@@ -11,6 +10,7 @@ import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.lookup.CoreTables;
 import io.leasefs.master.state.trash.KeptEntries;
 import io.leasefs.master.state.trash.Trash;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.leasefs.master.state.snapshot;
 
-import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -26,6 +25,7 @@ import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.removal.BucketVersions;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.removal.Successor;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
