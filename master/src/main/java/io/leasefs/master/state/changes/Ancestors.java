@@ -112,6 +112,10 @@ public final class Ancestors {
     for (int i = 0; i < own; i++) {
       read.ids[i] = source.number();
       read.attributes[i] = FormerAncestors.readDirectory(source, inodes);
+      Inode now = inodes.get(read.ids[i]);
+      if (now != null && read.has(i, now.id, now.attributes)) {
+        read.attributes[i] = now.attributes; // As in a running master, which has no copy.
+      }
     }
     System.arraycopy(previous.ids, previous.size() - shared, read.ids, own, shared);
     System.arraycopy(previous.attributes, previous.size() - shared, read.attributes, own, shared);

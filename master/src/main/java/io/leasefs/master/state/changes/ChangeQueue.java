@@ -5,11 +5,15 @@ import io.leasefs.master.state.changes.ChangeRecord.Place;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.inode.InodeTable;
+import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.inode.ValuePool;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Records in the order of their positions, with an estimate of the heap that they take. */
 final class ChangeQueue {
@@ -115,34 +119,48 @@ final class ChangeQueue {
     sink.bytes(place.name());
   }
 
-  void read(StateSource source, InodeTable inodes) {
+  void read(StateSource source, InodeTree tree, ValuePool<byte[]> names) {
     source.repeat(() -> {
       ChangeRecord previous = blank();
       for (long left = source.number(); left > 0; left--) {
-        previous = read(source, previous, inodes);
+        previous = read(source, previous, tree, names);
         add(previous);
       }
     });
   }
 
-  private static ChangeRecord read(StateSource source, ChangeRecord previous, InodeTable inodes) {
+  private static ChangeRecord read(
+      StateSource source, ChangeRecord previous, InodeTree tree, ValuePool<byte[]> names) {
     long position = previous.position() + source.number();
     long millis = previous.millis() + source.number();
     Kind kind = KINDS.get(Math.toIntExact(source.number()));
+    long file = previous.file() + source.number();
+    Supplier<Place> place =
+        () ->
+            new Place(
+                Ancestors.read(source, previous.place().ancestors(), tree.inodes),
+                shared(source.bytes(), file, tree, names));
     return new ChangeRecord(
         position,
         millis,
         kind,
-        previous.file() + source.number(),
+        file,
         source.flag(),
-        readPlace(source, previous, inodes),
-        kind == Kind.MOVED ? readPlace(source, previous, inodes) : null,
+        place.get(),
+        kind == Kind.MOVED ? place.get() : null,
         previous.kept() + source.number(),
         previous.command() + source.number());
   }
 
-  private static Place readPlace(StateSource source, ChangeRecord previous, InodeTable inodes) {
-    return new Place(Ancestors.read(source, previous.place().ancestors(), inodes), source.bytes());
+  /** A running master has one array for each name, so its heap may have no room for copies. */
+  private static byte[] shared(byte[] name, long file, InodeTree tree, ValuePool<byte[]> names) {
+    Inode inode = tree.inodes.get(file);
+    for (Inode entry : inode == null ? List.<Inode>of() : tree.links.entries(inode)) {
+      if (Arrays.equals(entry.name, name)) {
+        return entry.name;
+      }
+    }
+    return names.share(name);
   }
 
   private static ChangeRecord blank() {
