@@ -261,6 +261,9 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /** One page of the present and former versions that the caller may see. */
   CompletableFuture<Versions.Page> listVersions(Versions.Query query);
 
+  /** One page of the records of changes that the caller may see. */
+  CompletableFuture<Changes.Page> listChanges(Changes.Query query);
+
   /** One version of a key, or one page of a bucket's old versions, as the caller may see them. */
   CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query);
 
@@ -432,8 +435,10 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
 
   /**
    * Atomically shortens a file that the client has open. INVALID_ARGUMENT if it is shorter already.
+   *
+   * @param skipTrash whether a truncation to zero discards the content, instead of keeping it
    */
-  CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes);
+  CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes, boolean skipTrash);
 
   /**
    * Adds holes to a file that the client has open. Fails with RECORD_TOO_LARGE if the file would be

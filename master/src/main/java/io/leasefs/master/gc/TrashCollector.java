@@ -60,6 +60,7 @@ public final class TrashCollector {
   private final SpaceEvictor space;
   private final VersionEvictor evictor;
   private final ReconfigurationRequests requests;
+  private final ChangeLimiter changes;
 
   public TrashCollector(
       TermContext context,
@@ -85,6 +86,7 @@ public final class TrashCollector {
     this.closer = closer;
     this.orphans = orphans;
     this.deleter = deleter;
+    this.changes = new ChangeLimiter(metadata, log, heap);
     this.retention = new RetentionPolicy(context);
     this.space =
         new SpaceEvictor(
@@ -113,6 +115,7 @@ public final class TrashCollector {
   public void tick() {
     sealDeletedChunks();
     evictor.tick();
+    changes.tick();
     long keptMillis = keptMillis();
     long lastOrdinal = metadata.read(view -> elapsed.lastOrdinalOlderThan(view, keptMillis));
     expireBatch(expiry.millis(keptMillis) - keptMillis, lastOrdinal);

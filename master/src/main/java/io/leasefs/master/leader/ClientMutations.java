@@ -216,7 +216,8 @@ final class ClientMutations {
   }
 
   /**
-   * Seals the open chunks of a file that the operation locks, or whose modification time it sets.
+   * Seals the open chunks of a file that the operation locks, keeps as an old version, or whose
+   * modification time it sets.
    */
   private boolean sealFirst(Attempt attempt, Operation operation) {
     Function<StateView, List<ChunkEntry>> toSeal =
@@ -224,6 +225,8 @@ final class ClientMutations {
           List<ChunkEntry> chunks =
               new ArrayList<>(TimeChanges.chunksToSeal(operation, attempt.caller, view));
           chunks.addAll(ObjectLockAdmission.chunksToSeal(operation, view));
+          view.versionedBy(operation)
+              .ifPresent(path -> chunks.addAll(view.chunksOfFormerWriters(path)));
           return chunks;
         };
     if (metadata.read(toSeal).isEmpty()) {

@@ -250,6 +250,7 @@ final class FileOperationCodec {
         .setCall(SharedFieldsCodec.toProto(o.call()))
         .setFile(o.file().value())
         .setLengthBytes(o.lengthBytes())
+        .setSkipTrash(o.skipTrash())
         .setWallMillis(o.wallMillis())
         .build();
   }
@@ -259,6 +260,7 @@ final class FileOperationCodec {
         SharedFieldsCodec.toModel(from.getCall()),
         new FileId(from.getFile()),
         from.getLengthBytes(),
+        from.getSkipTrash(),
         from.getWallMillis());
   }
 
@@ -283,12 +285,15 @@ final class FileOperationCodec {
     return OperationProto.OpenExclusive.newBuilder()
         .setCall(SharedFieldsCodec.toProto(o.call()))
         .setPath(o.path().text())
+        .setWallMillis(o.wallMillis())
         .build();
   }
 
   static Operation toModel(OperationProto.OpenExclusive from) {
     return new Operation.OpenExclusive(
-        SharedFieldsCodec.toModel(from.getCall()), new FilePath(from.getPath()));
+        SharedFieldsCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.getWallMillis());
   }
 
   private static OperationProto.RecoverLease toProto(Operation.RecoverLease o) {

@@ -246,6 +246,9 @@ public sealed interface Operation {
   /** Records the rebalance that a new leader should continue, or that there is none. */
   record RecordRebalance(long term, Optional<Rebalance.Settings> running) implements Operation {}
 
+  /** Sets the heap that the records of changes may take, and evicts those that exceed it. */
+  record LimitChanges(long maxBytes) implements Operation {}
+
   /** Changes the record of a mirrored directory. */
   sealed interface MirrorOperation extends Operation {}
 
@@ -416,7 +419,7 @@ public sealed interface Operation {
       implements Operation {}
 
   /** Opens a file that has no writer, and keeps others out. BUSY until its length is final. */
-  record OpenExclusive(ClientCall call, FilePath path) implements FileOperation {}
+  record OpenExclusive(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
 
   /** Ends the opening of the file's exclusive writer, if it has one. */
   record RecoverLease(ClientCall call, FilePath path) implements FileOperation {}
@@ -439,7 +442,8 @@ public sealed interface Operation {
   }
 
   /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
-  record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)
+  record Truncate(
+      ClientCall call, FileId file, long lengthBytes, boolean skipTrash, long wallMillis)
       implements FileOperation {}
 
   /** Adds holes to a file that the client has open. BUSY while an affected chunk is in use. */

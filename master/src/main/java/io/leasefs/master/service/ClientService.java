@@ -2,6 +2,7 @@ package io.leasefs.master.service;
 
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ClientDescription;
@@ -242,11 +243,12 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
-  public CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
+  public CompletableFuture<Void> truncate(
+      RequestId id, FileId file, long lengthBytes, boolean skipTrash) {
     return names.of(
         lengthBytes < 0
             ? Requests.invalid("negative length: " + lengthBytes)
-            : edits.truncate(id, file, lengthBytes),
+            : edits.truncate(id, file, lengthBytes, skipTrash),
         file);
   }
 
@@ -594,6 +596,12 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Versions.Page> listVersions(Versions.Query query) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(Scope.ofSubtree(query.path()), view -> view.versions(query, caller));
+  }
+
+  @Override
+  public CompletableFuture<Changes.Page> listChanges(Changes.Query query) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(Scope.ofSubtree(query.path()), view -> view.changes(query, caller));
   }
 
   @Override

@@ -41,6 +41,7 @@ import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.open.WriterTable;
 import io.leasefs.master.state.reads.FileReads;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.removal.Purges;
 import io.leasefs.master.state.trash.Trash;
 import io.leasefs.master.state.upgrade.RuleChange;
@@ -181,6 +182,7 @@ final class FileApplier {
     }
     namespace.holds.checkWritable(file, session);
     checkToken(file, operation.token());
+    beforeWriting(file, operation, ordinal);
     if (operation.token() > namespace.writers.fenceFloor(id)) {
       chunks.inUse(id).forEach(chunks.effects()::changed);
     }
@@ -201,10 +203,16 @@ final class FileApplier {
     if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
       throw LeaseFsException.at(operation.path().text(), ErrorCode.BUSY, "is still being closed");
     }
+    beforeWriting(file, operation, ordinal);
     namespace.writers.open(file, new Opening(session, ordinal, 0, /* exclusive= */ true));
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     return new Opened(id, session, ordinal, lastChunk(file), /* born= */ false, Optional.empty());
+  }
+
+  private void beforeWriting(Inode.File file, Operation.FileOperation opening, long ordinal) {
+    namespace.formerContents.beforeWriting(
+        FormerContents.Change.of(file, opening.call().user(), ordinal, opening.wallMillis()));
   }
 
   Value recoverLease(Operation.RecoverLease operation) {
@@ -328,7 +336,7 @@ final class FileApplier {
   }
 
   Value concat(Operation.Concat operation, long ordinal) {
-    Inode.File target = Concatenation.apply(namespace, chunks, operation);
+    Inode.File target = Concatenation.apply(namespace, chunks, operation, ordinal);
     namespace.inodes.newContentVersion(target, ordinal);
     namespace.privileged.beforeWrite(target, operation.call().caller());
     namespace.objectLocks.closed(new FileId(target.id), operation.wallMillis());
@@ -372,6 +380,9 @@ final class FileApplier {
           last.get(), operation.sealed().orElseThrow().seal(), operation.wallMillis());
     }
     namespace.writers.close(operation.file(), session, operation.openNumber());
+    if (withContent || operation.writtenMillis().isPresent()) {
+      namespace.changes.written(file, operation.wallMillis());
+    }
     // A mirror that has stopped the writers may have sent the file's time in its last round.
     if (open
         && operation.writtenMillis().isPresent()

@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -31,6 +32,7 @@ import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.upgrade.RuleChange;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The effects of {@link PathChange}s. Each returns its inode. A rejection has changed nothing. */
@@ -162,6 +164,10 @@ final class PathChangeApplier {
   }
 
   Inode delete(FilePath path, PathChange.Delete delete, ChangeContext in) {
+    return namespace.changes.byProcess(delete.process(), () -> remove(path, delete, in));
+  }
+
+  private Inode remove(FilePath path, PathChange.Delete delete, ChangeContext in) {
     if (delete.skipTrash() && delete.expendable() && !delete.recursive()) {
       return namespace.removals.unlink(path, in.user(), in.trashOrdinal(), in.wallMillis());
     }
@@ -209,6 +215,9 @@ final class PathChangeApplier {
     set.mode().ifPresent(mode -> namespace.inodes.setMode(inode, mode));
     set.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
     namespace.edit(inode).changedMillis = in.wallMillis();
+    if (set.mode().isPresent() || inode instanceof Inode.File) {
+      namespace.changes.attributesSet(inode, in.wallMillis());
+    }
     return entry(path, inode);
   }
 
@@ -217,6 +226,9 @@ final class PathChangeApplier {
     set.modified().ifPresent(modified -> times.set(inode, modified.toEpochMilli()));
     namespace.inodes.setExactTimes(inode, inode.exactTimes().with(set));
     namespace.edit(inode).changedMillis = in.wallMillis();
+    if (inode instanceof Inode.File) {
+      namespace.changes.attributesSet(inode, in.wallMillis());
+    }
     return entry(path, inode);
   }
 
@@ -227,6 +239,7 @@ final class PathChangeApplier {
         set.owner().orElse(inode.attributes.owner()),
         set.group().orElse(inode.attributes.group()));
     inode.changedMillis = Math.max(inode.changedMillis, in.wallMillis());
+    namespace.changes.attributesSet(inode, in.wallMillis());
     return entry(path, inode);
   }
 
@@ -245,6 +258,7 @@ final class PathChangeApplier {
     }
     namespace.inodes.setPermissions(inode, set.modeAfter(inode.attributes.mode(), old), acl);
     inode.changedMillis = in.wallMillis();
+    namespace.changes.attributesSet(inode, in.wallMillis());
     return entry(path, inode);
   }
 
@@ -259,6 +273,7 @@ final class PathChangeApplier {
         storable ? defaults : defaults.withDurability(FileDefaults.NONE.durability());
     namespace.inodes.setFileDefaults(directory, stored.checked());
     directory.changedMillis = in.wallMillis();
+    namespace.changes.attributesSet(directory, in.wallMillis());
     return directory;
   }
 
@@ -296,6 +311,10 @@ final class PathChangeApplier {
   }
 
   private Inode store(Inode entry, Xattrs xattrs, long now) {
+    Predicate<String> recorded = name -> !name.equals(Changes.RESTORE_MARK);
+    if (!xattrs.filter(recorded).equals(entry.named().xattrs().filter(recorded))) {
+      namespace.changes.attributesSet(entry.named(), now);
+    }
     namespace.inodes.setXattrs(entry.named(), xattrs);
     entry.named().changedMillis = now;
     return entry;

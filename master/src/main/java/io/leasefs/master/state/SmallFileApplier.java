@@ -29,6 +29,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.inode.FileEntry.Opening;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionTable;
 import io.leasefs.master.state.upgrade.RuleChange;
@@ -225,10 +226,13 @@ final class SmallFileApplier {
     rewrite
         .content()
         .ifPresent(content -> checkQuota(file, content.lengthBytes(), Optional.empty()));
-    namespace.references.truncate(file, 0, in.ordinal());
+    long ordinal = in.trashOrdinal();
+    namespace.formerContents.empty(
+        FormerContents.Change.of(file, in.user(), ordinal, in.wallMillis()), !rewrite.keepFormer());
     reservation.ifPresent(reserved -> attach(file, rewrite.content().orElseThrow(), reserved));
-    namespace.inodes.newContentVersion(file, in.trashOrdinal());
+    namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, in.call().caller());
+    namespace.changes.written(file, in.wallMillis());
     namespace.edit(file).modifiedMillis = rewrite.modifiedMillis();
     file.changedMillis = in.wallMillis();
     namespace.objectLocks.closed(rewrite.file(), in.wallMillis());
@@ -253,6 +257,7 @@ final class SmallFileApplier {
             members,
             content.seal()));
     namespace.tree.setChunks(file, file.chunks.plus(content.chunk().value()));
+    namespace.versionNumbers.markEmptyVersion(file, /* isEmpty= */ false);
   }
 
   /** Concurrent writers and fencing tokens need a primary to order the writes. */

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.HoleChange;
@@ -25,9 +26,11 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.bucket.ObjectLocks;
+import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
@@ -40,6 +43,7 @@ import io.leasefs.master.state.mirror.MirrorGuard;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Recoveries;
+import io.leasefs.master.state.reads.ChangeReads;
 import io.leasefs.master.state.reads.ChecksumReads;
 import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.reads.KeyVersionReads;
@@ -550,6 +554,14 @@ public abstract sealed class StateView permits MetadataState {
     return new VersionReads(namespace, files, namespace.accessByName(caller)).page(query);
   }
 
+  public Changes.Page changes(Changes.Query query, Optional<Identity> caller) {
+    return new ChangeReads(namespace, namespace.accessByName(caller), query).page();
+  }
+
+  public ChangeLog.Size changeLogSize() {
+    return namespace.changes.size();
+  }
+
   public KeyVersions.Page keyVersions(KeyVersions.Query query, Optional<Identity> caller) {
     return new KeyVersionReads(namespace, files, namespace.accessByName(caller)).page(query);
   }
@@ -567,7 +579,18 @@ public abstract sealed class StateView permits MetadataState {
     return namespace.objectLocks;
   }
 
-  /** The chunks that keep a file without writers from being locked. */
+  /** The file whose present content the operation would keep as an old version, if any. */
+  public Optional<FilePath> versionedBy(Operation operation) {
+    return operation instanceof Operation.FileOperation change && !namespace.buckets.isEmpty()
+        ? change
+            .writtenFile()
+            .filter(path ->
+                namespace.lookup.tryFind(path) instanceof Inode.File file
+                    && namespace.formerContents.makesVersion(file))
+        : Optional.empty();
+  }
+
+  /** The chunks that keep a file without writers from being locked or shared. */
   public List<ChunkEntry> chunksOfFormerWriters(FilePath path) {
     return namespace.lookup.tryFind(path) instanceof Inode.File file
             && namespace.writers.openings(new FileId(file.id)).isEmpty()

@@ -35,6 +35,9 @@ record Growth(Need need, long bytes) {
   private static final Growth SMALL = new Growth(Need.RESERVE, CHANGE_BYTES);
 
   static Growth of(Operation operation, StateView view) {
+    if (view.versionedBy(operation).isPresent()) {
+      return new Growth(Need.ROOM, COPY_BYTES);
+    }
     return switch (operation) {
       case Operation.WriteFiles o -> ofAll(o.batch().members(), view);
       case Operation.ChangePath o -> of(o.change().at(o.path()), view);
@@ -99,6 +102,7 @@ record Growth(Need need, long bytes) {
           Operation.EndSessions _,
           Operation.ForgetClients _,
           Operation.EvictVersions _,
+          Operation.LimitChanges _,
           Operation.PurgeFiles _,
           Operation.EndExpiredOpenings _,
           Operation.SetRevoked _,

@@ -194,7 +194,7 @@ public final class RandomOperations {
       case 27 -> leaseOperation();
       case 28 -> order();
       case 29 -> wall % 3 == 0 ? readmit() : join();
-      case 30 -> remove();
+      case 30 -> wall % 5 == 0 ? new Operation.LimitChanges(wall % 7 * 20_000) : remove();
       case 31 ->
           wall % 3 != 0 ? serverOperation() : wall % 2 == 0 ? recordRebalance() : recordStop();
       case 32 ->
@@ -641,7 +641,9 @@ public final class RandomOperations {
       steps.add(
           random.nextInt(3) == 0
               ? new Delegating.Step(
-                  new Delegating.Rewrite(id, change.content(), wall), wall, Optional.empty())
+                  new Delegating.Rewrite(id, change.content(), wall, wall % 2 == 0),
+                  wall,
+                  Optional.empty())
               : new Delegating.Step(
                   change,
                   wall - random.nextInt(100_000),
@@ -723,7 +725,8 @@ public final class RandomOperations {
       case 14 -> new PathChange.SetTimes(new ExactTimes(anyTime(), anyTime())).at(existingEntry());
       case 26 -> whiteout().at(existingEntry());
       case 15 -> new PathChange.HoldOpen().at(byId());
-      case 16 -> new PathChange.Delete(true, random.nextBoolean(), false).at(existingEntry());
+      case 16 ->
+          new PathChange.Delete(true, random.nextBoolean(), false, wall % 3).at(existingEntry());
       default -> smallChange();
     };
   }
@@ -965,7 +968,7 @@ public final class RandomOperations {
 
   private Operation hdfsOperation() {
     return switch (random.nextInt(6)) {
-      case 0 -> new Operation.OpenExclusive(call(), writtenPath());
+      case 0 -> new Operation.OpenExclusive(call(), writtenPath(), wall);
       case 1 -> new Operation.RecoverLease(call(), writtenPath());
       case 2, 3 -> new Operation.Concat(call(), writtenPath(), List.of(writtenPath()), wall, true);
       default ->
@@ -991,7 +994,7 @@ public final class RandomOperations {
       case 1 ->
           new Operation.MakeHole(
               call(), file, new HoleChange.Punch(random.nextInt(2), 1 << 20), wall);
-      default -> new Operation.Truncate(call(), file, random.nextInt(3), wall);
+      default -> new Operation.Truncate(call(), file, random.nextInt(3), wall % 4 == 0, wall);
     };
   }
 

@@ -77,7 +77,9 @@ public enum Workload {
    * Disks are short of space. It replaces all faults and other workloads, except {@link #OVERLOAD}
    * and {@link #BLACKOUT}.
    */
-  SHORTAGE(30);
+  SHORTAGE(30),
+  /** Files are changed in place, and keep their content. It runs only beside {@link #BUCKETS}. */
+  CONTENTS(2);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 
@@ -102,6 +104,9 @@ public enum Workload {
     }
     if (!drawn.contains(LOCKS)) {
       drawn.remove(RANGE_LOCKS);
+    }
+    if (!drawn.contains(BUCKETS)) {
+      drawn.remove(CONTENTS);
     }
     return drawn;
   }

@@ -1,6 +1,7 @@
 package io.leasefs.master.state.lookup;
 
 import io.leasefs.common.model.Feature;
+import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.clock.LockClock;
@@ -8,6 +9,7 @@ import io.leasefs.master.state.inode.ArrivalTimes;
 import io.leasefs.master.state.inode.InodeCodec;
 import io.leasefs.master.state.inode.InodeTable;
 import io.leasefs.master.state.inode.InodeTree;
+import io.leasefs.master.state.inode.VersionNumbers;
 import io.leasefs.master.state.level.LoggedLevel;
 import io.leasefs.master.state.open.HoldTable;
 import io.leasefs.master.state.open.WriterTable;
@@ -30,6 +32,7 @@ public abstract class CoreTables {
   public final InodeTable inodes = new InodeTable(shared::changed);
   public final InodeTree tree = new InodeTree(inodes, chunks, shared);
   public final ArrivalTimes arrivals = new ArrivalTimes(() -> level.has(Feature.ARRIVAL_TIMES));
+  public final VersionNumbers versionNumbers = new VersionNumbers();
   public final Trash trash = new Trash();
   public final WriterTable writers = new WriterTable();
   public final HoldTable holdTable = new HoldTable();
@@ -38,11 +41,13 @@ public abstract class CoreTables {
   public final LockClock lockClock = new LockClock();
   public final DeletedInodes deleted =
       new DeletedInodes(tree, trash, retainedChunks, holdTable, level);
+  public final ChangeLog changes = new ChangeLog(tree, chunks, trash, level);
   public final InodeLookup lookup;
 
   /** {@code addInodes} must add at least the root. */
   protected CoreTables(Consumer<InodeTree> addInodes) {
     addInodes.accept(tree);
+    tree.reportNamesTo(changes);
     lookup = new InodeLookup(tree, shared, trash, deleted, InodeCodec.directory(inodes, ROOT_ID));
   }
 }

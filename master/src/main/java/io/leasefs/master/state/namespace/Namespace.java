@@ -42,6 +42,7 @@ import io.leasefs.master.state.removal.BucketVersions.Arrival;
 import io.leasefs.master.state.removal.DirectorySettings;
 import io.leasefs.master.state.removal.EvictionTable;
 import io.leasefs.master.state.removal.Evictions;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.removal.Holds;
 import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.removal.Purges;
@@ -91,6 +92,7 @@ public final class Namespace extends CoreTables {
   public final ObjectLocks objectLocks;
   public final Quotas quotas;
   public final BucketVersions versions;
+  public final FormerContents formerContents;
   public final Removals removals;
   public final HardLinks links;
   private LongSupplier ordinals =
@@ -129,6 +131,8 @@ public final class Namespace extends CoreTables {
     versions =
         new BucketVersions(
             this, settings, buckets, objectLocks, lockGuard, quotas, moves, this::newOrdinal);
+    formerContents =
+        new FormerContents(this, buckets, versions, objectLocks, references, this::newOrdinal);
     removals = new Removals(this, evicted, snapshots, snapshotLocks, moves, versions);
     links = new HardLinks(this, quotas, purges, versions);
   }
@@ -161,7 +165,11 @@ public final class Namespace extends CoreTables {
       objectLocks.read(source);
     }
     if (source.format() >= 14) {
+      versionNumbers.read(source);
+    }
+    if (source.format() >= 14) {
       arrivals.read(source);
+      changes.read(source);
     }
   }
 
@@ -183,6 +191,7 @@ public final class Namespace extends CoreTables {
     evicted.forget(inode);
     arrivals.forget(inode);
     objectLocks.forget(inode);
+    versionNumbers.forget(inode);
     restores.forget(inode.id);
     retainedChunks.forget(inode.id);
     erasurePolicies.forget(inode.id);
@@ -500,8 +509,14 @@ public final class Namespace extends CoreTables {
     buckets.capture(snapshot);
     trash.captureKept(snapshot);
     objectLocks.capture(snapshot);
+    if (has(Feature.KEPT_CONTENT)) {
+      versionNumbers.capture(snapshot);
+    }
     if (has(Feature.ARRIVAL_TIMES)) {
       arrivals.capture(snapshot);
+    }
+    if (has(Feature.CHANGE_RECORDS)) {
+      changes.capture(snapshot);
     }
   }
 

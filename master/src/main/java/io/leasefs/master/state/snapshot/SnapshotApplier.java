@@ -25,6 +25,7 @@ import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.mirror.MirrorTable;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.removal.BucketVersions;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.state.removal.IfExists;
 import io.leasefs.master.state.removal.Successor;
 import io.leasefs.master.state.snapshot.table.SnapshotTable;
@@ -325,7 +326,9 @@ public final class SnapshotApplier {
     Inode.Directory holder = Objects.requireNonNull(directory.snapshotHolder());
     Inode.Directory former = (Inode.Directory) root;
     namespace.tree.unlink(holder);
+    directory.children.forEach(old -> namespace.changes.leaving(old, operation.wallMillis()));
     namespace.tree.exchangeEntries(directory, former);
+    directory.children.forEach(made -> namespace.changes.arrived(made, operation.wallMillis()));
     namespace.tree.link(directory, holder);
     if (namespace.has(RuleChange.RESTORE_KEEPS_SETTINGS)) {
       namespace.settings.passOn(former, directory);
@@ -380,12 +383,15 @@ public final class SnapshotApplier {
   }
 
   private Inode fill(CopyTree operation, Inode.File source, long ordinal) {
-    Inode.File file = namespace.edit(namespace.lookup.requireFile(operation.target()));
-    file.chunks = source.chunks;
+    Inode.File file = namespace.lookup.requireFile(operation.target());
+    namespace.formerContents.beforeWriting(
+        FormerContents.Change.of(file, operation.call().user(), ordinal, operation.wallMillis()));
+    namespace.edit(file).chunks = source.chunks;
     if (source.attributes.sparse()) {
       namespace.inodes.markSparse(file);
     }
     file.setModified(operation.wallMillis());
+    namespace.changes.written(file, operation.wallMillis());
     namespace.inodes.newContentVersion(file, ordinal);
     namespace.privileged.beforeWrite(file, operation.call().caller());
     namespace.tree.shareChunks(file);

@@ -100,6 +100,14 @@ public final class FormerAncestors {
     }
   }
 
+  /** Protects a copy like the deleted inode that it was made of. */
+  public void copy(Inode deleted, Inode copy) {
+    Entry entry = of(deleted);
+    if (entry != null) {
+      put(copy.id, entry.parent, entry.restricted);
+    }
+  }
+
   public void remove(Inode inode) {
     entries.remove(inode.id);
   }
@@ -142,13 +150,13 @@ public final class FormerAncestors {
   }
 
   /** Writes only the attributes that decide about access. */
-  static void writeDirectory(StateSink sink, InodeAttributes directory) {
+  public static void writeDirectory(StateSink sink, InodeAttributes directory) {
     ModeCodec.write(sink, directory.mode(), directory.acl());
     sink.text(directory.owner());
     sink.text(directory.group());
   }
 
-  static InodeAttributes readDirectory(StateSource source, InodeTable inodes) {
+  public static InodeAttributes readDirectory(StateSource source, InodeTable inodes) {
     ModeCodec.Permissions permissions = ModeCodec.read(source);
     return inodes.share(
         InodeAttributes.ofDirectory(0)
