@@ -2,11 +2,16 @@ package io.leasefs.client;
 
 import com.google.common.primitives.Longs;
 import io.leasefs.client.blocking.MasterCalls;
+import io.leasefs.client.history.FormerStates;
 import io.leasefs.client.history.HistoryPlanner;
 import io.leasefs.client.history.Plan;
+import io.leasefs.client.history.RecursiveRemoval;
 import io.leasefs.client.history.StepRunner;
 import io.leasefs.client.history.Version;
 import io.leasefs.client.history.VersionSource;
+import io.leasefs.common.api.Changes;
+import io.leasefs.common.api.Internal;
+import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Versions.Listing;
@@ -23,6 +28,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Lists and restores the versions that the trash, snapshots and versioned buckets keep. A restore
@@ -43,19 +49,38 @@ public final class History {
   public record TrashEntry(
       String id, String path, boolean directory, Instant removed, long lengthBytes, long entries) {}
 
+  /** A plan reads each of its entries up to twice, and has up to two records for it. */
+  private static final int READS_PER_ENTRY = 2;
+
   private final MasterCalls masters;
+  private final int maxEntries;
 
   History(MasterCalls masters) {
+    this(masters, Integer.MAX_VALUE);
+  }
+
+  private History(MasterCalls masters, int maxEntries) {
     this.masters = masters;
+    this.maxEntries = maxEntries;
+  }
+
+  /**
+   * For a process that has little memory to spare. The result's methods fail with INVALID_ARGUMENT
+   * as soon as they have read more than a restore of that many files and directories needs.
+   */
+  @Internal
+  public History limitedTo(int entries) {
+    return new History(masters, entries);
   }
 
   /**
    * Returns the versions of a path that the caller may see, newest first. They include those in the
-   * snapshots of ancestors and in removed directories. Of files with the same content and
-   * attributes, only the newest is listed, but every old version is.
+   * snapshots of ancestors and in removed directories, and follow the file through its renames. Of
+   * files with the same content and attributes, only the newest is listed, but every old version
+   * is.
    */
   public List<FileVersion> versions(String path) {
-    List<Version> all = source(path).all(FilePath.parse(path));
+    List<Version> all = FormerStates.of(source(path), FilePath.parse(path));
     all.sort(Version.OLDEST_FIRST.reversed());
     Set<Object> seen = new HashSet<>();
     return all.stream()
@@ -82,7 +107,7 @@ public final class History {
    */
   public RestorePlan planVersion(String path, String id, String target) {
     VersionSource source = source(path);
-    List<Version> all = source.all(FilePath.parse(path));
+    List<Version> all = FormerStates.of(source, FilePath.parse(path));
     List<Version> found =
         all.stream()
             .filter(one -> idOf(one).equals(id) || hasVersionId(one, id))
@@ -97,7 +122,7 @@ public final class History {
     }
     if (found.size() != 1) {
       throw (found.isEmpty()
-              ? LeaseFsException.at(path, ErrorCode.NOT_FOUND, "has no version '" + id + "'")
+              ? LeaseFsException.at(path, ErrorCode.NOT_FOUND, "has no state '" + id + "'")
               : LeaseFsException.at(
                   path, ErrorCode.INVALID_ARGUMENT, "is in several snapshots named '" + id + "'"))
           .hinting("give an id that 'leasefs history' lists");
@@ -106,9 +131,9 @@ public final class History {
   }
 
   /**
-   * Plans to make the target a copy of the path as it was at a time by the master's clock. Entries
-   * of the target that did not exist then go to the trash. Fails with NOT_FOUND if nothing is kept
-   * from that time.
+   * Plans to give the target the state that the path had at a time by the master's clock. In place,
+   * renames are undone, and entries that are known to be newer go to the trash. Fails with
+   * NOT_FOUND if nothing is kept from that time.
    */
   public RestorePlan planAt(String path, Instant time, String target) {
     return plan(planner(source(path), path, target).at(time.toEpochMilli()));
@@ -116,13 +141,7 @@ public final class History {
 
   /** Returns the trash entries at and below a path that the caller may purge, newest first. */
   public List<TrashEntry> trash(String path) {
-    VersionSource source = source(path);
-    List<Version> all = new ArrayList<>(source.versions(Listing.TRASH, FilePath.parse(path)));
-    all.addAll(source.versions(Listing.TRASH_BELOW, FilePath.parse(path)));
-    return all.stream()
-        .filter(version -> version.isWholeEntry() && version.store().own())
-        .filter(version -> !version.store().kept())
-        .sorted(Version.OLDEST_FIRST.reversed())
+    return ownEntries(source(path), path).stream()
         .map(version ->
             new TrashEntry(
                 idOf(version),
@@ -131,6 +150,23 @@ public final class History {
                 Instant.ofEpochMilli(version.store().untilMillis()),
                 version.node().treeBytes(),
                 version.node().treeEntries()))
+        .toList();
+  }
+
+  /** Like {@link #trash}, but the entries of one recursive removal count as that of its top. */
+  @Internal
+  public List<Trashed> removals(String path) {
+    VersionSource source = source(path);
+    return RecursiveRemoval.summarize(source, ownEntries(source, path));
+  }
+
+  private static List<Version> ownEntries(VersionSource source, String path) {
+    List<Version> all = new ArrayList<>(source.versions(Listing.TRASH, FilePath.parse(path)));
+    all.addAll(source.versions(Listing.TRASH_BELOW, FilePath.parse(path)));
+    return all.stream()
+        .filter(version -> version.isWholeEntry() && version.store().own())
+        .filter(version -> !version.store().kept() && version.path().isWithin(FilePath.parse(path)))
+        .sorted(Version.OLDEST_FIRST.reversed())
         .toList();
   }
 
@@ -159,8 +195,39 @@ public final class History {
   }
 
   private VersionSource source(String path) {
+    AtomicLong states = new AtomicLong();
+    AtomicLong records = new AtomicLong();
     return new VersionSource(
-        query -> masters.ask("versions of " + path, master -> master.listVersions(query)));
+        FilePath.parse(path),
+        query -> {
+          var page = masters.ask("versions of " + path, master -> master.listVersions(query));
+          checkLimit(path, states.addAndGet(page.items().size()));
+          return page;
+        },
+        query -> {
+          Changes.Page page = changes(query);
+          checkLimit(path, records.addAndGet(page.changes().size()) / READS_PER_ENTRY);
+          return page;
+        });
+  }
+
+  /** A master of the last release has made no records, like one that is not finalized. */
+  private Changes.Page changes(Changes.Query query) {
+    try {
+      return masters.ask("changes of " + query.path(), master -> master.listChanges(query));
+    } catch (LeaseFsException e) {
+      if (e.reason() != ErrorReason.UNSUPPORTED) {
+        throw e;
+      }
+      return new Changes.Page(List.of(), List.of(), query.ids(), Optional.empty());
+    }
+  }
+
+  private void checkLimit(String path, long reads) {
+    if (reads > (long) READS_PER_ENTRY * maxEntries) {
+      throw LeaseFsException.invalid(
+          path + ": has too many entries to be restored here", "use 'leasefs restore'");
+    }
   }
 
   private static HistoryPlanner planner(VersionSource source, String path, String target) {

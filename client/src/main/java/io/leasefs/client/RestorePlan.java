@@ -14,7 +14,9 @@ public final class RestorePlan {
     REPLACE,
     REMOVE,
     /** A directory that stays gets its former owner, mode or extended attributes. */
-    ADJUST
+    ADJUST,
+    /** A file or directory that was renamed goes back to the path of the change. */
+    MOVE
   }
 
   /**
@@ -75,7 +77,7 @@ public final class RestorePlan {
    * restored, and otherwise continues after a change that fails. To finish an interrupted restore,
    * plan it again.
    *
-   * @return all problems; empty if everything that is kept came back exactly
+   * @return all problems; empty if everything came back exactly
    * @throws IllegalStateException if it is called twice
    */
   public List<Problem> apply() {

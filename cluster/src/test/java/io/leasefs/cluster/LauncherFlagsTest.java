@@ -48,6 +48,14 @@ class LauncherFlagsTest {
         .anyMatch(flag -> flag.startsWith("-Dio.netty.machineId="));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"restore", "history", "trash"})
+  void commandsThatReadChangeRecordsHaveALargerHeap(String command) throws Exception {
+    assertThat(launch(Map.of("LEASEFS_OPTS", "-Xmx9g"), command))
+        .filteredOn(flag -> flag.startsWith("-Xmx"))
+        .containsExactly("-Xmx4g", "-Xmx9g");
+  }
+
   @Test
   void prefersItsOwnRuntimeUnlessToldOtherwise() throws Exception {
     String other = createRuntime("other").toString();

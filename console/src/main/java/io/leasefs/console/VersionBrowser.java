@@ -17,7 +17,7 @@ import java.util.function.Function;
 
 /** Lists and restores the versions of a path, as the caller. */
 record VersionBrowser(ConsoleAccess access, UserClients clients) {
-  /** A plan is kept in the master's heap, so the command line must restore larger trees. */
+  /** A plan is kept in the master's heap, so the command line must make larger restores. */
   private static final int MAX_ENTRIES = 50_000;
 
   private static final int MAX_PROBLEMS = 10;
@@ -35,7 +35,7 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
   /**
    * What a restore does.
    *
-   * @param restored the entries that come back, or get their former attributes
+   * @param restored the entries that come back, or get their former names or attributes
    * @param trashed the entries that go to the trash, or become old versions
    * @param problems the first of the {@code problemCount} paths that do not come back exactly
    * @param versioned whether the target is in a versioned bucket
@@ -92,7 +92,10 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
           List<RestorePlan.Problem> problems = action.apply(plan);
           long replaced = plan.count(Action.REPLACE);
           return new Outcome(
-              plan.count(Action.CREATE) + plan.count(Action.ADJUST) + replaced,
+              plan.count(Action.CREATE)
+                  + plan.count(Action.ADJUST)
+                  + plan.count(Action.MOVE)
+                  + replaced,
               plan.count(Action.REMOVE) + replaced,
               problems.stream().limit(MAX_PROBLEMS).toList(),
               problems.size(),
@@ -102,15 +105,15 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
 
   private static RestorePlan plan(
       LeaseFs client, AdminRequest request, String path, String target) {
-    requireSmall(client, FilePath.parse(path));
+    var history = client.history().limitedTo(MAX_ENTRIES);
     Optional<String> id = request.parameter("id");
     if (id.isPresent()) {
-      return client.history().planVersion(path, id.get(), target);
+      return history.planVersion(path, id.get(), target);
     }
     return request
         .parameter("at")
-        .map(at -> client.history().planAt(path, parseTime(at), target))
-        .orElseGet(() -> client.history().planUndelete(path, target));
+        .map(at -> history.planAt(path, parseTime(at), target))
+        .orElseGet(() -> history.planUndelete(path, target));
   }
 
   private static Instant parseTime(String text) {
@@ -120,59 +123,5 @@ record VersionBrowser(ConsoleAccess access, UserClients clients) {
       throw LeaseFsException.invalid(
           "'" + text + "' is not a time", "write it as 2027-01-31T12:00:00Z");
     }
-  }
-
-  /**
-   * Estimates the tree from its present, its snapshots, its old versions and the newest of the
-   * trash.
-   */
-  private static void requireSmall(LeaseFs client, FilePath path) {
-    List<FileVersion> directories =
-        client.history().versions(path.text()).stream()
-            .filter(version -> version.status().isDirectory())
-            .toList();
-    long old = countOldVersions(client, path);
-    if (directories.isEmpty() && old == 0) {
-      return;
-    }
-    long largest =
-        directories.stream()
-            .filter(version -> version.source() != FileVersion.Source.TRASH)
-            .flatMap(version ->
-                Leader.visible(() -> client.usage(version.status().path().text())).stream())
-            .mapToLong(usage -> usage.files() + usage.folders())
-            .max()
-            .orElse(0);
-    long trashed =
-        client
-            .trashEntries()
-            .limit(DirectoryScan.MAX_SCANNED)
-            .filter(entry -> entry.path().isWithin(path))
-            .count();
-    if (largest + trashed + old > MAX_ENTRIES) {
-      throw LeaseFsException.invalid(
-          path + ": has too many entries to be restored in the console", "use 'leasefs restore'");
-    }
-  }
-
-  /** Counts the old versions and markers below a path, until they exceed the limit. */
-  private static long countOldVersions(LeaseFs client, FilePath path) {
-    if (path.isRoot()) {
-      long count = 0;
-      for (String bucket : client.versions().buckets()) {
-        count += count > MAX_ENTRIES ? 0 : countOldVersions(client, new FilePath(bucket));
-      }
-      return count;
-    }
-    if (!client.versions().isVersioned(path.text())) {
-      return 0;
-    }
-    String bucket = "/" + path.names().getFirst();
-    String prefix = (path + "/").substring(bucket.length() + 1);
-    return client
-        .versions()
-        .listOld(bucket, prefix, "", "", Optional.empty(), MAX_ENTRIES + 1)
-        .versions()
-        .size();
   }
 }

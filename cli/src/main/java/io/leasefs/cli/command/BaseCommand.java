@@ -14,6 +14,7 @@ import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.MountedPath;
 import io.leasefs.common.text.Printable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -175,6 +177,30 @@ public abstract class BaseCommand implements Callable<Integer> {
           "a path must be UTF-8 and not empty");
     }
     return streams().directory().resolve(typed);
+  }
+
+  /**
+   * The path in the cluster, for an argument that may also be a path on a mount of that cluster. An
+   * absolute path that could be either is one in the cluster if the cluster has the mount point.
+   */
+  protected FilePath clusterOrMountedPath(String typed) {
+    if (typed.isEmpty() || ClusterUris.anyUri(Objects.requireNonNull(spec).args())) {
+      return FilePath.parse(typed);
+    }
+    Path local = localPath(typed).toAbsolutePath();
+    boolean mayBeLocal =
+        !typed.startsWith("/")
+            || LocalMounts.pointOf(local, LocalMounts.table())
+                .filter(point -> !client().exists(point.toString()))
+                .isPresent();
+    Optional<MountedPath> mounted = mayBeLocal ? LocalMounts.locate(local) : Optional.empty();
+    if (mounted.isPresent() && !mounted.get().clusterId().equals(client().greeting().clusterId())) {
+      throw new LeaseFsException(
+          ErrorCode.WRONG_CLUSTER,
+          typed + ": is on a mount of another cluster, " + mounted.get().clusterId(),
+          "choose that cluster with --master or --context");
+    }
+    return mounted.map(MountedPath::path).orElseGet(() -> FilePath.parse(typed));
   }
 
   /** Opens a local file, pipe or device, or standard input for "-". */

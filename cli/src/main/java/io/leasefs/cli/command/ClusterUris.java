@@ -30,6 +30,12 @@ final class ClusterUris {
     return URI.matcher(argument).matches();
   }
 
+  static boolean anyUri(List<? extends ArgSpec> arguments) {
+    return arguments.stream()
+        .flatMap(argument -> argument.originalStringValues().stream())
+        .anyMatch(ClusterUris::isUri);
+  }
+
   /** Advice for a path in the form that only {@code leasefs mirror} accepts, if there is one. */
   static Optional<String> contextHint(List<? extends ArgSpec> arguments) {
     return arguments.stream()

@@ -1,12 +1,9 @@
 package io.leasefs.cli.command;
 
 import com.google.common.base.CharMatcher;
-import com.google.common.base.Splitter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,7 +21,7 @@ final class MountHint {
    * @param directory the base of relative local paths
    */
   static LeaseFsException addTo(LeaseFsException failure, List<String> typed, Path directory) {
-    return addTo(failure, typed, directory, MountHint::localMounts);
+    return addTo(failure, typed, directory, LocalMounts::table);
   }
 
   static LeaseFsException addTo(
@@ -56,23 +53,10 @@ final class MountHint {
         : failure.code() == ErrorCode.INVALID_PATH && !typed.contains(":/");
   }
 
-  private static List<String> localMounts() {
-    try {
-      return Files.readAllLines(Path.of("/proc/self/mounts"));
-    } catch (IOException unknown) {
-      return List.of();
-    }
-  }
-
   /** The table of mounts does not say which directory of the cluster a mount shows. */
   static Optional<String> of(Path local, List<String> mounts) {
     Path path = local.normalize();
-    return mounts.stream()
-        .map(Splitter.on(' ')::splitToList)
-        .filter(fields -> fields.size() > 2 && fields.get(2).equals("fuse.leasefs"))
-        .map(fields -> Path.of(fields.get(1).replace("\\040", " ")))
-        .filter(path::startsWith)
-        .findFirst()
+    return LocalMounts.pointOf(path, mounts)
         .map(point ->
             "%s is a mount, so give the path in the cluster: /%s, if the root is mounted"
                 .formatted(point, point.relativize(path)));

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 
         UNTIL is when a state was removed or replaced, or when its snapshot was taken.
         'leasefs restore PATH --id ID' brings a state back. The ID of an old version in a
-        versioned bucket is its S3 version id.
+        versioned bucket is its S3 version id. The list follows a file through renames.
 
         Examples:
           date | leasefs put -f - /today && leasefs history /today
@@ -37,11 +37,14 @@ import picocli.CommandLine.Parameters;
 final class HistoryCommand extends BaseCommand implements ReadOnlyCommand {
   @Mixin private SizeOption sizes = new SizeOption();
 
-  @Parameters(paramLabel = "PATH", description = "A file or directory, which need not exist now.")
-  private String path = "";
+  @Parameters(
+      paramLabel = "PATH",
+      description = "A file or directory, in the cluster or on a mount. It need not exist now.")
+  private String typed = "";
 
   @Override
   protected int run() {
+    String path = clusterOrMountedPath(typed).text();
     List<FileVersion> versions = client().history().versions(path);
     if (versions.isEmpty()) {
       LeaseFsException missing =
@@ -64,6 +67,7 @@ final class HistoryCommand extends BaseCommand implements ReadOnlyCommand {
           Json.object(
               "id", version.id(),
               "source", source,
+              "path", status.path().text(),
               "versionId", status.versionId().isNull() ? null : status.versionId().text(),
               "folder", status.isDirectory(),
               "lengthBytes", status.lengthBytes(),

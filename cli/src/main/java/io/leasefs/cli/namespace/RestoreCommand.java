@@ -24,15 +24,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "Bring back a removed path, or an earlier version of it.",
+    description = "Bring back a removed path, or an earlier state of it.",
     footer =
         """
 
         Without --at or --id, it undoes the last removal of the path, and replaces nothing.
-        With one of them, it makes the file or tree what it was. Whatever it replaces, and
-        whatever was created later, goes to the trash, or in a versioned bucket becomes an old
-        version. It lists the paths that it could not bring back exactly, and then exits with 1.
-        If it is interrupted, run it again.
+        With one of them, it gives the file or tree that state, and --at also undoes renames.
+        Whatever it replaces, and whatever was created later, goes to the trash, or in a
+        versioned bucket becomes an old version. It lists the paths that it could not bring back
+        exactly, and then exits with 1. If it is interrupted, run it again.
 
         Examples:
           leasefs touch /a && leasefs rm /a
@@ -54,7 +54,7 @@ class RestoreCommand extends BaseCommand {
       names = "--id",
       paramLabel = "ID",
       description =
-          "The version with this id in 'leasefs history' or S3, or in the snapshot of this name.")
+          "The state with this id in 'leasefs history' or S3, or in the snapshot of this name.")
   private @Nullable String id;
 
   @Option(
@@ -66,7 +66,10 @@ class RestoreCommand extends BaseCommand {
   @Option(names = "--dry-run", description = "List the changes without making them.")
   private boolean dryRun;
 
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Original paths.")
+  @Parameters(
+      paramLabel = "PATH",
+      arity = "1..*",
+      description = "Original paths, in the cluster or on a mount.")
   private List<String> paths = new ArrayList<>();
 
   private boolean inexact;
@@ -80,12 +83,12 @@ class RestoreCommand extends BaseCommand {
       throw usageError("--to takes only one PATH");
     }
     Optional<Instant> time = Optional.ofNullable(at).map(at -> PastTime.parse(at, Instant.now()));
-    int exit = each(paths, path -> restore(path, time));
+    int exit = eachArgument(paths, path -> restore(clusterOrMountedPath(path), time));
     return inexact ? ExitCode.FAILED : exit;
   }
 
   private void restore(FilePath path, Optional<Instant> time) {
-    FilePath target = to == null ? path : FilePath.parse(to);
+    FilePath target = to == null ? path : clusterOrMountedPath(to);
     try {
       carryOut(plan(path.text(), time, target.text()), path, target);
     } catch (LeaseFsException e) {
@@ -114,7 +117,8 @@ class RestoreCommand extends BaseCommand {
     }
     List<RestorePlan.Problem> problems = plan.apply();
     report(problems);
-    long restored = plan.count(Action.CREATE) + plan.count(Action.REPLACE);
+    long restored =
+        plan.count(Action.CREATE) + plan.count(Action.REPLACE) + plan.count(Action.MOVE);
     String replaced = at == null && id == null ? "" : ", and moved " + trashed + " to " + place;
     note(
         problems.isEmpty()
@@ -132,7 +136,7 @@ class RestoreCommand extends BaseCommand {
           "%s: left %s of other removals in %s; --at TIME restores an earlier state"
               .formatted(path, entries(plan.leftInTrash()), place));
     }
-    if (out().isJson()) {
+    if (out().isJson() && client().exists(target.text())) {
       out().changed(client().stat(target.text()));
     }
   }

@@ -50,14 +50,33 @@ final class TrashCommand extends CommandGroup {
   @Command(
       name = "ls",
       description = "List the trash, newest first.",
-      footer = {"", "Examples:", "  leasefs trash ls", "  leasefs trash ls --json"})
+      footer =
+          """
+
+          The table has one line for an 'rm -r' on a mount. The other formats list every entry.
+
+          Examples:
+            leasefs trash ls
+            leasefs trash ls --json /
+          """)
   static final class Ls extends BaseCommand implements ReadOnlyCommand {
     @Mixin private SizeOption sizes = new SizeOption();
 
+    @Parameters(
+        paramLabel = "PATH",
+        arity = "0..1",
+        description = "Only what was removed at or below this path, in the cluster or on a mount.")
+    private @Nullable String path;
+
     @Override
     protected int run() {
+      FilePath top = path == null ? FilePath.ROOT : clusterOrMountedPath(path);
+      Stream<MasterApi.Trashed> all =
+          out().isTable()
+              ? client().history().removals(top.text()).stream()
+              : client().trashEntries().filter(entry -> entry.path().isWithin(top));
       Listing listing = out().listing("DELETED", ">SIZE", "KIND", "PATH");
-      for (var entries = client().trashEntries().iterator(); entries.hasNext(); ) {
+      for (var entries = all.iterator(); entries.hasNext(); ) {
         MasterApi.Trashed entry = entries.next();
         listing.add(
             entry.path().text(),
@@ -118,13 +137,16 @@ final class TrashCommand extends CommandGroup {
     @Option(names = "--dry-run", description = "List the entries without deleting them.")
     private boolean dryRun;
 
-    @Parameters(paramLabel = "PATH", arity = "1..*", description = "Original paths.")
+    @Parameters(
+        paramLabel = "PATH",
+        arity = "1..*",
+        description = "Original paths, in the cluster or on a mount.")
     private List<String> paths = new ArrayList<>();
 
     @Override
     protected int run() {
-      List<TrashEntry> entries =
-          paths.stream().map(FilePath::parse).flatMap(this::entriesOf).distinct().toList();
+      List<FilePath> found = paths.stream().map(this::clusterOrMountedPath).toList();
+      List<TrashEntry> entries = found.stream().flatMap(this::entriesOf).distinct().toList();
       long bytes = entries.stream().mapToLong(TrashEntry::lengthBytes).sum();
       if (dryRun) {
         list(entries);
@@ -137,11 +159,11 @@ final class TrashCommand extends CommandGroup {
       }
       confirm("permanently delete " + total(entries.size(), bytes) + " from the trash");
       int removed = client().history().purge(entries);
-      if (paths.stream()
+      if (found.stream()
           .anyMatch(path ->
-              path.equals("/")
+              path.isRoot()
                   ? hasVersionedBucket(client())
-                  : client().versions().isVersioned(path))) {
+                  : client().versions().isVersioned(path.text()))) {
         note(OLD_VERSIONS_STAY);
       }
       return done(

@@ -4,10 +4,10 @@ import io.leasefs.client.history.Step.Kind;
 import io.leasefs.client.history.StepPlanner.Existing;
 import io.leasefs.client.history.StepPlanner.TrashEntries;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.Versions.Listing;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,16 +37,30 @@ public final class HistoryPlanner {
 
   /** Undoes the last removal, or finishes an interrupted attempt at that. It replaces nothing. */
   public Plan lastRemoval() {
-    Optional<Version> existing = source.current(target);
-    Optional<RestoreMark> mark = existing.filter(Version::isDirectory).flatMap(RestoreMark::of);
-    if (mark.isPresent() && hasOwnerOfRemoved(existing.get(), mark.get())) {
-      return resume(existing.get(), mark.get());
-    }
-    LastRemoval removal = new LastRemoval(source, path);
-    if (existing.isPresent()) {
+    Version existing = source.current(target).orElse(null);
+    Version marked = existing != null && RestoreMark.isOn(existing) ? existing : null;
+    LastRemoval removal = new LastRemoval(source, path, marked);
+    // Any user can mark a directory. A restore that continued in it would give that user the
+    // entries of another user's directory, which may have been private.
+    if (existing != null && (marked == null || !removal.hasOwnerOf(marked))) {
       throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
-    return undo(removal);
+    List<Step> ancestors = recreateAncestors(removal.wallMillis());
+    // Below recreated ancestors, a move would take the entry out of their own removal.
+    boolean moves =
+        inPlace() && ancestors.isEmpty() && (marked == null || removal.isBackAs(marked));
+    StepPlanner planner = stepPlanner(Moves.none(), Existing.KEEP);
+    List<Step> steps =
+        planner.plan(target, removal.choice, marked, moves ? TrashEntries.MOVE : TrashEntries.COPY);
+    if (marked != null) {
+      steps.add(RestoreMark.removeFrom(target));
+    } else if (steps.size() > 1) {
+      // The first step creates the directory, which stays marked until all others have run.
+      steps.add(1, RestoreMark.setOn(target));
+      steps.add(RestoreMark.removeFrom(target));
+    }
+    steps.addAll(0, ancestors);
+    return new Plan(target, steps, planner.doubts, marked == null ? removal.countOthers() : 0);
   }
 
   /** Makes the target equal to one version of the path. */
@@ -54,77 +68,42 @@ public final class HistoryPlanner {
     if (top.store().isLive() && !inPlace() && target.isWithin(path)) {
       throw LeaseFsException.invalid(target + ": cannot copy " + path + " into itself");
     }
-    Choice choice = RemovalPolicy.choice(top, path, RemovalPolicy.removedWith(source, top));
-    return replaceWith(choice, top.untilMillis());
+    return replaceWith(RecursiveRemoval.before(source, top), Moves.none(), top.untilMillis());
   }
 
   /** Makes the target equal to the path as it was at a time. */
   public Plan at(long wallMillis) {
+    PastReader reader = new PastReader(source, wallMillis);
+    PastReader.Top top = reader.find(path);
+    List<FileId> tops = new ArrayList<>();
+    Optional.ofNullable(top.file()).ifPresent(tops::add);
+    source.current(path).ifPresent(now -> tops.add(now.status().id()));
+    Past past = reader.read(tops);
+    Optional<Choice> chosen =
+        new PastTree(source, past, wallMillis, name -> inPlace() && name.isLiveIn(path))
+            .choose(path, top);
+    if (top.mayBeAnother(wallMillis)
+        || (top.file() != null && !past.records.incomplete.isEmpty())) {
+      boolean dropsNewer = !inPlace() || source.isVersioned(path);
+      chosen = new UnrecordedChanges(source, past, wallMillis, dropsNewer).complete(path, chosen);
+    }
     Choice choice =
-        new TimePolicy(source, wallMillis, target)
-            .choose(path)
-            .orElseThrow(() ->
-                LeaseFsException.at(
-                        path.text(),
-                        ErrorCode.NOT_FOUND,
-                        "no version from " + Instant.ofEpochMilli(wallMillis) + " is kept")
-                    .hinting("'leasefs history' lists the versions"));
-    boolean evicted =
-        source.all(path).stream()
-            .anyMatch(
-                one -> one.createdMillis() <= wallMillis && one.lacksEvictedSince(wallMillis));
-    return replaceWith(evicted ? choice.doubting(Choice.EVICTED) : choice, wallMillis);
+        chosen
+            .filter(one -> one.version != null || !one.children.isEmpty())
+            .orElseThrow(() -> nothingKept(wallMillis));
+    Moves moves = inPlace() ? Moves.of(source, past, wallMillis, path, choice) : Moves.none();
+    return replaceWith(choice, moves, wallMillis);
   }
 
-  private Plan undo(LastRemoval removal) {
-    List<Version> series = removal.series();
-    Choice choice = removal.choice(series);
-    List<Step> ancestors = recreateAncestors(removal.wallMillis());
-    // Below recreated ancestors, a move would take the entry out of their own removal.
-    TrashEntries entries = inPlace() && ancestors.isEmpty() ? TrashEntries.MOVE : TrashEntries.COPY;
-    StepPlanner planner = stepPlanner(Existing.KEEP);
-    List<Step> steps = planner.plan(target, choice, /* existing= */ null, entries);
-    if (steps.size() > 1) {
-      // The first step creates the directory, which stays marked until all others have run.
-      steps.add(1, removal.mark(series).setOn(target));
-      steps.add(RestoreMark.removeFrom(target));
-    }
-    steps.addAll(0, ancestors);
-    return new Plan(target, steps, planner.doubts, removal.countOthers(series));
+  private LeaseFsException nothingKept(long wallMillis) {
+    return LeaseFsException.at(
+            path.text(),
+            ErrorCode.NOT_FOUND,
+            "no state from " + Instant.ofEpochMilli(wallMillis) + " is kept")
+        .hinting("'leasefs history' lists its states, also those in snapshots");
   }
 
-  /**
-   * Any user can mark a directory. A restore that continued in it would give that user the entries
-   * of another user's directory, which may have been private.
-   */
-  private boolean hasOwnerOfRemoved(Version marked, RestoreMark mark) {
-    return source.versions(Listing.TRASH, path).stream()
-        .filter(removed -> removed.isDirectory() && removed.entry() >= mark.first())
-        .allMatch(removed -> removed.status().owner().equals(marked.status().owner()));
-  }
-
-  /** Adds what an interrupted restore has not brought back yet. */
-  private Plan resume(Version marked, RestoreMark mark) {
-    // The directory's own entry is still in the trash if that restore copied it.
-    Optional<Version> copied =
-        source.versions(Listing.TRASH, path).stream()
-            .filter(version -> version.entry() == mark.last() && version.isDirectory())
-            .findFirst();
-    Choice choice = copied.map(Choice::withEntries).orElseGet(Choice::ofLostDirectory);
-    RemovalPolicy.with(
-        choice, path, RemovalPolicy.between(source, path, mark.first(), mark.last()));
-    // The entries that are back already no longer tell when the removal began.
-    if (copied.orElse(marked).lacksEvictedSince(0)) {
-      choice.doubting(Choice.EVICTED);
-    }
-    TrashEntries entries = inPlace() && copied.isEmpty() ? TrashEntries.MOVE : TrashEntries.COPY;
-    StepPlanner planner = stepPlanner(Existing.KEEP);
-    List<Step> steps = planner.plan(target, choice, marked, entries);
-    steps.add(RestoreMark.removeFrom(target));
-    return new Plan(target, steps, planner.doubts, /* leftInTrash= */ 0);
-  }
-
-  private Plan replaceWith(Choice choice, long wallMillis) {
+  private Plan replaceWith(Choice choice, Moves moves, long wallMillis) {
     Version existing = source.current(target).orElse(null);
     Version top = choice.version;
     boolean restoresFile = top != null && !top.isDirectory();
@@ -134,9 +113,9 @@ public final class HistoryPlanner {
     }
     List<Step> steps = new ArrayList<>();
     if (existing == null) {
-      steps.addAll(recreateAncestors(top == null ? wallMillis : top.untilMillis()));
+      steps.addAll(recreateAncestors(wallMillis));
     }
-    StepPlanner planner = stepPlanner(Existing.REPLACE);
+    StepPlanner planner = stepPlanner(moves, Existing.REPLACE);
     steps.addAll(planner.plan(target, choice, existing, TrashEntries.COPY));
     return new Plan(target, steps, planner.doubts, /* leftInTrash= */ 0);
   }
@@ -168,8 +147,8 @@ public final class HistoryPlanner {
     return new Step(Kind.CREATE, ancestor, copy).of(directory);
   }
 
-  private StepPlanner stepPlanner(Existing existing) {
-    return new StepPlanner(source, existing, inPlace(), source.isVersioned(path));
+  private StepPlanner stepPlanner(Moves moves, Existing existing) {
+    return new StepPlanner(source, moves, existing, inPlace(), source.isVersioned(path));
   }
 
   private boolean inPlace() {

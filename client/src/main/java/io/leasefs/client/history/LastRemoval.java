@@ -1,82 +1,129 @@
 package io.leasefs.client.history;
 
+import io.leasefs.common.api.Changes.Change;
+import io.leasefs.common.api.Changes.Name;
 import io.leasefs.common.api.Versions.Listing;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** Finds the most recent removal of a path, and the trash entries that belong to it. */
+/** Finds the most recent removal of a path, and what the path held before it. */
 final class LastRemoval {
+  final Choice choice;
+
   private final VersionSource source;
   private final FilePath path;
+  private final long wallMillis;
+  private final FileId file;
 
-  /** The path's own trash entry or, if the directory has left none, the newest one below it. */
-  private final Version last;
+  /** The removed file or directory wherever it is now, unless it is gone. */
+  private final List<Version> removed;
 
-  private final boolean lostDirectory;
-
-  /** Fails with NOT_FOUND if neither the trash nor an old version tells of a removal. */
-  LastRemoval(VersionSource source, FilePath path) {
+  /**
+   * Fails with NOT_FOUND if neither the trash nor an old version tells of a removal.
+   *
+   * @param marked the directory in which an earlier restore was interrupted, if any
+   */
+  LastRemoval(VersionSource source, FilePath path, @Nullable Version marked) {
     this.source = source;
     this.path = path;
-    Optional<Version> own = newest(source.versions(Listing.TRASH, path).stream());
-    Optional<Version> below = lastOfLostDirectory(own);
-    this.last = below.or(() -> own).orElseThrow(this::notInTrash);
-    this.lostDirectory = below.isPresent();
+    Optional<Version> own =
+        source.versions(Listing.TRASH, path).stream().max(Comparator.comparingLong(Version::entry));
+    Optional<Change> record = withoutEntry(own, marked);
+    if (record.isPresent()) {
+      wallMillis = record.get().millis();
+      file = record.get().file();
+      removed = source.namesOf(file);
+      choice = RecursiveRemoval.before(source, record.get(), Choice.ofLostDirectory());
+    } else {
+      Version last = own.orElseThrow(this::notInTrash);
+      wallMillis = last.untilMillis();
+      file = last.status().id();
+      removed = List.of(last);
+      choice = RecursiveRemoval.before(source, last);
+    }
   }
 
   long wallMillis() {
-    return last.untilMillis();
+    return wallMillis;
   }
 
-  /** The entries that were removed below the path, newest first; see {@link RemovalPolicy}. */
-  List<Version> series() {
-    return lostDirectory
-        ? RemovalPolicy.endingWith(source, path, last)
-        : RemovalPolicy.removedWith(source, last);
+  boolean hasOwnerOf(Version directory) {
+    return choice.directory
+        && removed.stream()
+            .allMatch(one -> one.status().owner().equals(directory.status().owner()));
   }
 
-  /** What the path held before the removal. */
-  Choice choice(List<Version> series) {
-    return lostDirectory
-        ? RemovalPolicy.with(Choice.ofLostDirectory(), path, series)
-        : RemovalPolicy.choice(last, path, series);
+  /** Whether this directory is the removed one itself, and not a copy of it. */
+  boolean isBackAs(Version directory) {
+    return directory.status().id().equals(file);
   }
 
-  RestoreMark mark(List<Version> series) {
-    Version first = series.isEmpty() ? last : series.get(series.size() - 1);
-    return new RestoreMark(first.entry(), last.entry());
+  /** The number of trash entries below the path, and of files with old versions, not taken. */
+  long countOthers() {
+    Version top = choice.version;
+    if (top != null && !RecursiveRemoval.mayEndWith(source, top)) {
+      return 0;
+    }
+    Set<Long> taken = new HashSet<>();
+    Set<FilePath> seen = new HashSet<>();
+    collect(choice, taken, seen);
+    return source.versions(Listing.TRASH_BELOW, path).stream()
+        .filter(one -> one.store().kept() ? seen.add(one.path()) : !taken.contains(one.entry()))
+        .count();
   }
 
-  /** The number of entries below the path that belong to other removals. */
-  long countOthers(List<Version> series) {
-    return lostDirectory || RemovalPolicy.endsSeries(source, last)
-        ? RemovalPolicy.countOthers(source, path, series)
-        : 0;
+  private static void collect(Choice choice, Set<Long> entries, Set<FilePath> paths) {
+    if (choice.version != null) {
+      entries.add(choice.version.entry());
+      paths.add(choice.version.path());
+    }
+    choice.children.values().forEach(child -> collect(child, entries, paths));
   }
 
   /**
-   * The last old version below the path, if the path was last a directory that has left no trash
-   * entry. Old versions outlive that entry, and a gateway removes emptied directories without one.
+   * The last removal, if it was that of a directory which is not in the trash. An interrupted
+   * restore has taken it out, or it was in a versioned bucket. There, old versions outlive the
+   * directory's entry, and a gateway removes emptied directories without one.
    */
-  private Optional<Version> lastOfLostDirectory(Optional<Version> own) {
-    boolean wasFile = own.isPresent() && !own.get().isDirectory();
-    if (wasFile || !source.isVersioned(path) || source.current(path).isPresent()) {
+  private Optional<Change> withoutEntry(Optional<Version> own, @Nullable Version marked) {
+    boolean mayBeGone =
+        source.isVersioned(path) && (marked != null || source.current(path).isEmpty());
+    if (marked == null && !mayBeGone) {
       return Optional.empty();
     }
-    long after = own.map(Version::entry).orElse(0L);
-    return newest(
-        source.versions(Listing.TRASH_BELOW, path).stream()
-            .filter(entry -> entry.store().kept() && entry.entry() > after));
+    return recordAt(path)
+        .filter(
+            last -> last.directory() && last.millis() >= own.map(Version::untilMillis).orElse(0L))
+        .filter(last ->
+            (marked != null && last.file().equals(marked.status().id()))
+                || (mayBeGone && source.namesOf(last.file()).isEmpty()));
   }
 
-  private static Optional<Version> newest(Stream<Version> entries) {
-    return entries.max(Comparator.comparingLong(Version::entry));
+  /** The last removal at a path, whose directory may have been removed too. */
+  private Optional<Change> recordAt(FilePath at) {
+    return source
+        .current(at.parent())
+        .map(directory -> directory.status().id())
+        .flatMap(directory -> removalIn(directory, at))
+        .or(() ->
+            at.parent().isRoot()
+                ? Optional.empty()
+                : recordAt(at.parent()).flatMap(parent -> removalIn(parent.file(), at)));
+  }
+
+  private Optional<Change> removalIn(FileId directory, FilePath at) {
+    return at.isRoot()
+        ? Optional.empty()
+        : source.changesAt(new Name(directory, at.name()), 0).lastRemoval(any -> true);
   }
 
   private LeaseFsException notInTrash() {

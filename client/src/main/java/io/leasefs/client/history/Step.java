@@ -12,6 +12,7 @@ public final class Step {
     CREATE,
     REPLACE,
     REMOVE,
+    MOVE,
     /** Changes attributes of a directory that stays. */
     ADJUST,
     /** Is needed for another step, and is reported only if it fails. */
@@ -23,6 +24,12 @@ public final class Step {
   public final Kind kind;
   public final FilePath path;
   final PathChange change;
+
+  /** The path to which the change applies. Only for a rename is that not {@link #path}. */
+  FilePath subject;
+
+  /** Whether it removes a directory out of which earlier steps move entries. */
+  boolean needsMoves;
 
   /** The version that it puts at the path. */
   @Nullable Version version;
@@ -41,6 +48,7 @@ public final class Step {
   Step(Kind kind, FilePath path, PathChange change) {
     this.kind = kind;
     this.path = path;
+    this.subject = path;
     this.change = change;
   }
 
@@ -52,6 +60,15 @@ public final class Step {
   /** Whether it creates a directory of which no version is kept. */
   public boolean makesNewDirectory() {
     return change instanceof PathChange.Mkdir;
+  }
+
+  boolean isMove() {
+    return change instanceof PathChange.Rename;
+  }
+
+  /** Whether it changes the paths by which later steps name their files. */
+  boolean movesDirectory() {
+    return isMove() && version != null && version.isDirectory();
   }
 
   /** Such as {@code 0640 alice:staff}. */

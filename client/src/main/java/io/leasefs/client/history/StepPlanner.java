@@ -10,12 +10,15 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Compares a {@link Choice} with what is at the target, and lists the steps between them. */
@@ -56,17 +59,24 @@ final class StepPlanner {
   private final List<Step> links = new ArrayList<>();
   private final List<Step> lastSteps = new ArrayList<>();
   private final Map<FileId, List<Name>> linked = new LinkedHashMap<>();
+  private final List<Version> emptiedLater = new ArrayList<>();
   private final VersionSource source;
+  private final Moves moves;
   private final boolean onlyAdds;
   private final boolean inPlace;
   private final boolean versioned;
   private long linkedNames;
 
+  /** A target inside the restored tree is no part of its own copy. */
+  private FilePath skipped = FilePath.ROOT;
+
   /**
    * If the versions are from a {@code versioned} bucket, which keeps only files, a directory
    * without a version is no problem.
    */
-  StepPlanner(VersionSource source, Existing existing, boolean inPlace, boolean versioned) {
+  StepPlanner(
+      VersionSource source, Moves moves, Existing existing, boolean inPlace, boolean versioned) {
+    this.moves = moves;
     this.versioned = versioned;
     this.source = source;
     this.onlyAdds = existing == Existing.KEEP;
@@ -76,55 +86,96 @@ final class StepPlanner {
   /** Returns the steps in a list that the caller may change. Call it once. */
   List<Step> plan(
       FilePath target, Choice choice, @Nullable Version existing, TrashEntries entries) {
+    skipped = target;
     visit(
         target,
         choice,
         existing,
         new Way(entries == TrashEntries.MOVE, /* link= */ true, /* keepTime= */ false));
+    emptiedLater.forEach(this::remove);
+    for (FilePath left : moves.unplaced()) {
+      doubts.add(new Doubt(moves.pathOf(left), "was elsewhere then, and cannot go back"));
+    }
     linked.values().forEach(this::link);
     steps.addAll(links);
     steps.addAll(lastSteps);
     return steps;
   }
 
-  private void visit(FilePath path, Choice choice, @Nullable Version existing, Way way) {
+  private void visit(FilePath path, Choice choice, @Nullable Version found, Way way) {
+    Version present = found == null || moves.hasLeft(found) ? null : found;
+    boolean needsNoVersion = (versioned && choice.directory) || (onlyAdds && present != null);
     choice.doubts.stream()
-        .filter(reason -> !(versioned && reason.equals(Choice.UNKNOWN)))
+        .filter(reason -> !(needsNoVersion && reason.equals(Choice.NOT_KEPT)))
         .forEach(reason -> doubts.add(new Doubt(path, reason)));
     Version wanted = choice.version;
-    boolean directory = wanted == null || wanted.isDirectory();
-    Version present = existing;
-    if (existing != null && !(directory && existing.isDirectory())) {
-      if (onlyAdds) {
+    if (wanted == null && !(choice.directory && (versioned || !choice.children.isEmpty()))) {
+      return;
+    }
+    if (wanted != null && !choice.needsLink && moves.isWanted(wanted)) {
+      keep(path, choice, wanted, present, way);
+      return;
+    }
+    if (present != null && onlyAdds && !(choice.directory && present.isDirectory())) {
+      return;
+    }
+    if (present != null && (present.isDirectory() != choice.directory || moves.mustStay(present))) {
+      if (!makeRoom(present)) {
         return;
       }
-      if (directory || existing.isDirectory()) {
-        remove(existing);
-        present = null;
-      }
+      present = null;
     }
-    if (wanted != null && !directory) {
-      file(path, wanted, present, way);
+    if (wanted != null && !choice.directory) {
+      file(path, choice, wanted, present, way);
     } else if (present == null) {
       newDirectory(path, choice, way);
     } else {
-      existingDirectory(choice, present, way);
+      existingDirectory(path, choice, present, way);
     }
   }
 
-  private void file(FilePath path, Version wanted, @Nullable Version existing, Way way) {
+  /** The entry that belongs at the path is in the target already, perhaps under another name. */
+  private void keep(
+      FilePath path, Choice choice, Version wanted, @Nullable Version present, Way way) {
+    if (present != null && !present.path().equals(wanted.path()) && !makeRoom(present)) {
+      return;
+    }
+    moves.place(wanted, path).ifPresent(steps::add);
+    if (choice.directory) {
+      entries(path, choice, choice.children, choice.stored, wanted.status().mode(), way);
+    }
+  }
+
+  private void file(
+      FilePath path, Choice choice, Version wanted, @Nullable Version existing, Way way) {
+    FileId file = Objects.requireNonNull(choice.file);
+    if (choice.needsLink || (mayLink(choice) && moves.keepsAny(source.namesOf(file)))) {
+      if (existing == null || !existing.status().id().equals(file)) {
+        Step copy = bring(path, wanted, existing != null, way);
+        link(new Name(FilePath.ofId(file), null), new Name(path, copy));
+        linkedNames++;
+      }
+      return;
+    }
     Step step =
         existing != null && wanted.isSameFile(existing)
             ? null
             : bring(path, wanted, existing != null, way);
-    if (wanted.node().linked() && way.link && !moves(wanted, way)) {
-      linked
-          .computeIfAbsent(wanted.status().id(), id -> new ArrayList<>())
-          .add(new Name(path, step));
+    if (choice.linked && way.link && !leavesTrash(path, wanted, way)) {
+      linked.computeIfAbsent(file, id -> new ArrayList<>()).add(new Name(path, step));
       linkedNames += step == null ? 0 : 1;
     } else if (step != null) {
       steps.add(step);
     }
+  }
+
+  /** Whether the chosen file may still be in the target under another name. */
+  private boolean mayLink(Choice choice) {
+    Version version = choice.version;
+    return moves.undoesRecords()
+        && version != null
+        && version.node().linked()
+        && version.status().id().equals(choice.file);
   }
 
   private void link(List<Name> names) {
@@ -132,23 +183,22 @@ final class StepPlanner {
     if (first.copy != null) {
       steps.add(first.copy);
     }
-    for (Name name : names) {
-      if (name.copy != null && !name.equals(first)) {
-        if (name.copy.kind == Kind.REPLACE) {
-          links.add(new Step(Kind.SUPPORT, name.path, TO_TRASH).after(first.copy));
-        }
-        PathChange link = new PathChange.CreateLink(first.path);
-        links.add(new Step(name.copy.kind, name.path, link).after(first.copy));
+    names.stream().filter(name -> !name.equals(first)).forEach(name -> link(first, name));
+  }
+
+  private void link(Name first, Name name) {
+    if (name.copy != null) {
+      if (name.copy.kind == Kind.REPLACE) {
+        links.add(new Step(Kind.SUPPORT, name.path, TO_TRASH).after(first.copy));
       }
+      PathChange link = new PathChange.CreateLink(first.path);
+      links.add(new Step(name.copy.kind, name.path, link).after(first.copy));
     }
   }
 
   private void newDirectory(FilePath path, Choice choice, Way way) {
     Version wanted = choice.version;
     if (wanted == null) {
-      if (choice.doubts.isEmpty() && !versioned) {
-        doubts.add(new Doubt(path, "its owner and mode were not kept"));
-      }
       steps.add(mkdir(path));
       choice.children.forEach((name, child) ->
           visit(
@@ -160,7 +210,7 @@ final class StepPlanner {
     }
     Step made = bring(path, wanted, /* replace= */ false, way);
     steps.add(made);
-    boolean moved = moves(wanted, way);
+    boolean moved = leavesTrash(path, wanted, way);
     if (!moved && inPlace && wanted.node().hasSettings()) {
       doubts.add(new Doubt(path, "its quota, erasure coding policy or schedule is not restored"));
     }
@@ -185,8 +235,8 @@ final class StepPlanner {
     }
   }
 
-  private void existingDirectory(Choice choice, Version existing, Way way) {
-    FilePath path = existing.path();
+  /** Makes another directory equal to the chosen one. */
+  private void existingDirectory(FilePath path, Choice choice, Version existing, Way way) {
     Optional<List<Version>> listed = source.children(existing);
     if (listed.isEmpty()) {
       if (!choice.doubts.contains(Choice.UNLISTED)) {
@@ -199,42 +249,58 @@ final class StepPlanner {
         wanted != null && !onlyAdds && !wanted.status().id().equals(existing.status().id());
     int mode =
         wanted != null && adjusts
-            ? adjust(wanted.status(), existing.status())
+            ? adjust(path, wanted.status(), existing.status())
             : existing.status().mode();
-    int start = steps.size();
-    long linksBefore = linkedNames;
+    Map<String, Version> present = new HashMap<>();
+    listed.get().forEach(entry -> present.put(entry.path().name(), entry));
     SortedMap<String, Choice> children = children(path, choice);
-    Map<String, Version> present = new TreeMap<>();
-    for (Version entry : listed.get()) {
-      present.put(entry.path().name(), entry);
-      if (!onlyAdds
-          && !children.containsKey(entry.path().name())
-          && !choice.doubts.contains(Choice.UNLISTED)) {
-        remove(entry);
-      }
+    boolean allKnown = wanted == null ? versioned : !choice.doubts.contains(Choice.UNLISTED);
+    if (allKnown && !onlyAdds) {
+      present.keySet().stream()
+          .filter(name -> !children.containsKey(name))
+          .forEach(choice.absent::add);
     }
-    Way below = new Way(way.move, way.link, onlyAdds);
-    children.forEach((name, child) -> visit(path.child(name), child, present.get(name), below));
-
-    boolean changes = steps.size() > start || linkedNames > linksBefore;
+    boolean changes = entries(path, choice, children, present, mode, way);
     if (wanted != null
         && adjusts
         && (changes || !wanted.status().modifiedTime().equals(existing.status().modifiedTime()))) {
       lastSteps.add(new Step(Kind.OPTIONAL, path, timeOf(wanted)));
     }
+  }
+
+  /** Changes the entries of a directory that stays. Returns whether that needs any step. */
+  private boolean entries(
+      FilePath path,
+      Choice choice,
+      SortedMap<String, Choice> children,
+      Map<String, Version> present,
+      int mode,
+      Way way) {
+    int start = steps.size();
+    long laterBefore = linkedNames + emptiedLater.size();
+    for (String name : new TreeSet<>(choice.absent)) {
+      Version entry = present.get(name);
+      if (entry != null && !moves.hasLeft(entry) && !moves.isWanted(entry)) {
+        drop(entry);
+      }
+    }
+    Way below = new Way(way.move, way.link, onlyAdds);
+    children.forEach((name, child) -> visit(path.child(name), child, present.get(name), below));
+
+    boolean changes = steps.size() > start || linkedNames + emptiedLater.size() > laterBefore;
     if (changes && (mode & OWNER_CHANGES) != OWNER_CHANGES) {
       Step unlock = new Step(Kind.OPTIONAL, path, mode(mode | OWNER_ALL));
       steps.add(start, unlock);
       lastSteps.add(new Step(Kind.SUPPORT, path, mode(mode)).after(unlock));
     }
+    return changes;
   }
 
   /**
    * Gives a directory its former attributes, as far as {@link FormerAccess} allows. Returns its new
    * mode.
    */
-  private int adjust(FileStatus wanted, FileStatus existing) {
-    FilePath path = existing.path();
+  private int adjust(FilePath path, FileStatus wanted, FileStatus existing) {
     FormerAccess access = FormerAccess.of(wanted, existing);
     int mode = access.mode();
     String group = access.group();
@@ -273,40 +339,101 @@ final class StepPlanner {
     return mode;
   }
 
+  /** All entries that the chosen directory is to have. */
   private SortedMap<String, Choice> children(FilePath path, Choice choice) {
-    if (choice.withEntries && choice.version != null) {
+    SortedMap<String, Choice> children = new TreeMap<>(choice.children);
+    if (choice.version != null) {
       Optional<List<Version>> listed = source.children(choice.version);
-      if (listed.isEmpty()) {
+      if (listed.isEmpty() && !choice.doubts.contains(Choice.UNLISTED)) {
         choice.doubting(Choice.UNLISTED);
         doubts.add(new Doubt(path, Choice.UNLISTED));
       }
       for (Version child : listed.orElse(List.of())) {
-        choice.children.putIfAbsent(child.path().name(), Choice.withEntries(child));
+        if (!choice.absent.contains(child.path().name())) {
+          children.putIfAbsent(child.path().name(), Choice.of(child));
+        }
       }
     }
-    return choice.children;
-  }
-
-  private void remove(Version existing) {
-    Step step = new Step(Kind.REMOVE, existing.path(), TO_TRASH);
-    List<FilePath> below = new ArrayList<>();
-    addDescendants(existing, below);
-    step.entries += below.size();
-    if (source.isVersioned(existing.path())) {
-      // The master removes only small trees from a versioned bucket in one change.
-      below.forEach(path -> steps.add(new Step(Kind.SUPPORT, path, TO_TRASH)));
+    source.locate(
+        children.values().stream()
+            .filter(this::mayLink)
+            .map(one -> Objects.requireNonNull(one.file))
+            .toList());
+    if (!inPlace) {
+      children.values().removeIf(one -> one.version != null && one.version.path().equals(skipped));
     }
-    steps.add(step);
+    return children;
   }
 
-  /** Adds each directory after its entries. */
-  private void addDescendants(Version version, List<FilePath> paths) {
+  /** Frees the name of an entry for another one. Returns false if the entry has to stay. */
+  private boolean makeRoom(Version entry) {
+    if (moves.isWanted(entry)) {
+      steps.add(moves.putAside(entry));
+      return true;
+    }
+    if (moves.isAboveAny(entry) && !moves.isForeign(entry)) {
+      steps.add(moves.putAside(entry));
+    }
+    return drop(entry);
+  }
+
+  /** Takes an entry out of the target, now or after all moves. Returns false if it has to stay. */
+  private boolean drop(Version entry) {
+    if (moves.isForeign(entry)) {
+      return sendBack(entry);
+    }
+    if (moves.isAboveAny(entry)) {
+      emptiedLater.add(entry);
+      return true;
+    }
+    return remove(entry);
+  }
+
+  private boolean sendBack(Version entry) {
+    Optional<Step> back = moves.sendBack(entry);
+    back.ifPresentOrElse(
+        steps::add,
+        () ->
+            doubts.add(
+                new Doubt(
+                    moves.pathOf(entry.path()),
+                    "stays, because it existed elsewhere then, and cannot go back there")));
+    return back.isPresent();
+  }
+
+  private boolean remove(Version existing) {
+    FilePath path = moves.pathOf(existing.path());
+    List<FilePath> below = new ArrayList<>();
+    if (!addDescendants(existing, below) || moves.mustStay(existing)) {
+      doubts.add(new Doubt(path, "stays, because not all of it is known to be newer"));
+      return false;
+    }
+    List<Step> removals = new ArrayList<>();
+    if (source.isVersioned(path)) {
+      // The master removes only small trees from a versioned bucket in one change.
+      below.forEach(one -> removals.add(new Step(Kind.SUPPORT, one, TO_TRASH)));
+    }
+    Step step = new Step(Kind.REMOVE, path, TO_TRASH);
+    step.entries += below.size();
+    removals.add(step);
+    removals.forEach(one -> one.needsMoves = moves.isAboveAny(existing));
+    return steps.addAll(removals);
+  }
+
+  /** Adds each directory after its entries. Returns false if something has to stay. */
+  private boolean addDescendants(Version version, List<FilePath> paths) {
+    boolean removable = true;
     if (version.isDirectory()) {
       for (Version child : source.children(version).orElse(List.of())) {
-        addDescendants(child, paths);
-        paths.add(child.path());
+        if (moves.isForeign(child) && !moves.hasLeft(child)) {
+          removable &= sendBack(child);
+        } else if (!moves.hasLeft(child)) {
+          removable &= !moves.mustStay(child) && addDescendants(child, paths);
+          paths.add(moves.pathOf(child.path()));
+        }
       }
     }
+    return removable;
   }
 
   static Step mkdir(FilePath path) {
@@ -315,7 +442,7 @@ final class StepPlanner {
   }
 
   private static Step bring(FilePath path, Version wanted, boolean replace, Way way) {
-    if (moves(wanted, way)) {
+    if (leavesTrash(path, wanted, way)) {
       Step step =
           new Step(Kind.CREATE, path, new PathChange.RestoreEntry(wanted.entry(), way.keepTime));
       step.entries = Math.max(1, wanted.node().treeEntries());
@@ -326,9 +453,15 @@ final class StepPlanner {
     return new Step(replace ? Kind.REPLACE : Kind.CREATE, path, copy).of(wanted);
   }
 
-  /** An old version is always copied, so that it keeps its id, its place and its lock. */
-  private static boolean moves(Version wanted, Way way) {
-    return way.move && wanted.isWholeEntry() && !wanted.store().kept();
+  /**
+   * An entry can return only to the path from which it was removed. An old version is always
+   * copied, so that it keeps its id, its place and its lock.
+   */
+  private static boolean leavesTrash(FilePath path, Version wanted, Way way) {
+    return way.move
+        && wanted.isWholeEntry()
+        && !wanted.store().kept()
+        && wanted.path().equals(path);
   }
 
   private static PathChange timeOf(Version directory) {

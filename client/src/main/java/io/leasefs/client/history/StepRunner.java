@@ -32,6 +32,7 @@ public final class StepRunner {
   private long pathChars;
   private long chunks;
   private boolean repeatable;
+  private boolean moveFailed;
 
   public StepRunner(Plan plan, Function<List<SmallFiles.Change>, List<SmallFiles.Outcome>> master) {
     this.plan = plan;
@@ -41,9 +42,10 @@ public final class StepRunner {
 
   /** Returns what is not exact. Throws if the target itself or a whole batch fails. */
   public List<Doubt> run() {
+    Step lastMove = null;
     for (Step step : plan.steps()) {
       boolean unmarks = step.kind == Kind.OPTIONAL && step.change instanceof PathChange.RemoveXattr;
-      int chars = step.change.at(step.path).pathChars();
+      int chars = step.change.at(step.subject).pathChars();
       int shared =
           step.change instanceof PathChange.CopyVersion
                   && step.version != null
@@ -51,6 +53,7 @@ public final class StepRunner {
               ? step.version.status().chunkCount()
               : 0;
       if (unmarks
+          || (step.needsMoves && lastMove != null && batch.contains(lastMove))
           || (step.prerequisite != null && batch.contains(step.prerequisite))
           || batch.size() == SmallFiles.MAX_BATCH
           || pathChars + chars > SmallFiles.MAX_BATCH_PATH_CHARS
@@ -61,10 +64,24 @@ public final class StepRunner {
         if (step.kind != Kind.SUPPORT) {
           doubts.add(new Doubt(step.path, "is a hard link to a file that was not restored"));
         }
-      } else if (!isBelowMissing(step.path) && !(unmarks && repeatable)) {
+      } else if (step.needsMoves && moveFailed) {
+        if (step.kind != Kind.SUPPORT) {
+          doubts.add(new Doubt(step.path, "not removed, because it may still have older files"));
+        }
+      } else if (isBelowMissing(step.path)) {
+        notMoved(step);
+      } else if (!(unmarks && repeatable)) {
         batch.add(step);
         pathChars += chars;
         chunks += shared;
+        lastMove = step.isMove() ? step : lastMove;
+      }
+      if (step.movesDirectory()) {
+        flush();
+        if (step.result == null) {
+          doubts.add(new Doubt(plan.target(), "the restore has stopped at " + step.subject));
+          break;
+        }
       }
     }
     flush();
@@ -97,12 +114,20 @@ public final class StepRunner {
 
   private static SmallFiles.Change changeOf(Step step) {
     FileStatus earlier = step.modeFrom == null ? null : step.modeFrom.result;
-    return (earlier == null ? step.change : StepPlanner.mode(earlier.mode())).at(step.path);
+    return (earlier == null ? step.change : StepPlanner.mode(earlier.mode())).at(step.subject);
   }
 
   private void succeeded(Step step, FileStatus status) {
     step.result = status;
     FileStatus wanted = step.version == null ? status : step.version.status();
+    if (step.change instanceof PathChange.CopyVersion
+        && step.version != null
+        && step.version.store().isLive()
+        && !status.isDirectory()
+        && wanted.openWriters() == 0
+        && status.modifiedMillis() != wanted.modifiedMillis()) {
+      doubts.add(new Doubt(step.path, "was copied from a file that has just been written"));
+    }
     boolean sameOwner =
         wanted.owner().equals(status.owner()) && wanted.group().equals(status.group());
     if (wanted.mode() != status.mode() || !sameOwner) {
@@ -132,6 +157,14 @@ public final class StepRunner {
     }
     if (step.kind == Kind.CREATE) {
       missing.add(step.path);
+    }
+    notMoved(step);
+  }
+
+  private void notMoved(Step step) {
+    if (step.isMove()) {
+      moveFailed = true;
+      doubts.add(new Doubt(step.subject, "could not be moved to " + step.path));
     }
   }
 

@@ -1,11 +1,14 @@
 package io.leasefs.client.history;
 
+import io.leasefs.common.api.Changes.Name;
 import io.leasefs.common.api.Versions.Node;
 import io.leasefs.common.api.Versions.Store;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** A file or directory in the present tree, the trash or a snapshot. */
 public record Version(Store store, Node node) {
@@ -38,9 +41,15 @@ public record Version(Store store, Node node) {
     return status().createdMillis();
   }
 
-  /** Whether something that was removed below it after this time has been evicted. */
-  boolean lacksEvictedSince(long wallMillis) {
-    return !store.isSnapshot() && node.evictedMillis() > Math.max(0, wallMillis);
+  /** Its directory and name, if it was found by its id. A whole trash entry is in no directory. */
+  Optional<Name> place() {
+    return node.parent() < 0 || isWholeEntry()
+        ? Optional.empty()
+        : Optional.of(new Name(new FileId(node.parent()), path().name()));
+  }
+
+  boolean isLiveIn(FilePath tree) {
+    return store.isLive() && path().isWithin(tree);
   }
 
   /** Whether it is a trash entry itself, and not a part of one. */

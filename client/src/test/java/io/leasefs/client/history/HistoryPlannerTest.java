@@ -1,165 +1,231 @@
 package io.leasefs.client.history;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.base.Splitter;
-import io.leasefs.common.api.Versions.Item;
-import io.leasefs.common.api.Versions.Node;
-import io.leasefs.common.api.Versions.Page;
-import io.leasefs.common.api.Versions.Query;
-import io.leasefs.common.api.Versions.Store;
-import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FileDetails;
-import io.leasefs.common.model.FileId;
+import io.leasefs.common.api.Versions.Listing;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * A history of /d is a list of versions, each written {@code STORE PATH CREATED CHANGED}, in
- * seconds. The store is {@code live}, {@code t7} for a trash entry from second 7, or {@code s7} for
- * a snapshot of the root. A directory ends with a slash. A plan is written as its changes, with the
- * store of each source, and with {@code ?} before each path that is not exact.
- */
+/** A plan is written as its changes, followed by {@code ?} and each path that is not exact. */
 class HistoryPlannerTest {
   private static final FilePath TOP = new FilePath("/d");
+  private static final String TREE =
+      "mkdir /d; put /d/f; mkdir /d/e; put /d/e/g; mkdir /o; put /o/x";
 
-  private final List<Version> versions = new ArrayList<>();
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          unchanged              | live /d/f 1 1                                  | ''
-          created later          | live /d/f 6 6                                  | REMOVE /d/f
-          removed later          | t7 /d/f 1 1                                    | CREATE /d/f t7
-          removed at the time    | t5 /d/f 1 1                                    | ''
-          replaced twice         | t3 /d/f 1 1; t7 /d/f 3 3; live /d/f 7 7        | REPLACE /d/f t7
-          an older file moved in | t7 /d/f 2 2; live /d/f 1 7                     | REPLACE /d/f t7
-          edited, not kept       | live /d/f 1 7                                  | ? /d/f
-          edited, snapshot after | s6 /d/f 1 1; live /d/f 1 7                     | REPLACE /d/f s6
-          edited, snapshot before| s2 /d/f 1 1; s3 /d/f 1 3; live /d/f 1 7        | REPLACE /d/f s3, ? /d/f
-          edited before the time | s3 /d/f 1 1; live /d/f 1 4                     | ''
-          removed since snapshot | s3 /d/f 1 1; t4 /d/f 1 1                       | ''
-          vanished since snapshot| s3 /d/f 1 1                                    | CREATE /d/f s3, ? /d/f
-          a newer snapshot lacks | s2 /d/f 1 1; s3 /d/ 0 3                        | ''
-          snapshot of the time   | s5 /d/f 1 1; live /d/g 1 7                     | REMOVE /d/g, CREATE /d/f s5
-          removed on a mount     | t7 /d/e/f 1 1; t8 /d/e/ 1 7                    | CREATE /d/e t8, CREATE /d/e/f t7
-          another tree moved in  | t7 /d/e/ 1 6; live /d/e/ 2 8; live /d/e/g 2 2  | REMOVE /d/e/g
-          directory not kept     | t7 /d/e/f 1 1                                  | CREATE /d/e, CREATE /d/e/f t7, ? /d/e
-          now a directory        | t7 /d/f 1 1; live /d/f/ 8 8                    | REMOVE /d/f, CREATE /d/f t7
-          """)
-  void restoresTheStateOfSecondFive(String name, String history, String expected) {
-    assertThat(describe(planner("live /d/ 0 9; " + history).at(5_000))).isEqualTo(expected);
-  }
+  private FakeMaster master = new FakeMaster();
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          a slow removal       | t82 /d/a 1 1; t91 /d/b 1 1                 | CREATE /d/a t82, CREATE /d/b t91
-          removed long before  | t70 /d/a 1 1; t99 /d/b 1 1                 | CREATE /d/b t99
-          the last of a path   | t97 /d/a 1 1; t99 /d/a 97 97               | CREATE /d/a t99
-          a build until then   | t81 /d/a 80 80; t90 /d/b 89 89; t99 /d/c 98 98 | CREATE /d/b t90, CREATE /d/c t99
-          an earlier directory | t96 /d/e/a 1 1; t97 /d/e/ 1 1; t99 /d/e/ 98 98 | CREATE /d/e t99
-          an earlier top       | t96 /d/a 1 1; t97 /d/ 1 1; t99 /d/b 98 98  | CREATE /d/b t99
+          put /o/x                                  | ''
+          put /d/n                                  | REMOVE /d/n
+          put /d/f; put /d/f                        | REPLACE /d/f
+          overwrite /d/f; edit /d/f                 | REPLACE /d/f
+          mv /d/f /d/f~; put /d/f; rm /d/f~         | REPLACE /d/f
+          mv /d/f /d/f~; put /d/f                   | REMOVE /d/f, MOVE /d/f
+          ln /d/f /o/l; put /d/n; mv /d/n /d/f      | REPLACE /d/f
+          ln /d/f /d/l; rm /d/f                     | MOVE /d/f
+          ln /o/x /d/l                              | REMOVE /d/l
+          mv /d/e /d/junk                           | MOVE /d/e
+          swap /d/e /d/f                            | MOVE /d/e, MOVE /d/f
+          mv /d/e /o/e; put /o/e/g                  | CREATE /d/e, CREATE /d/e/g
+          mv /o/x /d/f                              | MOVE /o/x, CREATE /d/f
+          mkdir /d/n; mv /o/x /d/n/x; mv /d/f /d/n/f | MOVE /d/f, MOVE /o/x, REMOVE /d/n
+          rm /d/e; put /d/e                         | REMOVE /d/e, CREATE /d/e, CREATE /d/e/g
           """)
-  void undoesTheRemovalThatEndedInSecond100(String name, String history, String expected) {
-    assertThat(describe(planner("t100 /d/ 0 99; " + history).lastRemoval()))
-        .isEqualTo("CREATE /d t100, " + expected);
+  void undoesChangesExactly(String changes, String expected) {
+    master.run(TREE);
+    SortedMap<String, String> before = master.describe("/d");
+    assertThat(undo(changes)).isEqualTo(expected);
+    assertThat(master.describe("/d")).isEqualTo(before);
   }
 
-  private HistoryPlanner planner(String history) {
-    for (String line : Splitter.on(';').trimResults().split(history)) {
-      List<String> words = Splitter.on(' ').splitToList(line);
-      Version version = add(words.get(0), words.get(1), words.get(2), words.get(3));
-      if (version.store().isSnapshot() && !words.get(1).equals("/d/")) {
-        add(words.get(0), "/d/", "0", "0");
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          edit /d/f                                 | ? /d/f
+          ln /d/f /o/l; edit /o/l                   | ? /d/f
+          edit /d/f; overwrite /d/f                 | REPLACE /d/f, ? /d/f
+          chmod /d/e                                | ? /d/e
+          put /d/f; purge /d/f                      | ? /d/f
+          rmtree /d/e; purge /d/e                   | ? /d/e
+          mv /o/x /d/x; put /o/x                    | ? /d/x
+          mkdir /d/n; ln /o/x /d/n/x; rm /o         | ? /d/n/x, ? /d/n
+          put /d/f; rm /d/e; evict                  | CREATE /d/e, CREATE /d/e/g, REPLACE /d/f, ? /d
+          put /d/n; edit /d/f; evict                | ? /d, ? /d/f, ? /d/n
+          mv /o/x /d/f; evict                       | ? /d, ? /d/f
+          put /d/n; evict; rm /d/n; put /d/m        | REMOVE /d/m, ? /d
+          """)
+  void namesWhatIsNotExactAndRemovesOnlyNewerFiles(String changes, String expected) {
+    master.run(TREE);
+    assertThat(undo(changes)).isEqualTo(expected);
+  }
+
+  @Test
+  void linksAFileOfARemovedTreeToItsOtherName() {
+    master.run(TREE + "; ln /d/f /d/e/l");
+    SortedMap<String, String> before = master.describe("/d");
+    assertThat(undo("rmtree /d/e")).doesNotContain("?");
+    assertThat(master.describe("/d")).isEqualTo(before);
+  }
+
+  @Test
+  void keepsANewDirectoryIfAnOlderFileCannotLeaveIt() {
+    master.run(TREE);
+    master.immovable.add("/d/n/f");
+    assertThat(undo("mkdir /d/n; mv /d/f /d/n/f")).endsWith("? /d/f, ? /d/n/f, ? /d/n");
+    assertThat(master.describe("/d")).containsKey("/n/f");
+  }
+
+  @Test
+  void stopsIfADirectoryCannotGoBack() {
+    master.run(TREE);
+    master.immovable.add("/d/junk");
+    assertThat(undo("mv /d/e /d/junk; put /d/f")).endsWith("? /d/e, ? /d/junk, ? /d");
+    assertThat(master.describe("/d")).containsKey("/junk/g");
+  }
+
+  @Test
+  void readsNothingOfWhatHasNotChanged() {
+    master.run(TREE);
+    for (int i = 0; i < 100; i++) {
+      master.run("put /d/e/" + i);
+    }
+    assertThat(undo("put /d/e/g; mv /d/e /d/junk")).isEqualTo("MOVE /d/e, REPLACE /d/e/g");
+    assertThat(master.reads).isLessThan(30);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          put /d/journal; rm /d/journal; rm /d | CREATE /d, CREATE /d/e, CREATE /d/e/g, CREATE /d/f
+          rm /d/e; overwrite /d/f; rm /d       | CREATE /d, CREATE /d/f
+          rm /d/e; rm /d; purge /d/f           | CREATE /d, ? /d/f
+          rm /d; evict                         | CREATE /d, ? /d
+          """)
+  void undoesOnlyTheCommandThatRemovedTheDirectory(String changes, String expected) {
+    master.run(TREE + ";" + changes);
+    assertThat(carryOut(planner(TOP).lastRemoval())).isEqualTo(expected);
+  }
+
+  @Test
+  void summarizesEachRecursiveRemoval() {
+    master.run(TREE + "; put /d/journal; rm /d/journal; rm /d");
+    VersionSource source = master.source(FilePath.ROOT);
+    List<Version> entries = source.versions(Listing.TRASH_BELOW, FilePath.ROOT);
+    assertThat(RecursiveRemoval.summarize(source, entries))
+        .extracting(entry -> entry.path() + " " + entry.lengthBytes())
+        .containsExactly("/d/journal 1", "/d 2");
+  }
+
+  @Test
+  void historyFollowsRenames() {
+    master.run(
+        TREE + "; mv /d/f /d/f~; put /d/f; rm /d/f~; overwrite /d/f; mv /d/f /o/h; put /d/f");
+    master.run("rm /d/f");
+    FilePath path = new FilePath("/o/h");
+    assertThat(FormerStates.of(master.source(path), path).stream().sorted(Version.OLDEST_FIRST))
+        .extracting(state -> state.path().text())
+        .containsExactly("/d/f~", "/d/f", "/o/h");
+  }
+
+  /** The changes are repeatable with a seed, and none of them loses content. */
+  @Test
+  void restoresRandomChangesInPlaceAndAsACopy() {
+    for (int seed = 0; seed < Integer.getInteger("seeds", 30); seed++) {
+      Random random = new Random(seed);
+      master = new FakeMaster();
+      master.run(TREE);
+      List<String> log = new ArrayList<>();
+      change(random, log);
+      SortedMap<String, String> before = master.describe("/d");
+      long time = master.now();
+      log.add("TIME");
+      change(random, log);
+      if (before.isEmpty()) {
+        continue;
+      }
+      assertThat(carryOut(planner(new FilePath("/copy")).at(time)))
+          .as("%s", log)
+          .doesNotContain("?");
+      assertThat(master.describe("/copy")).as("%s", log).isEqualTo(before);
+      List<Plan.Doubt> doubts = new StepRunner(planner(TOP).at(time), master::apply).run();
+      if (doubts.isEmpty()) {
+        assertThat(master.describe("/d")).as("%s", log).isEqualTo(before);
+      } else {
+        assertThat(doubts)
+            .as("%s", log)
+            .allMatch(one -> one.reason().matches("stays.*|was else.*"));
       }
     }
-    return new HistoryPlanner(new VersionSource(this::page), TOP, TOP);
   }
 
-  private Version add(String where, String name, String created, String changed) {
-    FilePath path = FilePath.parse(name);
-    Store store = Store.LIVE;
-    if (!where.equals("live")) {
-      long second = Long.parseLong(where.substring(1));
-      store =
-          where.startsWith("t")
-              ? new Store(second, path, 1000 * second, true, true, /* kept= */ false)
-              : new Store(
-                  0,
-                  new FilePath("/.snapshot/" + where),
-                  1000 * second,
-                  false,
-                  false,
-                  /* kept= */ false);
-    }
-    long since = 1000 * Long.parseLong(changed);
-    FileStatus status =
-        new FileStatus(
-            store.isSnapshot() ? new FilePath(store.root() + path.text()) : path,
-            new FileId(versions.size()),
-            name.endsWith("/"),
-            0,
-            1,
-            0,
-            Durability.REPLICATED,
-            0755,
-            since,
-            1000 * Long.parseLong(created),
-            0,
-            store.isTrash() ? 0 : 1,
-            "",
-            "",
-            /* lengthIncomplete= */ false,
-            FileDetails.UNKNOWN);
-    Version version =
-        new Version(
-            store, new Node(status, since, since, false, false, false, 0, 1, 0, Node.NO_PARENT));
-    versions.add(version);
-    return version;
-  }
-
-  private Page page(Query query) {
-    return new Page(
-        versions.stream()
-            .filter(version -> matches(query, version))
-            .map(version -> new Item(version.store(), Optional.of(version.node())))
-            .toList(),
-        Optional.empty());
-  }
-
-  private static boolean matches(Query query, Version version) {
-    Store store = version.store();
-    boolean here = version.path().equals(query.path());
-    return switch (query.listing()) {
-      case NAMES -> false;
-      case CURRENT -> store.isLive() && here;
-      case TRASH -> store.isTrash() && here;
-      case TRASH_BELOW -> store.isTrash() && !here && version.path().isWithin(query.path());
-      case SNAPSHOTS -> version.path().text().equals(store.root() + query.path().text());
-      case CHILDREN -> !store.isTrash() && version.path().parent().equals(query.path());
-    };
-  }
-
-  private static String describe(Plan plan) {
-    List<String> lines = new ArrayList<>();
-    for (Step step : plan.steps()) {
-      if (step.kind != Step.Kind.OPTIONAL) {
-        Store store = step.version == null ? Store.LIVE : step.version.store();
-        String from = store.isTrash() ? "t" + store.entry() : store.root().name();
-        lines.add((step.kind + " " + step.path + " " + from).strip());
+  private void change(Random random, List<String> log) {
+    List<String> commands =
+        List.of(
+            "mkdir",
+            "mkdir",
+            "put",
+            "put",
+            "ln",
+            "mv",
+            "mv",
+            "mv",
+            "swap",
+            "rm",
+            "rmtree",
+            "overwrite");
+    for (int i = 0; i < 16; i++) {
+      String command = commands.get(random.nextInt(commands.size()));
+      String line = command + " " + randomPath(random) + " " + randomPath(random);
+      if (Tolerated.run(() -> master.run(line), ErrorCode.INVALID_ARGUMENT)) {
+        log.add(line);
       }
     }
-    plan.doubts().forEach(doubt -> lines.add("? " + doubt.path()));
-    return String.join(", ", lines);
+  }
+
+  /** An existing path, or a name in an existing directory. */
+  private String randomPath(Random random) {
+    List<String> paths = new ArrayList<>(master.describe("/").keySet());
+    String path = "/" + paths.get(random.nextInt(paths.size()));
+    return path.equals("/") || random.nextInt(3) == 0
+        ? new FilePath(path).child(List.of("d", "e", "f").get(random.nextInt(3))).text()
+        : path;
+  }
+
+  private String undo(String changes) {
+    long time = master.now();
+    master.run(changes);
+    return carryOut(planner(TOP).at(time));
+  }
+
+  private HistoryPlanner planner(FilePath target) {
+    return new HistoryPlanner(master.source(TOP), TOP, target);
+  }
+
+  private String carryOut(Plan plan) {
+    List<Plan.Doubt> doubts = new StepRunner(plan, master::apply).run();
+    return Stream.concat(
+            plan.steps().stream()
+                .filter(step -> step.kind != Step.Kind.OPTIONAL && step.kind != Step.Kind.SUPPORT)
+                .map(step -> step.kind + " " + step.path),
+            doubts.stream().map(doubt -> "? " + doubt.path()))
+        .collect(joining(", "));
   }
 }

@@ -2,12 +2,14 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Splitter;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
+import io.leasefs.client.History;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ExactTimes;
@@ -66,11 +68,11 @@ class HistoryCommandsTest {
     assertThat(cat("/list/three")).isEqualTo("three");
 
     run("history /list/none").mustFail(3, "/list/none");
-    run("restore /list/d/f --id 99999").mustFail(3, "no version");
+    run("restore /list/d/f --id 99999").mustFail(3, "no state");
     run("restore /list/d/f --id first --to /list/d").mustFail(2, "contains");
     run("restore /list/d/f --at soon").mustFail(2, "not a time");
     run("restore /list/d/f --at 2999-01-01").mustFail(2, "future");
-    cluster.shell().run("restore", "/list/d/f", "--at", "2 days ago").mustFail(3, "no version");
+    cluster.shell().run("restore", "/list/d/f", "--at", "2 days ago").mustFail(3, "no state");
   }
 
   /** A directory that has snapshots survives rm -r on a mount, and the trash has newer files. */
@@ -94,6 +96,8 @@ class HistoryCommandsTest {
     Instant then = tick();
     removeAsAMount("/mount");
 
+    assertThat(run("trash ls /mount").outLines()).hasSize(2).last().asString().endsWith("/mount");
+    assertThat(run("trash ls -o name /mount").outLines()).hasSize(7);
     run("restore /mount --to /mount.copy --at " + then).mustBe(0);
     assertThat(describe("/mount.copy", false)).isEqualTo(before);
     run("restore /mount").mustBe(0);
@@ -120,6 +124,57 @@ class HistoryCommandsTest {
   }
 
   @Test
+  void undoesRenamesAndFollowsThem() {
+    put("/renamed/d/sub/f", "one");
+    put("/renamed/d/sub/f", "two");
+    put("/renamed/older", "older");
+    List<String> before = describe("/renamed", false);
+    Instant then = tick();
+    run("mv /renamed/d/sub /renamed/d/junk").mustBe(0);
+    run("mv /renamed/d/junk/f /renamed/older /renamed/d").mustBe(0);
+
+    List<String> ids = run("history -o name /renamed/d/f").mustBe(0).outLines();
+    run("restore /renamed/d/f --to /renamed.one --id " + ids.get(1)).mustBe(0);
+    assertThat(cat("/renamed.one")).isEqualTo("one");
+    assertThat(run("restore /renamed/d --dry-run --at " + then).mustBe(0).out())
+        .containsPattern("move +1 +/renamed/d/sub");
+    run("restore /renamed/d --at " + then).mustBe(0);
+    assertThat(describe("/renamed", false)).isEqualTo(before);
+  }
+
+  @Test
+  void takesAFileOnlyFromASnapshotThatHasItsState() {
+    put("/between/early", "old");
+    put("/between/late", "old");
+    fs.snapshots().create("/between", "before");
+    Instant then = tick();
+    run("rm --skip-trash /between/early").mustBe(0);
+    var _ = tick();
+    fs.snapshots().create("/between", "after");
+    var _ = tick();
+    run("chmod 600 /between/late").mustBe(0);
+
+    assertThat(run("restore /between --at " + then).mustBe(1).err())
+        .contains("/between/early: is no longer kept")
+        .doesNotContain("/late");
+    assertThat(fs.stat("/between/late").mode()).isEqualTo(0644);
+  }
+
+  @Test
+  void aLimitedHistoryRefusesManyChangesButNotALargeTree() {
+    for (int i = 0; i < 30; i++) {
+      fs.mkdirs("/limited/" + i);
+    }
+    Instant then = tick();
+    fs.delete("/limited/0");
+    History limited = fs.history().limitedTo(10);
+    assertThat(limited.planAt("/limited", then, "/limited").changes()).hasSize(1);
+    removeAsAMount("/limited");
+    assertThatThrownBy(() -> limited.planUndelete("/limited", "/limited"))
+        .hasMessageContaining("too many entries");
+  }
+
+  @Test
   void saysThatEvictedEntriesAreMissing() throws Exception {
     put("/evicted/d/sub/first", "1234");
     put("/evicted/d/sub/second", "1234");
@@ -133,8 +188,9 @@ class HistoryCommandsTest {
 
     run("restore /evicted/other").mustBe(0);
     assertThat(run("restore /evicted/d --to /evicted.old --at " + then).mustBe(1).err())
-        .contains("/evicted.old: may be incomplete");
-    assertThat(run("restore /evicted/d").mustBe(1).err()).contains("/evicted/d: may be incomplete");
+        .contains("/evicted.old/sub/first: is no longer kept");
+    assertThat(run("restore /evicted/d").mustBe(1).err())
+        .contains("/evicted/d/sub/first: is no longer kept");
     assertThat(cat("/evicted/d/sub/second")).isEqualTo("1234");
     run("restore /evicted/d --at " + tick()).mustBe(0);
     assertThat(run("status --check").mustBe(0).out()).contains("evicted from the trash", "quota");
@@ -189,7 +245,7 @@ class HistoryCommandsTest {
         .containsPattern("remove +11 +/ask/later");
     run("restore /ask --at " + then).mustFail(2, "11 entries", "not confirmed");
     assertThat(run("restore /ask --yes --at " + then).mustBe(1).err())
-        .contains("/ask/edited: was changed");
+        .contains("/ask/edited: was written in place");
     assertThat(cat("/ask/edited")).isEqualTo("older");
     run("restore /ask/later").mustBe(0);
     assertThat(fs.exists("/ask/later/9")).isTrue();

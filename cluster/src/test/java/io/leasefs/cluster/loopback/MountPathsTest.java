@@ -29,8 +29,7 @@ class MountPathsTest {
       Shell shell = cluster.shell();
       String x = point + "/x";
       String hint = point + " is a mount, so give the path in the cluster: /x,";
-      for (String command :
-          List.of("stat", "ls", "cat", "rm", "du", "why", "mkdir", "history", "restore")) {
+      for (String command : List.of("stat", "ls", "cat", "rm", "du", "why", "mkdir")) {
         assertThat(shell.run(command, x).mustBe(3).err()).as(command).containsOnlyOnce(hint);
       }
       assertThat(shell.run("put", "-", x).err()).containsOnlyOnce(hint);
@@ -38,6 +37,32 @@ class MountPathsTest {
       assertThat(shell.run("stat", "/missing", x).err()).containsOnlyOnce(hint);
       assertThat(shell.in(point).run("stat", "x").err()).containsOnlyOnce(hint);
       assertThat(shell.run("put", x, "/").mustBe(3).err()).doesNotContain("is a mount");
+    }
+  }
+
+  @Test
+  void historyRestoreAndTrashAcceptAPathOnAMount() throws Exception {
+    MountTest.requireFuse();
+    try (InProcessCluster cluster = InProcessCluster.start(1, "--replication", "1")) {
+      Shell shell = cluster.shell();
+      shell.run("touch", "-p", "/home/d/e/f", "/other").mustBe(0);
+      shell.run("rm", "-r", "--yes", "/home/d", "/other").mustBe(0);
+      try (Mount _ =
+          Mount.open(
+              LeaseFsConfig.of(List.of(cluster.masterAddress())),
+              point,
+              TestMountOptions.of("/home"))) {
+        assertThat(shell.in(point).run("trash", "ls", "-o", "name", ".").mustBe(0).outLines())
+            .containsExactly("/home/d");
+        assertThat(shell.run("history", point + "/d/e/f").mustBe(0).out()).contains("trash");
+        shell.in(point).run("restore", "d/e", "--to", "copy").mustBe(0);
+        assertThat(shell.run("restore", point + "/d/").mustBe(0).err()).contains("/home/d: ");
+        shell.run("stat", "/home/copy/f", "/home/d/e/f").mustBe(0);
+
+        try (InProcessCluster other = InProcessCluster.start(1, "--replication", "1")) {
+          other.shell().run("restore", point + "/d").mustFail(2, "another cluster");
+        }
+      }
     }
   }
 }

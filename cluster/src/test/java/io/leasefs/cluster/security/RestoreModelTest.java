@@ -100,7 +100,7 @@ class RestoreModelTest {
         new PathChange.CopyVersion(entry, path, false, false).at(new FilePath(root + "/x")));
     RestorePlan plan = alice.history().planUndelete(root + "/d", root + "/d");
     assertThat(plan.leftInTrash()).isZero();
-    assertThat(plan.apply()).isEmpty();
+    assertThat(plan.apply()).extracting(RestorePlan.Problem::path).contains(root + "/d/secret");
     assertThat(alice.entries(root + "/d")).extracting(FileStatus::owner).containsExactly("alice");
     assertFails(ErrorCode.NOT_FOUND, new PathChange.RestoreEntry(entry, false).at(path));
     assertThatThrownBy(() -> bob.history().purge(List.of(secret)))

@@ -10,6 +10,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.MountedPath;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations;
@@ -45,6 +46,9 @@ final class ExtendedAttributes {
     check(name);
     if (name.equals(ClusterFileSystem.LOOKUPS_XATTR)) {
       return Long.toString(fs.cacheStatistics().misses()).getBytes(UTF_8);
+    }
+    if (name.equals(MountedPath.XATTR)) {
+      return new MountedPath(fs.greeting().clusterId(), lookups.status(inode).path()).encode();
     }
     // The kernel asks for this one before writes, when the status is often not cached.
     if (name.equals(Xattrs.CAPABILITY) && !inode.mayHaveCapabilities) {
