@@ -58,12 +58,14 @@ final class Moves {
               name -> name.isLiveIn(target) && name.place().filter(past::hasChanged).isPresent())
           .forEach(arrivals::add);
     }
+    LaterTrees later = new LaterTrees(source, atMillis);
     for (Version entry : arrivals) {
       FileId file = entry.status().id();
       if (entry.createdMillis() <= atMillis
           && !moves.wantedFiles.contains(file)
           && !past.onlyArrived(file)
-          && (past.formerName(file).isPresent() || !incomplete)) {
+          && (past.formerName(file).isPresent() || !incomplete)
+          && !later.hasBrought(file, past)) {
         moves.addForeign(source, past, entry);
       }
     }

@@ -62,9 +62,12 @@ final class Past {
 
   /** Whether all records of the file are known, and show that it has left no name of that time. */
   boolean onlyArrived(FileId file) {
-    return arrived.contains(file)
-        && !formerNames.containsKey(file)
-        && !fromHiddenPlace.contains(file)
+    return arrived.contains(file) && !formerNames.containsKey(file) && knowsAllOf(file);
+  }
+
+  /** Whether no record of the file is missing or hidden. */
+  boolean knowsAllOf(FileId file) {
+    return !fromHiddenPlace.contains(file)
         && !records.hidden.contains(file)
         && !records.incomplete.contains(file);
   }

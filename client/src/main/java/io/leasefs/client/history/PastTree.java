@@ -40,6 +40,7 @@ final class PastTree {
   private final Map<Name, Version> arrivals = new HashMap<>();
   private final Set<FilePath> taken = new HashSet<>();
   private final Set<FileId> directories = new HashSet<>();
+  private final Map<FileId, Choice> files = new HashMap<>();
 
   /** {@code movable} tells which present names the restore may take for another path. */
   PastTree(VersionSource source, Past past, long atMillis, Predicate<Version> movable) {
@@ -81,6 +82,7 @@ final class PastTree {
     }
     Set<FileId> level = new TreeSet<>(past.directories());
     level.addAll(past.edited());
+    level.addAll(past.departed()); // Their other names must come back as links to the same copy.
     level.addAll(past.records.hidden);
     Set<FileId> seen = new HashSet<>(Set.of(top));
     while (!level.isEmpty()) {
@@ -208,6 +210,11 @@ final class PastTree {
     Choice choice = best == null ? Choice.unknown(Choice.NOT_KEPT) : Choice.of(best);
     choice.file = file;
     choice.linked = stored == null || stored.node().linked();
+    Choice otherName = files.put(file, choice);
+    if (otherName != null) {
+      otherName.linked = true;
+      choice.linked = true;
+    }
     return doubt == null ? choice : choice.doubting(doubt);
   }
 
