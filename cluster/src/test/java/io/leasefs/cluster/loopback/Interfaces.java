@@ -59,6 +59,7 @@ final class Interfaces implements AutoCloseable {
     CLOBBER,
     /** Changes the bytes of a file in place. */
     EDIT,
+    /** Keeps no user out, because a restore would then make its copies private. */
     CHMOD,
     REMOVE_FILE,
     /** Removes a file or a tree with one command. */
@@ -172,7 +173,7 @@ final class Interfaces implements AutoCloseable {
     command(Effect.REPLACE, "put -f - $1");
     command(Effect.EDIT, "append - $1");
     command(Effect.EDIT, "write --offset 0 - $1");
-    command(Effect.CHMOD, "chmod 750 $1");
+    command(Effect.CHMOD, "chmod 1755 $1");
     command(Effect.REMOVE, "rm -r --yes $1");
     command(Effect.DESTROY, "rm -r --yes --skip-trash $1");
     command(Effect.RENAME, "mv $2 $1");
@@ -213,7 +214,7 @@ final class Interfaces implements AutoCloseable {
             channel.write(UTF_8.encode(text), 0);
           }
         });
-    add(Effect.CHMOD, "Java setMode", (path, _) -> fs.setMode(path, 0700));
+    add(Effect.CHMOD, "Java setMode", (path, _) -> fs.setMode(path, 01755));
     add(Effect.REMOVE, "Java delete", (path, _) -> fs.delete(path, true, false));
     add(Effect.RENAME, "Java rename", (path, from) -> fs.rename(from, path, false));
     add(Effect.RENAME_OVER, "Java rename", (path, from) -> fs.rename(from, path, true));
@@ -246,7 +247,7 @@ final class Interfaces implements AutoCloseable {
         "NIO setPosixFilePermissions",
         (path, _) ->
             Files.setPosixFilePermissions(
-                at.apply(path), PosixFilePermissions.fromString("rwxrwx---")));
+                at.apply(path), PosixFilePermissions.fromString("rwxr-xr-x")));
     add(Effect.REMOVE_FILE, "NIO delete", (path, _) -> Files.delete(at.apply(path)));
     add(Effect.RENAME, "NIO move", move);
     add(Effect.RENAME_OVER, "NIO move", move);
@@ -277,7 +278,7 @@ final class Interfaces implements AutoCloseable {
     add(
         Effect.CHMOD,
         "Hadoop setPermission",
-        (path, _) -> files.setPermission(at.apply(path), new FsPermission("711")));
+        (path, _) -> files.setPermission(at.apply(path), new FsPermission("1755")));
     add(Effect.DESTROY, "Hadoop delete", (path, _) -> files.delete(at.apply(path), true));
     add(Effect.RENAME, "Hadoop rename", rename);
     add(Effect.RENAME_CLOBBER, "Hadoop rename", rename);
@@ -351,7 +352,7 @@ final class Interfaces implements AutoCloseable {
     script(point, Effect.REPLACE, "sed -i 1i$2 .$1");
     script(point, Effect.EDIT, "echo $2 >>.$1");
     script(point, Effect.EDIT, "printf $2 1<>.$1");
-    script(point, Effect.CHMOD, "chmod 751 .$1");
+    script(point, Effect.CHMOD, "chmod 1755 .$1");
     script(point, Effect.REMOVE, "rm -r .$1");
     script(point, Effect.RENAME, "mv .$2 .$1");
     script(point, Effect.RENAME_OVER, "mv .$2 .$1");

@@ -318,7 +318,8 @@ final class RandomRestores {
     assertThat(outcome.faults()).as("faults of the last restore").isEmpty();
     assertThat(run.exit() == 0).as("exit code %d", run.exit()).isEqualTo(named.isEmpty());
     if (!source.equals(target)) {
-      assertThat(now()).as("the original").isEqualTo(before);
+      assertThat(now().entries()).as("the original").containsOnlyKeys(before.entries().keySet());
+      before.entries().forEach((path, old) -> assertThat(RestoreOutcome.isSame(old, entry(path))).as(path).isTrue());
     }
     demandedChanges += outcome.demandedChanges();
   }

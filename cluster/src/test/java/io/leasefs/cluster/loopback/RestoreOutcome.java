@@ -5,12 +5,14 @@ import static io.leasefs.cluster.loopback.TreeCopy.isWithin;
 
 import com.google.common.collect.Sets;
 import io.leasefs.cluster.loopback.TreeCopy.Entry;
+import io.leasefs.cluster.loopback.TreeCopy.Kind;
 import io.leasefs.cluster.loopback.TreeCopy.State;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Judges one run of {@code leasefs restore} by copies of the tree. It knows nothing of the trash or
@@ -86,15 +88,38 @@ record RestoreOutcome(
   }
 
   private boolean mayBeInexact(String path) {
-    Entry former = (source.equals(target) ? then : then.moved(source, target)).entries().get(path);
-    return (former != null && lost.test(former.state()))
-        || strangers().stream().anyMatch(stranger -> areNested(path, stranger));
+    String original = isWithin(path, target) ? source + path.substring(target.length()) : path;
+    return isLost(original)
+        || isForgotten(original)
+        || strangers().stream().anyMatch(stranger -> areNested(path, outermostNew(stranger)));
   }
 
-  /** The older files that have been moved in from outside, which a restore must not remove. */
+  /** A newer directory may stay as a whole if an older file in it has to. */
+  private String outermostNew(String path) {
+    String parent = path.substring(0, path.lastIndexOf('/'));
+    Entry former = then.entries().get(parent);
+    boolean wanted = former != null && former.kind() == Kind.DIRECTORY;
+    return wanted || !isWithin(parent, target) ? path : outermostNew(parent);
+  }
+
+  private boolean isLost(String original) {
+    Entry former = then.entries().get(original);
+    return former != null && lost.test(former.state());
+  }
+
+  /** A lost directory takes the names of its lost subdirectories with it. */
+  private boolean isForgotten(String original) {
+    return then.entries().keySet().stream()
+        .filter(above -> original.startsWith(above + "/"))
+        .anyMatch(above -> isLost(above) && isLost(above.substring(0, above.lastIndexOf('/'))));
+  }
+
+  /** The older files that have no known place in the tree, which a restore must not remove. */
   private List<String> strangers() {
     TreeCopy inside = then.within(source);
-    return after.within(target).paths(entry -> then.has(entry.id()) && !inside.has(entry.id()));
+    return after
+        .within(target)
+        .paths(entry -> then.has(entry.id()) && inside.namesOf(entry.id()).stream().allMatch(this::isForgotten));
   }
 
   /** Naming a path does not allow the command to remove a file that already existed then. */
@@ -117,11 +142,16 @@ record RestoreOutcome(
           old == null
               ? isWithin(target, path)
                   || before.within(target).has(Objects.requireNonNull(now).id())
-              : old.equals(now)
+              : isSame(old, now)
                   || (now != null && then.within(source).entries().containsValue(now));
       if (!allowed && !isWithin(path, target)) {
         faults.add("changed outside: %s is %s, but was %s".formatted(path, now, old));
       }
     }
+  }
+
+  /** Leaves out the time, which changes when the master seals an open file for a copy. */
+  static boolean isSame(Entry old, @Nullable Entry now) {
+    return now != null && old.state().equals(now.state()) && old.mode() == now.mode();
   }
 }
