@@ -143,6 +143,33 @@ class HistoryCommandsTest {
   }
 
   @Test
+  void copiesHardLinksOfWhichOnlyOneIsLeft() {
+    put("/linked/file", "content");
+    fs.createLink("/linked/link", "/linked/file");
+    List<String> before = describe("/linked", false);
+    Instant then = tick();
+    run("rm --skip-trash /linked/file").mustBe(0);
+    run("restore /linked --to /linked.then --at " + then).mustBe(0);
+    assertThat(describe("/linked.then", false)).isEqualTo(before);
+  }
+
+  @Test
+  void takesWhatASnapshotRestoreBroughtForNewer() {
+    put("/again/d/e/f", "old");
+    put("/again/d/e/g", "old");
+    fs.snapshots().create("/again", "s");
+    put("/again/d/e/f", "new");
+    List<String> before = describe("/again", false);
+    Instant then = tick();
+    fs.snapshots().restore("/again", "s");
+    run("mv /again/d/e/g /again/moved").mustBe(0);
+    run("restore /again/d/e/f --at " + then).mustBe(0);
+    assertThat(cat("/again/d/e/f")).isEqualTo("new");
+    run("restore /again --at " + then).mustBe(0);
+    assertThat(describe("/again", false)).isEqualTo(before);
+  }
+
+  @Test
   void takesAFileOnlyFromASnapshotThatHasItsState() {
     put("/between/early", "old");
     put("/between/late", "old");
