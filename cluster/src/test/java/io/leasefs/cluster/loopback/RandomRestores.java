@@ -319,7 +319,10 @@ final class RandomRestores {
     assertThat(run.exit() == 0).as("exit code %d", run.exit()).isEqualTo(named.isEmpty());
     if (!source.equals(target)) {
       assertThat(now().entries()).as("the original").containsOnlyKeys(before.entries().keySet());
-      before.entries().forEach((path, old) -> assertThat(RestoreOutcome.isSame(old, entry(path))).as(path).isTrue());
+      before
+          .entries()
+          .forEach(
+              (path, old) -> assertThat(RestoreOutcome.isSame(old, entry(path))).as(path).isTrue());
     }
     demandedChanges += outcome.demandedChanges();
   }
@@ -332,9 +335,9 @@ final class RandomRestores {
     TreeCopy tree = moments.isEmpty() ? TreeCopy.of(fs, root) : now().refreshed(fs, root);
     if (!moments.isEmpty()) {
       loseOpenFile();
-      // A restore can change a mode too.
+      // A restore can change attributes too, and the S3 gateway marks a directory that it empties.
       for (Entry old : now().entries().values()) {
-        if (!tree.paths(one -> one.state().equals(old.state()) && one.mode() != old.mode())
+        if (!tree.paths(one -> one.state().equals(old.state()) && !one.hasAttributesOf(old))
             .isEmpty()) {
           lose(old);
         }

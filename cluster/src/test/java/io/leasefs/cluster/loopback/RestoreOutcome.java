@@ -119,7 +119,9 @@ record RestoreOutcome(
     TreeCopy inside = then.within(source);
     return after
         .within(target)
-        .paths(entry -> then.has(entry.id()) && inside.namesOf(entry.id()).stream().allMatch(this::isForgotten));
+        .paths(entry ->
+            then.has(entry.id())
+                && inside.namesOf(entry.id()).stream().allMatch(this::isForgotten));
   }
 
   /** Naming a path does not allow the command to remove a file that already existed then. */
@@ -152,6 +154,6 @@ record RestoreOutcome(
 
   /** Leaves out the time, which changes when the master seals an open file for a copy. */
   static boolean isSame(Entry old, @Nullable Entry now) {
-    return now != null && old.state().equals(now.state()) && old.mode() == now.mode();
+    return now != null && old.state().equals(now.state()) && old.hasAttributesOf(now);
   }
 }

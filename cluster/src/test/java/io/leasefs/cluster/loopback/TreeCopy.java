@@ -6,6 +6,7 @@ import com.google.common.collect.Maps;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayDeque;
@@ -30,15 +31,19 @@ record TreeCopy(SortedMap<String, Entry> entries) {
    * @param content a file's text or a symbolic link's target
    * @param modifiedMillis 0 except for a file
    */
-  record Entry(FileId id, Kind kind, String content, int mode, long modifiedMillis) {
+  record Entry(FileId id, Kind kind, String content, int mode, Xattrs xattrs, long modifiedMillis) {
     State state() {
       return new State(id, content);
     }
 
+    boolean hasAttributesOf(Entry other) {
+      return mode == other.mode && xattrs.equals(other.xattrs);
+    }
+
     /** All that a copy must keep. */
     String looks() {
-      return "%s '%s', mode %o, time %d"
-          .formatted(kind, content.replace('\n', '|'), mode, modifiedMillis);
+      return "%s '%s', mode %o, attributes %s, time %d"
+          .formatted(kind, content.replace('\n', '|'), mode, xattrs.names(), modifiedMillis);
     }
   }
 
@@ -62,15 +67,16 @@ record TreeCopy(SortedMap<String, Entry> entries) {
   }
 
   private Entry entry(LeaseFs fs, FileStatus status) throws IOException {
+    Xattrs xattrs = status.details().xattrs();
     if (status.isDirectory()) {
-      return new Entry(status.id(), Kind.DIRECTORY, "", status.mode(), 0);
+      return new Entry(status.id(), Kind.DIRECTORY, "", status.mode(), xattrs, 0);
     }
     if (status.isSymlink()) {
       String target = status.details().linkTarget().orElseThrow();
-      return new Entry(status.id(), Kind.SYMLINK, target, status.mode(), 0);
+      return new Entry(status.id(), Kind.SYMLINK, target, status.mode(), xattrs, 0);
     }
     return new Entry(
-        status.id(), Kind.FILE, text(fs, status), status.mode(), status.modifiedMillis());
+        status.id(), Kind.FILE, text(fs, status), status.mode(), xattrs, status.modifiedMillis());
   }
 
   private String text(LeaseFs fs, FileStatus file) throws IOException {
