@@ -84,7 +84,11 @@ final class Interfaces implements AutoCloseable {
     void run(String path, String argument) throws Exception;
   }
 
-  record Way(Effect effect, String name, Call call) {}
+  record Way(Effect effect, String name, Call call) {
+    boolean isOnMount() {
+      return name.startsWith(MOUNT);
+    }
+  }
 
   interface Opening {
     Appender open(String path) throws Exception;
@@ -95,11 +99,16 @@ final class Interfaces implements AutoCloseable {
     void append(byte[] bytes) throws Exception;
   }
 
-  record Opener(String name, Opening opening) {}
+  record Opener(String name, Opening opening) {
+    boolean isOnMount() {
+      return name.startsWith(MOUNT);
+    }
+  }
 
   /** A file that stays open for writing. */
   record Appender(Write write, AutoCloseable file) {}
 
+  private static final String MOUNT = "mount";
   private static final String EXCHANGE =
       "python3 -c 'import ctypes, os, sys; a, b = map(os.fsencode, sys.argv[1:]);"
           + " sys.exit(ctypes.CDLL(None).renameat2(-100, a, -100, b, 2))'";
@@ -126,8 +135,8 @@ final class Interfaces implements AutoCloseable {
       addHadoop(masters, credentials);
       addS3();
       addConsole(cluster, credentials);
-      addMount(home.resolve("mount"), /* writeBack= */ false);
-      addMount(home.resolve("write-back"), /* writeBack= */ true);
+      addMount(home.resolve(MOUNT), /* writeBack= */ false);
+      addMount(home.resolve(MOUNT + "-write-back"), /* writeBack= */ true);
     } catch (IOException | RuntimeException e) {
       closer.close();
       throw e;

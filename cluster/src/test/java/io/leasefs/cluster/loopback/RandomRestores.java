@@ -55,7 +55,7 @@ final class RandomRestores {
 
   private record Moment(Instant time, TreeCopy tree) {}
 
-  private record OpenFile(FileId id, Appender appender) {}
+  private record OpenFile(FileId id, Opener opener, Appender appender) {}
 
   private final Interfaces interfaces;
   private final LeaseFs fs;
@@ -173,7 +173,20 @@ final class RandomRestores {
         lostAt.put(entry.state(), step);
       }
     }
+    if (way.isOnMount() && Set.of(Effect.REPLACE, Effect.EDIT, Effect.UNPACK).contains(effect)) {
+      now().within(path).entries().values().forEach(this::wasStillOpen);
+    }
     return chosen;
+  }
+
+  /**
+   * A mount keeps a file open for a second after it has been written again. It may therefore have
+   * been open at the end of the last step, until the copy made the mount close it.
+   */
+  private void wasStillOpen(Entry entry) {
+    if (isFile(entry)) {
+      lose(entry);
+    }
   }
 
   private List<String> places(Effect effect) {
@@ -223,7 +236,7 @@ final class RandomRestores {
       }
       Opener opener = any(interfaces.openers());
       note("open (%s) %s".formatted(opener.name(), path.get()));
-      open = new OpenFile(entry(path.get()).id(), opener.opening().open(path.get()));
+      open = new OpenFile(entry(path.get()).id(), opener, opener.opening().open(path.get()));
     } else if (random.nextBoolean()) {
       closeFileInOwnStep();
       return;
@@ -236,9 +249,13 @@ final class RandomRestores {
   private void closeFileInOwnStep() throws Exception {
     if (open != null) {
       note("close the open file");
+      OpenFile file = open;
       loseOpenFile();
       closeFile();
       endStep();
+      if (file.opener.isOnMount()) {
+        now().namesOf(file.id).forEach(path -> wasStillOpen(entry(path)));
+      }
     }
   }
 
