@@ -1,13 +1,14 @@
 package io.leasefs.cli.command;
 
 import com.google.common.base.Splitter;
+import io.leasefs.common.api.MountedPath;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.MountedPath;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Finds out where a local path is in a cluster that this machine has mounted. */
@@ -56,7 +57,7 @@ final class LocalMounts {
     if (!named) {
       return Optional.empty();
     }
-    return locate(local.getParent())
+    return locate(Objects.requireNonNull(local.getParent()))
         .map(above ->
             new MountedPath(
                 above.clusterId(),

@@ -1,8 +1,8 @@
-package io.leasefs.common.model;
+package io.leasefs.common.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.common.api.Internal;
+import io.leasefs.common.model.FilePath;
 
 /** The cluster and the path that a file or directory on a mount has. */
 @Internal
