@@ -108,7 +108,9 @@ class CachedLayoutScenariosTest {
 
   @Test
   void writeAfterItsReplicasWereDeletedGoesToANewChunk() {
-    await(other.open(1).truncate(0));
+    AsyncEditor truncator = other.open(1);
+    truncator.setSkipTrash(true);
+    await(truncator.truncate(0));
     script.until(800 * MILLI, "the deletion", () -> !hasReplica(first.chunk()));
 
     assertThat(place(write(editor, 0)).chunk()).isNotEqualTo(first.chunk());
@@ -117,6 +119,7 @@ class CachedLayoutScenariosTest {
   @Test
   void unansweredWriteToAChunkThatWasRemovedEarlierIsNotAcknowledged() {
     AsyncEditor truncator = other.open(1);
+    truncator.setSkipTrash(true);
     script.pass(SECOND);
     await(write(editor, 0));
     script.cut(script.clientHost(1), script.primary(script.chunk(first.chunk())).host());

@@ -72,7 +72,7 @@ final class DelegatedContent implements DelegatedFiles {
                     || keptInMemory(
                         session,
                         node,
-                        length == 0 && !skipTrash
+                        (length == 0 && !skipTrash)
                             ? session.contents.replace(node, holder.wallMillis())
                             : session.contents.resize(node, length, holder.wallMillis()))));
   }

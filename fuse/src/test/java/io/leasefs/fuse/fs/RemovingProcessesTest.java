@@ -25,7 +25,7 @@ class RemovingProcessesTest {
     assertThat(processes.of(10, directory, file)).isNotEqualTo(command);
     assertThat(processes.of(11, directory, file)).isEqualTo(command);
 
-    directory.listedNanos++;
+    directory.listedNanos = 1;
     assertThat(processes.of(10, directory, file)).isEqualTo(command);
   }
 }

@@ -22,6 +22,7 @@ import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.snapshot.CopyOnWrite;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ServerView;
@@ -220,6 +221,15 @@ public final class FileEdits {
           ErrorCode.TOO_FEW_SERVERS,
           "too few replicas of the chunk at offset " + length + " are available");
     }
+  }
+
+  /** Whether the restore of a backup has left a chunk of the file without replicas. */
+  public boolean lacksRestoredChunk(FileId file) {
+    return metadata.read(view -> view.restores().isOld(file.value()))
+        && metadata.read(view -> view.chunksFrom(file, 0)).stream()
+            .limit(FormerContents.MAX_CHUNKS)
+            .map(metadata::chunk)
+            .anyMatch(chunk -> chunk != null && restored.isMissing(chunk));
   }
 
   /** Like {@link #prepareTruncate}, for new holes. */

@@ -106,7 +106,9 @@ final class EditService {
         (leader, then) -> leader.edits.prepareTruncate(file, length, deadline(leader), then),
         (leader, call) -> {
           leader.edits.checkTruncate(file, length);
-          return new Operation.Truncate(call, file, length, skipTrash, leader.clock.wallMillis());
+          // In the trash, a damaged content would go on being reported as lost.
+          boolean discards = skipTrash || (length == 0 && leader.edits.lacksRestoredChunk(file));
+          return new Operation.Truncate(call, file, length, discards, leader.clock.wallMillis());
         });
   }
 

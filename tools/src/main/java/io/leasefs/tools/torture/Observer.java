@@ -2,21 +2,26 @@ package io.leasefs.tools.torture;
 
 import com.google.common.collect.Sets;
 import io.leasefs.client.FileReader;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.api.Versions;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.SpecialFile;
 import io.leasefs.tools.torture.Observation.Totals;
 import java.io.ByteArrayOutputStream;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -203,16 +208,39 @@ final class Observer {
     return new Totals(prefix, du.lengthBytes(), du.files(), quotaBytes, quotaFiles, openChunkBytes);
   }
 
+  /** Leaves out the former contents of emptied files, which the master may evict at any time. */
   private Map<String, Long> trash() {
+    Set<FileId> expendable = expendableFiles();
     Map<String, Long> lengths = new TreeMap<>();
     for (Trashed entry : client.trash()) {
       String path = entry.path().text();
-      if (path.startsWith(path("")) && !path.equals(path(BEFORE_RESTORE))) {
+      if (path.startsWith(path(""))
+          && !path.equals(path(BEFORE_RESTORE))
+          && !expendable.contains(entry.id())) {
         Violation.unless(
             lengths.put(name(path), entry.lengthBytes()) == null, path + " is in the trash twice");
       }
     }
     return lengths;
+  }
+
+  private Set<FileId> expendableFiles() {
+    Set<FileId> files = new HashSet<>();
+    for (Optional<String> cursor = Optional.of(""); cursor.isPresent(); ) {
+      var query =
+          new Versions.Query(Versions.Listing.TRASH_BELOW, FilePath.parse(root), 0, cursor.get());
+      Versions.Page page =
+          LeaseFs.join(
+              InternalAccess.files(client)
+                  .router()
+                  .ask("trash below " + root, master -> master.listVersions(query)));
+      page.items().stream()
+          .filter(item -> item.store().expendable())
+          .flatMap(item -> item.node().stream())
+          .forEach(node -> files.add(node.status().id()));
+      cursor = page.next();
+    }
+    return files;
   }
 
   private static long completeLength(FileStatus status) {

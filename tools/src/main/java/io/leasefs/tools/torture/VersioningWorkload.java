@@ -1,6 +1,7 @@
 package io.leasefs.tools.torture;
 
 import io.leasefs.client.AtomicPut;
+import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.ObjectVersions;
 import io.leasefs.common.error.ErrorCode;
@@ -24,6 +25,10 @@ import java.util.Optional;
  */
 final class VersioningWorkload implements Workload {
   private static final String BUCKET = "/versioned";
+
+  /** Has no default retention, so that its files can be written in place. */
+  private static final String UNLOCKED = "/versioned-edits";
+
   private static final int FILE_BYTES = 512 << 10;
   private static final int PAGE = 1_000;
 
@@ -62,6 +67,7 @@ final class VersioningWorkload implements Workload {
   public List<Step> steps() {
     return List.of(
         new Step("object-versions", this::replaceAndDelete),
+        new Step("object-edit", this::editInPlace),
         new Step("object-lock", this::changeLockedFile));
   }
 
@@ -83,6 +89,26 @@ final class VersioningWorkload implements Workload {
     Violation.unless(
         Observer.readBytes(admin, path).equals(second.content),
         path + " does not have its last content after its marker was deleted");
+  }
+
+  /** An append and a truncation each leave the version before them under its id. */
+  private void editInPlace(CheckedDirectory directory) throws InterruptedException {
+    String path = UNLOCKED + "/" + FilePath.parse(prepareKey()).name();
+    var _ = admin.mkdirs(UNLOCKED);
+    var _ = versions.setState(UNLOCKED, Versioning.State.ENABLED);
+    Stored first = upload(directory, path);
+    Content added = directory.randomContent(FILE_BYTES);
+    try (FileWriter writer = admin.append(path)) {
+      writer.write(added.buffer());
+    }
+    Content both = first.content.write(first.content.length(), added);
+    Stored second = new Stored(path, admin.stat(path).versionId(), both, System.nanoTime());
+    admin.truncate(path, 0);
+    verify(first);
+    verify(second);
+    for (Stored old : List.of(first, second)) {
+      var _ = versions.delete(path, old.id, /* bypassGovernance= */ false);
+    }
   }
 
   private void changeLockedFile(CheckedDirectory directory) throws InterruptedException {
@@ -163,6 +189,12 @@ final class VersioningWorkload implements Workload {
   }
 
   private Stored put(CheckedDirectory directory, String path) {
+    Stored file = upload(directory, path);
+    stored.put(file.id, file);
+    return file;
+  }
+
+  private Stored upload(CheckedDirectory directory, String path) {
     Content content = directory.randomContent(FILE_BYTES);
     long startNanos = System.nanoTime();
     try (AtomicPut upload = admin.put(path, directory.options(), /* replace= */ true)) {
@@ -171,9 +203,7 @@ final class VersioningWorkload implements Workload {
       } catch (LeaseFsException e) {
         throw upload.notPut(e);
       }
-      Stored file = new Stored(path, upload.commit().versionId(), content, startNanos);
-      stored.put(file.id, file);
-      return file;
+      return new Stored(path, upload.commit().versionId(), content, startNanos);
     }
   }
 
