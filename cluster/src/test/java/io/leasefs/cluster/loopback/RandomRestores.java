@@ -289,7 +289,9 @@ final class RandomRestores {
     endStep();
   }
 
+  /** An open file would come back as itself, but its time may advance at any moment. */
   private void removeAndUndo() throws Exception {
+    closeFileInOwnStep();
     Optional<String> path = change(Effect.REMOVE);
     if (path.isPresent()) {
       restore(moments.size() - 2, path.get(), path.get(), "");

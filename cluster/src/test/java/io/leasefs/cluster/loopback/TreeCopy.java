@@ -12,12 +12,12 @@ import java.io.InputStream;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /** A small tree in memory, by path, as plain listings and reads have shown it. */
-record TreeCopy(SortedMap<String, Entry> entries) {
+record TreeCopy(NavigableMap<String, Entry> entries) {
   enum Kind {
     DIRECTORY,
     FILE,
@@ -54,7 +54,7 @@ record TreeCopy(SortedMap<String, Entry> entries) {
 
   /** A new copy, for which closed files with the same id, time and length are not read again. */
   TreeCopy refreshed(LeaseFs fs, String path) throws IOException {
-    SortedMap<String, Entry> copy = new TreeMap<>();
+    NavigableMap<String, Entry> copy = new TreeMap<>();
     Deque<FileStatus> left = new ArrayDeque<>(fs.find(path).stream().toList());
     while (!left.isEmpty()) {
       FileStatus status = left.pop();
@@ -108,7 +108,7 @@ record TreeCopy(SortedMap<String, Entry> entries) {
 
   /** The same part, as if it had been moved. */
   TreeCopy moved(String from, String to) {
-    SortedMap<String, Entry> moved = new TreeMap<>();
+    NavigableMap<String, Entry> moved = new TreeMap<>();
     within(from)
         .entries
         .forEach((path, entry) -> moved.put(to + path.substring(from.length()), entry));
