@@ -325,6 +325,9 @@ final class RandomRestores {
     endStep();
     Set<String> named = new TreeSet<>();
     NAMED.matcher(run.err()).results().forEach(match -> named.add(match.group(1)));
+    if (named.remove(source)) {
+      named.add(target); // If nothing of the source is kept, the error names that.
+    }
     RestoreOutcome outcome =
         new RestoreOutcome(
             source,
