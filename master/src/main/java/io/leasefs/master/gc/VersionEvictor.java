@@ -13,7 +13,9 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.master.term.TermContext;
 import io.leasefs.master.term.TermTasks;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +27,9 @@ import org.slf4j.LoggerFactory;
 final class VersionEvictor {
   private static final Logger logger = LoggerFactory.getLogger(VersionEvictor.class);
   private static final int BATCH = 1_000;
+
+  /** A full cluster evicts many times a second, so a line of the log sums up at least this long. */
+  private static final long LOG_NANOS = 60_000_000_000L;
 
   /** The versions that one search for temporary names visits. */
   private static final int NAME_SEARCH = 4 * BATCH;
@@ -51,6 +56,8 @@ final class VersionEvictor {
   private final Heap heap;
   private final SpaceEvictor space;
   private final Runnable purge;
+  private final Map<Reason, Long> unlogged = new EnumMap<>(Reason.class);
+  private long loggedNanos;
   private boolean inFlight;
   private long lastNameSeen;
 
@@ -66,12 +73,26 @@ final class VersionEvictor {
     this.purge = purge;
     this.heap = heap;
     this.space = space;
+    this.loggedNanos = clock.nanos() - LOG_NANOS;
   }
 
   /** Called once a second. */
   void tick() {
     space.tick(clock.nanos());
     evictBatch();
+    logEvictions();
+  }
+
+  private void logEvictions() {
+    if (!unlogged.isEmpty() && clock.nanos() - loggedNanos >= LOG_NANOS) {
+      loggedNanos = clock.nanos();
+      unlogged.forEach((reason, count) ->
+          logger.info(
+              "versions evicted from the trash count={} reason={}",
+              count,
+              Ascii.toLowerCase(reason.name())));
+      unlogged.clear();
+    }
   }
 
   /** A warning, if versions that were removed within this period have been evicted. */
@@ -132,10 +153,7 @@ final class VersionEvictor {
           if (committed != null
               && committed.result() instanceof Applied(Counted(long count))
               && count > 0) {
-            logger.info(
-                "versions evicted from the trash count={} reason={}",
-                count,
-                Ascii.toLowerCase(reason.name()));
+            unlogged.merge(reason, count, Long::sum);
             if (reason != Reason.NAME) {
               lastReason = "most recently " + reason.text;
             }
