@@ -192,7 +192,9 @@ final class StepPlanner {
         links.add(new Step(Kind.SUPPORT, name.path, TO_TRASH).after(first.copy));
       }
       PathChange link = new PathChange.CreateLink(first.path);
-      links.add(new Step(name.copy.kind, name.path, link).after(first.copy));
+      Step linked = new Step(name.copy.kind, name.path, link).after(first.copy);
+      linked.version = name.copy.version; // If the copy is not exact, none of its names is.
+      links.add(linked);
     }
   }
 
