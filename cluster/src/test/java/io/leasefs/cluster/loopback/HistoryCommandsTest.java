@@ -224,6 +224,19 @@ class HistoryCommandsTest {
   }
 
   @Test
+  void namesEachLinkOfACopyThatIsMadePrivate() {
+    put("/closed/first", "secret");
+    fs.createLink("/closed/second", "/closed/first");
+    run("chmod 700 /closed").mustBe(0);
+    Instant then = tick();
+    run("rm /closed/first /closed/second").mustBe(0);
+    run("chmod 755 /closed").mustBe(0);
+
+    assertThat(run("restore /closed --at " + then).mustBe(1).err())
+        .contains("/closed/first: is 0600", "/closed/second: is 0600");
+  }
+
+  @Test
   void anEntryStaysPrivateInADirectoryThatIsNowOpen() {
     put("/opened/f", "secret");
     put("/opened/d/f", "secret");
