@@ -189,6 +189,11 @@ public final class ClientFiles implements ClusterFiles {
 
   @Override
   public CompletableFuture<AsyncEditor> openEditor(FilePath file) {
-    return client.openEditor(file, 0);
+    return client
+        .openEditor(file, 0)
+        .thenApply(editor -> {
+          editor.setSkipTrash(true);
+          return editor;
+        });
   }
 }
