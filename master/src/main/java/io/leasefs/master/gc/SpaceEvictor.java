@@ -222,7 +222,7 @@ final class SpaceEvictor implements SpaceDemand {
     return deletions;
   }
 
-  /** A part of the headroom is worth having, but a part of the room for a write is not. */
+  /** Entries that cannot end a shortage stay in the trash. */
   private List<Long> notEnough(Search ended) {
     if (!ended.isFromStart) {
       due.add(ended.demand);
@@ -230,7 +230,7 @@ final class SpaceEvictor implements SpaceDemand {
     }
     ended.demand.failed = ended;
     ended.demand.nextSearchNanos = clock.nanos() + ended.pages * PAGE_PAUSE_NANOS;
-    return ended.demand.request.equals(HEADROOM) ? ended.planner.plan() : List.of();
+    return List.of();
   }
 
   private long expendableBytes() {
@@ -267,7 +267,7 @@ final class SpaceEvictor implements SpaceDemand {
       if (planner.isCovered()) {
         return Result.COVERED;
       }
-      if (!demand.request.equals(HEADROOM) && !planner.canEndWith(expendableBytes())) {
+      if (!planner.canEndWith(expendableBytes())) {
         return Result.NOT_ENOUGH;
       }
       useful.forEach(planner::offer);

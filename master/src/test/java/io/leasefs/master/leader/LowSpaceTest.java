@@ -52,11 +52,23 @@ class LowSpaceTest {
     three.writeSmallFiles(List.of("/old"));
     expend(three, "/old");
     fillAll(FULL_BYTES - 1);
-    assertThat(trash(three)).isEmpty();
+    assertThat(trash(three)).containsExactly("/old");
     assertThat(refusalOfAChunk()).isEqualTo(ErrorCode.STARTING);
 
     three.pass(10 * SECOND);
+    assertThat(trash(three)).isEmpty();
     assertThat(refusalOfAChunk()).isEqualTo(ErrorCode.NO_SPACE);
+  }
+
+  @Test
+  void entriesThatCannotEndTheShortageStay() {
+    three.writeSmallFiles(List.of("/old"));
+    expend(three, "/old");
+    fillAll(FULL_BYTES / 2);
+    assertThat(refusalOfAChunk()).isEqualTo(ErrorCode.NO_SPACE);
+
+    three.pass(10 * SECOND);
+    assertThat(trash(three)).containsExactly("/old");
   }
 
   @Test
