@@ -78,8 +78,8 @@ public enum Workload {
    * and {@link #BLACKOUT}.
    */
   SHORTAGE(30),
-  /** Files are changed in place, and keep their content. It runs only beside {@link #BUCKETS}. */
-  CONTENTS(2);
+  /** Files are changed in place, and keep their content. It runs with {@link #BUCKETS}. */
+  CONTENTS(1);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

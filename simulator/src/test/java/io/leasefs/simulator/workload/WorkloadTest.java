@@ -13,7 +13,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** How seeds draw their workloads. */
 class WorkloadTest {
   private static final int SEEDS = 2_000;
-  private static final Set<Workload> TOGETHER = Set.of(Workload.LOCKS, Workload.RANGE_LOCKS);
+  private static final Set<Set<Workload>> TOGETHER =
+      Set.of(
+          Set.of(Workload.LOCKS, Workload.RANGE_LOCKS),
+          Set.of(Workload.BUCKETS, Workload.CONTENTS));
 
   @ParameterizedTest
   @ValueSource(longs = {1, 20_000_001})
@@ -25,7 +28,7 @@ class WorkloadTest {
         EnumSet.complementOf(EnumSet.of(Workload.OVERLOAD, Workload.BLACKOUT, Workload.SHORTAGE));
     for (Workload one : combined) {
       for (Workload other : combined) {
-        if (one != other && !TOGETHER.equals(Set.of(one, other))) {
+        if (one != other && !TOGETHER.contains(Set.of(one, other))) {
           double expected = share(draws, Set.of(one)) * share(draws, Set.of(other));
           assertThat(share(draws, Set.of(one, other)))
               .as("%s with %s", one, other)
@@ -37,9 +40,10 @@ class WorkloadTest {
   }
 
   @Test
-  void rangeLocksRunInExactlyTheSeedsThatDrawLocks() {
+  void workloadsThatBelongTogetherRunInTheSameSeeds() {
     assertThat(LongStream.rangeClosed(1, SEEDS).mapToObj(Workload::draw))
-        .allMatch(drawn -> drawn.contains(Workload.LOCKS) == drawn.contains(Workload.RANGE_LOCKS));
+        .allMatch(drawn -> drawn.contains(Workload.LOCKS) == drawn.contains(Workload.RANGE_LOCKS))
+        .allMatch(drawn -> drawn.contains(Workload.BUCKETS) == drawn.contains(Workload.CONTENTS));
   }
 
   private static double share(List<Set<Workload>> draws, Set<Workload> together) {
