@@ -226,7 +226,7 @@ final class Scenario {
     }
     if (runs(Workload.QUOTAS)) {
       ledgers.put(Workload.QUOTAS, QuotaWorkload.newLedger(loop));
-      world.checks().observe(new QuotaRules(loop));
+      world.checks().observe(new QuotaRules(world));
     }
     if (runs(Workload.LINKS)) {
       world.checks().observe(new RemovalRules(loop));

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Changes.Change;
 import io.leasefs.common.api.Changes.Kind;
 import io.leasefs.common.api.Changes.Name;
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
@@ -68,7 +69,8 @@ final class RecordRules implements Checks.LogObserver {
       List<Long> content = new ArrayList<>();
       for (ChunkHandle handle : view.file(file).orElseThrow().chunks()) {
         if (handle.isHole()) {
-          content.add(handle.holeBytes());
+          // Zeros that are written into a hole change nothing.
+          content.addAll(List.of(handle.holeBytes(), (long) Crc32c.ofZeros(handle.holeBytes())));
           continue;
         }
         ChunkEntry chunk = view.chunk(handle).orElseThrow();

@@ -11,6 +11,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
@@ -19,6 +20,7 @@ import io.leasefs.master.state.trash.Trash;
 import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
+import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -34,9 +36,11 @@ import java.util.stream.Collectors;
  * Recounts the directories of the {@link QuotaWorkload} after every logged operation. The master's
  * totals must equal the recount, no total may grow beyond its limit, and a rejected operation must
  * change nothing. A chunk is refused only if its first write does not fit, and only expendable
- * versions leave the trash early: the short-lived ones first, and otherwise the oldest.
+ * versions leave the trash early: the short-lived ones first, and otherwise the oldest. A shortage
+ * of disk space passes over those that free none of it.
  */
 public final class QuotaRules implements Checks.LogObserver {
+  private final SimulatedWorld world;
   private final EventLoop loop;
 
   /** Every file that was an unfinished put. These count, but are not listed. */
@@ -57,8 +61,12 @@ public final class QuotaRules implements Checks.LogObserver {
   private List<FileStatus> entries = List.of();
   private long keptBytes;
 
-  public QuotaRules(EventLoop loop) {
-    this.loop = loop;
+  /** The servers that have been short of disk space. */
+  private final Set<ServerId> shortOfSpace = new HashSet<>();
+
+  public QuotaRules(SimulatedWorld world) {
+    this.world = world;
+    this.loop = world.loop();
   }
 
   @Override
@@ -102,13 +110,16 @@ public final class QuotaRules implements Checks.LogObserver {
   }
 
   private void checkTrash(Operation operation, StateView view) {
+    world.chunkServers().nodes().stream()
+        .filter(node -> node.disk().freeBytes() < ShortageRules.wantedBytes(node))
+        .forEach(node -> shortOfSpace.add(node.id()));
     List<Trashed> before = trash;
     trash =
         view.trash(Optional.empty()).stream()
             .filter(entry -> entry.path().isWithin(QuotaWorkload.ROOT))
             .toList();
     if (operation instanceof Operation.EvictVersions) {
-      checkEvictions(before);
+      checkEvictions(before, view);
     } else if (operation instanceof Operation.Truncate) {
       trash.stream().filter(entry -> !before.contains(entry)).forEach(formerContents::add);
     }
@@ -129,14 +140,16 @@ public final class QuotaRules implements Checks.LogObserver {
   }
 
   /** The inner directory moves, so only versions from the other two are compared by path. */
-  private void checkEvictions(List<Trashed> before) {
+  private void checkEvictions(List<Trashed> before, StateView view) {
     Set<FileId> left = trash.stream().map(Trashed::id).collect(Collectors.toSet());
     Set<FilePath> laterEvicted = new HashSet<>();
     List<Trashed> lastToGoFirst = new ArrayList<>(before);
     lastToGoFirst.sort(Comparator.comparing(entry -> shortLived.getOrDefault(entry, false)));
     for (Trashed entry : lastToGoFirst) {
       if (left.contains(entry.id())) {
-        if (laterEvicted.contains(entry.path()) && !isFromInner(entry)) {
+        if (laterEvicted.contains(entry.path())
+            && !isFromInner(entry)
+            && shortOfSpace.stream().allMatch(server -> freesSpaceOn(server, entry, view))) {
           violated(entry + " stays in the trash, and a version that should outlast it is evicted");
         }
       } else if (isVersion(entry)) {
@@ -145,6 +158,13 @@ public final class QuotaRules implements Checks.LogObserver {
         violated(entry + " is evicted, but is not expendable");
       }
     }
+  }
+
+  private static boolean freesSpaceOn(ServerId server, Trashed entry, StateView view) {
+    return ShortageRules.chunksOf(view, entry.id()).stream()
+        .filter(chunk -> !view.references().isImmutable(chunk))
+        .flatMap(chunk -> chunk.active().members().stream())
+        .anyMatch(member -> member.server().equals(server));
   }
 
   /** What cannot be evicted from the outer directory's trash must not grow beyond its limit. */
