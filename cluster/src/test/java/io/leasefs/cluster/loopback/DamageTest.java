@@ -372,6 +372,9 @@ class DamageTest {
         .contains("leasefs: put: /all-full: upload failed, nothing was stored");
     shell.run("stat", "/all-full").mustFail(3, "/all-full");
     assertThat(shell.run("cat", "/one-full").mustBe(0).outBytes()).isEqualTo(content);
+    await(
+        "the servers have reported their room",
+        () -> !shell.run("status", "--json").mustBe(0).out().contains("no_space"));
     shell.pipe(content, "put", "-", "/roomy").mustBe(0);
     assertThat(shell.run("cat", "/roomy").mustBe(0).outBytes()).isEqualTo(content);
   }
