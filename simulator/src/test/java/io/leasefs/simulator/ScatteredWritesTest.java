@@ -74,7 +74,9 @@ class ScatteredWritesTest {
     ChunkNode primary =
         script.primary(
             script.chunks().stream().filter(chunk -> chunk.index() == 1).findFirst().orElseThrow());
-    Descriptor other = await(mount(2).open(file));
+    ScriptedMount discarding = mount(2);
+    discarding.skipTrash();
+    Descriptor other = await(discarding.open(file));
     await(other.resize(0, Resize.EXACTLY));
     await(other.resize(CHUNKS * file.chunkBytes(), Resize.EXACTLY));
     script.world.kill(primary.host());
