@@ -1,5 +1,8 @@
 package io.leasefs.master.state.changes;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
+import com.google.common.primitives.Ints;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.inode.Inode;
@@ -7,7 +10,10 @@ import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.InodeTable;
 import io.leasefs.master.state.inode.RetainedTable;
 import io.leasefs.master.state.trash.FormerAncestors;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 
 /**
  * The ids and permissions that the directories above an entry had at one time. Index 0 is the
@@ -103,15 +109,22 @@ public final class Ancestors {
   }
 
   static Ancestors read(StateSource source, Ancestors previous, InodeTable inodes) {
-    int own = Math.toIntExact(source.number());
-    int shared = Math.toIntExact(source.number());
-    if (own == 0 && shared == previous.size()) {
+    long count = source.number();
+    int shared = Ints.checkedCast(source.number());
+    checkArgument(shared >= 0 && shared <= previous.size(), "%s shared directories", shared);
+    if (count == 0 && shared == previous.size()) {
       return previous;
     }
+    // The count may be corrupt, so memory is taken only for what has been read.
+    List<Map.Entry<Long, InodeAttributes>> stored = new ArrayList<>();
+    while (stored.size() < count) {
+      stored.add(Map.entry(source.number(), FormerAncestors.readDirectory(source, inodes)));
+    }
+    int own = stored.size();
     Ancestors read = new Ancestors(own + shared);
     for (int i = 0; i < own; i++) {
-      read.ids[i] = source.number();
-      read.attributes[i] = FormerAncestors.readDirectory(source, inodes);
+      read.ids[i] = stored.get(i).getKey();
+      read.attributes[i] = stored.get(i).getValue();
       Inode now = inodes.get(read.ids[i]);
       if (now != null && read.has(i, now.id, now.attributes)) {
         read.attributes[i] = now.attributes; // As in a running master, which has no copy.

@@ -1,5 +1,7 @@
 package io.leasefs.master.state.changes;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.common.api.Changes.Kind;
 import io.leasefs.master.state.changes.ChangeRecord.Place;
 import io.leasefs.master.state.format.StateSink;
@@ -133,7 +135,9 @@ final class ChangeQueue {
       StateSource source, ChangeRecord previous, InodeTree tree, ValuePool<byte[]> names) {
     long position = previous.position() + source.number();
     long millis = previous.millis() + source.number();
-    Kind kind = KINDS.get(Math.toIntExact(source.number()));
+    long index = source.number();
+    checkArgument(index >= 0 && index < KINDS.size(), "unknown kind of change %s", index);
+    Kind kind = KINDS.get((int) index);
     long file = previous.file() + source.number();
     Supplier<Place> place =
         () ->
