@@ -139,7 +139,7 @@ public final class ReplicaPlacer {
       chosen = withDrainingServers(chosen, goal, capacityBytes);
     }
     if (chosen.size() < least) {
-      LeaseFsException refusal = tooFew(least, chosen.size(), capacityBytes, accepts);
+      LeaseFsException refusal = tooFew(least, chosen.size(), accepts);
       throw waitOr(refusal, least, chosen.size(), capacityBytes);
     }
     return chosen.stream().map(this::place).toList();
@@ -269,8 +269,7 @@ public final class ReplicaPlacer {
         what + " waits for the space of removed files");
   }
 
-  private LeaseFsException tooFew(
-      int least, int found, long capacityBytes, Predicate<ServerId> accepts) {
+  private LeaseFsException tooFew(int least, int found, Predicate<ServerId> accepts) {
     if (servers.areReconnecting(pauses.excusedNanos(clock.nanos()) > 0)) {
       return new LeaseFsException(
           ErrorCode.STARTING, "the master is waiting for chunkservers to reconnect", "try again");
@@ -278,7 +277,7 @@ public final class ReplicaPlacer {
     if (runningOrFull.countUpTo(least, SpaceNeed.NONE, accepts) == least) {
       return new LeaseFsException(
           ErrorCode.NO_SPACE,
-          "no chunkservers have room for another chunk of " + capacityBytes + " bytes",
+          "too few chunkservers have enough free disk space for new data",
           "free some space, or add disks; see 'leasefs status'");
     }
     return new LeaseFsException(
