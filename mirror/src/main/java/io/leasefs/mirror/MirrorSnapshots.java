@@ -10,6 +10,7 @@ import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The snapshots that a mirror takes of one directory. Taking a snapshot is not fenced, so no name
@@ -61,11 +63,22 @@ final class MirrorSnapshots {
 
   /** The number of snapshots that the mirror has taken, and may delete. */
   CompletableFuture<Long> count() {
+    return deletable().thenApply(Stream::count);
+  }
+
+  /** The first that was taken of the snapshots that {@link #count} counts. */
+  CompletableFuture<Optional<String>> oldest() {
+    return deletable()
+        .thenApply(all ->
+            all.min(Comparator.comparingLong(SnapshotStatus::createdMillis))
+                .map(SnapshotStatus::name));
+  }
+
+  private CompletableFuture<Stream<SnapshotStatus>> deletable() {
     return list()
         .thenApply(all ->
             all.stream()
-                .filter(one -> NAME.matcher(one.name()).matches() && one.lockedMillis() == 0)
-                .count());
+                .filter(one -> NAME.matcher(one.name()).matches() && one.lockedMillis() == 0));
   }
 
   String newName(long round) {

@@ -59,6 +59,9 @@ final class Promotion {
     // A rollback gives files new ids, so the way back needs a new snapshot to compare with.
     String base = site.snapshots().newName(side.rounds());
     return side.step(new MirrorStep.BeginPromotion(force))
+        .thenCompose(_ -> side.keepSnapshotBeforeGaps())
+        .thenAccept(kept ->
+            kept.ifPresent(path -> attempt.notice(path + " has the files from before the gaps")))
         .thenCompose(_ -> new Rollback(attempt, side).run())
         .thenCompose(_ -> side.snapshot(attempt, base, new Progress("", List.of(base))))
         .thenCompose(_ -> awaitLease(side))

@@ -7,6 +7,7 @@ import io.leasefs.common.api.MirrorApi.Round;
 import io.leasefs.common.api.MirrorApi.State;
 import io.leasefs.common.api.MirrorApi.Status;
 import io.leasefs.common.api.MirrorStep;
+import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -107,9 +108,36 @@ final class Side {
   }
 
   CompletableFuture<Void> deleteUnusedSnapshots() {
+    List<String> used = usedSnapshots();
+    return snapshotBeforeGaps()
+        .thenAccept(name -> name.ifPresent(used::add))
+        .thenCompose(_ -> site.snapshots().deleteExcept(used));
+  }
+
+  /** Hands the snapshot from before the gaps to the users, when no round will close those gaps. */
+  CompletableFuture<Optional<FilePath>> keepSnapshotBeforeGaps() {
+    return snapshotBeforeGaps()
+        .thenCompose(name ->
+            name.isPresent()
+                ? site.snapshots().keep(name.get()).thenApply(Optional::of)
+                : CompletableFuture.completedFuture(Optional.empty()));
+  }
+
+  /**
+   * A round that skips a file still deletes those that the file has replaced. A standby therefore
+   * keeps its oldest snapshot, which has them, until a round skips nothing.
+   */
+  private CompletableFuture<Optional<String>> snapshotBeforeGaps() {
+    List<String> used = usedSnapshots();
+    return state().role().receives() && !state().gaps().isEmpty()
+        ? site.snapshots().oldest().thenApply(name -> name.filter(one -> !used.contains(one)))
+        : CompletableFuture.completedFuture(Optional.empty());
+  }
+
+  private List<String> usedSnapshots() {
     State state = state();
     List<String> used = new ArrayList<>(state.progress().pinned());
     state.lastRound().ifPresent(round -> used.add(round.snapshot()));
-    return site.snapshots().deleteExcept(used);
+    return used;
   }
 }

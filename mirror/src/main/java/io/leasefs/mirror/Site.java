@@ -70,11 +70,13 @@ public record Site(String label, ClusterFiles files, FilePath directory) {
   /**
    * Fences a running mirror, makes the directory an ordinary one, and deletes the mirror's
    * snapshots. If a standby holds part of a round, the snapshot of its last complete round is kept,
-   * and its path returned.
+   * and its path returned. So is the snapshot from before a standby's gaps.
    */
   public CompletableFuture<Optional<FilePath>> end() {
     return logEnd(MAX_ADMISSIONS)
-        .thenCompose(this::keepIfNeeded)
+        .thenCompose(side ->
+            side.keepSnapshotBeforeGaps()
+                .thenCompose(older -> keepIfNeeded(side).thenApply(last -> last.or(() -> older))))
         .thenCompose(kept -> snapshots().deleteExcept(List.of()).thenApply(_ -> kept));
   }
 

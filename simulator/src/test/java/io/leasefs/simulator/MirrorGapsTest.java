@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
@@ -234,6 +235,47 @@ class MirrorGapsTest extends MirrorFixture {
     Program command = new Program(OPTIONS);
     assertThat(script.failureOf(command.mirror.switchOver(command.main, command.dr)))
         .hasMessageContaining("(lost)");
+  }
+
+  @Test
+  void fileThatAnUnreadableOneReplacesInOneRoundStays() {
+    script.await(new Program(OPTIONS).once());
+    put(mainUser, "new");
+    loseDisks(script.main);
+    replaceFirstByNew();
+
+    assertHolds(drUser, "first");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void standbyKeepsTheRoundBeforeItsGaps(boolean promoted) {
+    script.await(new Program(OPTIONS).once());
+    String complete = status(drUser).state().lastRound().orElseThrow().snapshot();
+    put(mainUser, "new");
+    loseDisks(script.main);
+    assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("(new)");
+    replaceFirstByNew();
+    assertThat(names(drUser, DATA)).isEmpty();
+    assertThat(script.await(drUser.read(SnapshotApi.path(DATA, complete).child("first"))))
+        .isEqualTo(content("first"));
+
+    if (promoted) {
+      promote();
+    } else {
+      delete(mainUser, "first");
+    }
+    script.await(new Program(OPTIONS).once());
+
+    assertThat(names(drUser, DATA.child(SnapshotApi.DIRECTORY_NAME)))
+        .filteredOn(name -> name.endsWith(complete))
+        .isEqualTo(promoted ? List.of("last-" + complete) : List.of());
+  }
+
+  private void replaceFirstByNew() {
+    script.await(
+        mainUser.change(DATA.child("new"), new PathChange.Rename(DATA.child("first"), true)));
+    assertThat(script.failureOf(new Program(OPTIONS).once())).hasMessageContaining("(first)");
   }
 
   @Test
