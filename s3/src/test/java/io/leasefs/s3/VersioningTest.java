@@ -14,9 +14,15 @@ import static io.leasefs.s3.TestGateways.setPolicy;
 import static io.leasefs.s3.TestGateways.unsigned;
 import static io.leasefs.s3.TestGateways.unsignedGet;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.s3.protocol.ByteRange;
+import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.ObjectStore;
+import io.leasefs.s3.store.OpenObject;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -67,6 +73,45 @@ class VersioningTest {
     assertThat(bucket.delete("a/b/key", first)).isEqualTo(first);
     assertThat(entries(name)).isZero();
     s3.deleteBucket(it -> it.bucket(name));
+  }
+
+  @Test
+  void aVersionHasNoIdUntilItsLastWriterHasClosedIt() {
+    String first = bucket.put("key", "one");
+    String path = "/" + name + "/key";
+    String second;
+    try (var writer = fs.handles().open(fs.stat(path))) {
+      writer.write(0, ByteBuffer.wrap(new byte[] {'O'}));
+      writer.flush();
+      second = fs.stat(path).versionId().text();
+
+      assertThat(bucket.ids()).containsExactly(first);
+      assertThat(s3.headObject(it -> it.bucket(name).key("key")).versionId()).isNull();
+      assertFails("NoSuchVersion", () -> bucket.get("key", second));
+      assertThat(bucket.get("key", first)).isEqualTo("one");
+    }
+
+    assertThat(bucket.ids()).containsExactly(second, first);
+    assertThat(bucket.get("key", second)).isEqualTo("One");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3})
+  void aDownloadOfAVersionNeverEndsWithTheBytesOfTheNext(int offset) {
+    bucket.put("key", "one");
+    ByteBuffer read = ByteBuffer.allocate(3);
+    OpenObject object = new ObjectStore(fs, "", false).open(new ObjectKey(new Bucket(name), "key"));
+    try (var body = object.body(new ByteRange(0, 3))) {
+      try (var writer = fs.handles().open(fs.stat("/" + name + "/key"))) {
+        writer.write(offset, ByteBuffer.wrap(new byte[] {'O'}));
+      }
+      if (offset == 0) {
+        assertThatThrownBy(() -> body.fill(read)).hasMessageContaining("overwritten");
+      } else {
+        body.fill(read);
+        assertThat(read.array()).asString().isEqualTo("one");
+      }
+    }
   }
 
   @Test

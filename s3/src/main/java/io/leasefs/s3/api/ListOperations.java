@@ -93,6 +93,7 @@ final class ListOperations {
     List<String> commonPrefixes = new ArrayList<>();
     for (VersionListing.Item item : page.items()) {
       switch (item) {
+        case VersionListing.Version version when version.object().isUnfinished() -> {}
         case VersionListing.Version(StoredObject object, VersionId id, boolean latest) ->
             addObject(xml.begin("Version"), object, /* withOwner= */ true)
                 .add("VersionId", id.text())

@@ -78,7 +78,7 @@ final class VersionOperations {
 
   private static S3Response withId(
       S3Response response, String header, S3Call call, ObjectKey key, StoredObject object) {
-    return call.access().view(key.bucket()).isVersioned()
+    return call.access().view(key.bucket()).isVersioned() && !object.isUnfinished()
         ? response.header(header, key.version().orElse(object.status().versionId()).text())
         : response;
   }

@@ -25,7 +25,7 @@ final class ObjectLookup {
 
   /** Fails with NoSuchBucket, NoSuchKey, NoSuchVersion, or MethodNotAllowed for a marker's id. */
   StoredObject stat(ObjectKey key) {
-    return readable(key, current(key).orElseGet(() -> notCurrent(key)));
+    return finishedIfNamed(key, current(key).orElseGet(() -> notCurrent(key)));
   }
 
   /** Fails as {@link #stat} does. */
@@ -35,16 +35,28 @@ final class ObjectLookup {
     }
     Optional<FileReader> opened =
         key.version().isPresent() ? Optional.empty() : tryOpen(key.path());
-    FileReader reader =
-        opened
-            .or(() -> tryOpen(FilePath.ofId(fileToOpen(key).id()).text()))
-            .orElseThrow(key::missing);
+    FileReader reader = opened.orElseGet(() -> openVersion(key));
     return new OpenObject(
-        fs, readable(key, reader.status().withPath(FilePath.parse(key.path()))), reader);
+        fs, finishedIfNamed(key, reader.status().withPath(FilePath.parse(key.path()))), reader);
   }
 
-  private FileStatus fileToOpen(ObjectKey key) {
-    return key.version().flatMap(_ -> current(key)).orElseGet(() -> notCurrent(key));
+  private FileReader openVersion(ObjectKey key) {
+    FileStatus found = key.version().flatMap(_ -> current(key)).orElseGet(() -> notCurrent(key));
+    FileReader reader = tryOpen(FilePath.ofId(found.id()).text()).orElseThrow(key::missing);
+    if (reader.status().versionId().equals(found.versionId())) {
+      return reader;
+    }
+    // A writer has opened the file in between, which has moved the version to another file.
+    reader.close();
+    return openVersion(key);
+  }
+
+  private StoredObject finishedIfNamed(ObjectKey key, FileStatus found) {
+    StoredObject object = readable(key, found);
+    if (key.version().isPresent() && object.isUnfinished()) {
+      throw key.missing();
+    }
+    return object;
   }
 
   private Optional<FileReader> tryOpen(String path) {

@@ -6,10 +6,13 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Response;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
@@ -80,17 +83,36 @@ public final class OpenObject implements AutoCloseable {
     // A file that the caller can no longer look up has been deleted or replaced as a whole.
     boolean overwritten =
         Tolerated.get(
-                () ->
-                    (version == FileDetails.UNSETTLED
-                            || fs.stat(path).details().contentVersion() != version)
-                        && checksumOf(path, range) != checksum,
+                () -> {
+                  FileStatus now = fs.stat(path);
+                  return (version == FileDetails.UNSETTLED
+                          || now.details().contentVersion() != version)
+                      && checksumOf(pathOfContent(now), range) != checksum;
+                },
                 ErrorCode.NOT_FOUND,
                 ErrorCode.PERMISSION)
             .orElse(false);
     if (overwritten) {
-      throw S3Error.SERVICE_UNAVAILABLE.exception(
-          "The file was overwritten while it was being read.");
+      throw overwritten();
     }
+  }
+
+  /** In a versioned bucket, a writer moves the content that the answer names to an old version. */
+  private String pathOfContent(FileStatus now) {
+    FileStatus named = object.status();
+    FileStatus holder =
+        object.isUnfinished() || now.versionId().equals(named.versionId())
+            ? now
+            : fs.versions()
+                .find(named.path().text(), Optional.of(named.versionId()))
+                .orElseThrow(OpenObject::overwritten)
+                .status();
+    return FilePath.ofId(holder.id()).text();
+  }
+
+  private static S3Exception overwritten() {
+    return S3Error.SERVICE_UNAVAILABLE.exception(
+        "The file was overwritten while it was being read.");
   }
 
   private long checksumOf(String path, ByteRange range) {

@@ -120,6 +120,11 @@ public record StoredObject(
         status.createdMillis(), status.modifiedMillis(), status.details().arrivedMillis());
   }
 
+  /** Whether its bytes may still change under the same version id, which is therefore not shown. */
+  public boolean isUnfinished() {
+    return status.openWriters() > 0 && !status.versionId().isNull();
+  }
+
   /** Lifecycle rules leave a directory alone unless it has been put as an object. */
   public boolean canExpire() {
     return !status.isDirectory() || S3Attributes.metadata(status).isPresent();
