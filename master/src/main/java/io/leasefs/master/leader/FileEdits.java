@@ -22,7 +22,6 @@ import io.leasefs.master.restore.RestoredChunks;
 import io.leasefs.master.snapshot.CopyOnWrite;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.removal.FormerContents;
 import io.leasefs.master.term.Backlog;
 import io.leasefs.master.term.ChunkUpdates;
 import io.leasefs.master.term.ServerView;
@@ -227,7 +226,6 @@ public final class FileEdits {
   public boolean lacksRestoredChunk(FileId file) {
     return metadata.read(view -> view.restores().isOld(file.value()))
         && metadata.read(view -> view.chunksFrom(file, 0)).stream()
-            .limit(FormerContents.MAX_CHUNKS)
             .map(metadata::chunk)
             .anyMatch(chunk -> chunk != null && restored.isMissing(chunk));
   }

@@ -115,6 +115,10 @@ final class SmallFileApplier {
       checkOnlyWriter(file, new Opening(session, close.openNumber(), 0, close.exclusive()));
       reservation = checkContent(close.content().get(), file.replication(), session);
       checkQuota(file, close.content().get().lengthBytes(), close.publication());
+      if (close.publication().isEmpty() && namespace.writers.openings(close.file()).isEmpty()) {
+        namespace.formerContents.beforeWriting(
+            FormerContents.Change.of(file, in.user(), in.trashOrdinal(), in.wallMillis()));
+      }
     }
     var _ =
         fileApplier.close(

@@ -35,8 +35,10 @@ record Growth(Need need, long bytes) {
   private static final Growth SMALL = new Growth(Need.RESERVE, CHANGE_BYTES);
 
   static Growth of(Operation operation, StateView view) {
-    if (view.versionedBy(operation).isPresent()) {
-      return new Growth(Need.ROOM, COPY_BYTES);
+    Optional<FilePath> versioned = view.versionedBy(operation);
+    if (versioned.isPresent()) {
+      long chunks = view.stat(versioned.get()).chunkCount();
+      return new Growth(Need.ROOM, COPY_BYTES + REFERENCE_BYTES * chunks);
     }
     return switch (operation) {
       case Operation.WriteFiles o -> ofAll(o.batch().members(), view);

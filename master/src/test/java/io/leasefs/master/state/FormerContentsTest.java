@@ -4,6 +4,7 @@ import static io.leasefs.master.state.StateClient.ok;
 import static io.leasefs.master.state.StateClient.path;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.KeyVersions.Query;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.PathChange;
@@ -71,6 +72,56 @@ class FormerContentsTest {
     StateClient old = StateClient.adminAt(4);
     ok(old.put("/f", 0644, 5), empty(old, "/f"));
     assertThat(trash(old)).isEmpty();
+  }
+
+  @Test
+  void aTruncationWaitsUntilTheContentCanBeKept() {
+    ok(admin.put("/d/f", 0644, 5), admin.open("/d/f"));
+    FileId file = admin.stat("/d/f").id();
+    ok(admin.run(call -> new Operation.Truncate(call, file, 3, false, 7)));
+
+    assertThat(truncate(admin, "/d/f", false)).isEqualTo("BUSY");
+    assertThat(admin.stat("/d/f").lengthBytes()).isEqualTo(3);
+    ok(truncate(admin, "/d/f", true));
+  }
+
+  @Test
+  void aFileOfManyChunksIsKept() {
+    ok(admin.put("/d/f", 0644, 5), admin.open("/d/f"));
+    FileId file = admin.stat("/d/f").id();
+    long length = 20_000L * StateClient.CHUNK;
+    ok(admin.run(call -> new Operation.MakeHole(call, file, new HoleChange.Extend(length), 7)));
+
+    ok(truncate(admin, "/d/f", false));
+
+    assertThat(trash(admin)).extracting(Trashed::lengthBytes).containsExactly(length);
+  }
+
+  @Test
+  void appendsAreRefusedOnceTheirVersionsListTooManyChunks() {
+    admin.checksEachStep = false;
+    ok(admin.put("/b/log", 0644, 1));
+    for (int i = 0; i < 1_000; i++) {
+      ok(admin.put("/d/line", 0644, 1), admin.concat("/b/log", "/d/line"));
+    }
+    ok(admin.put("/d/line", 0644, 1));
+
+    assertThat(List.of(admin.concat("/b/log", "/d/line"), admin.open("/b/log")))
+        .containsOnly("QUOTA_EXCEEDED");
+    assertThat(admin.state.oldVersionCount()).isEqualTo(1_000);
+    ok(admin.rename("/d/line", "/b/log"), admin.open("/b/log"));
+  }
+
+  @Test
+  void theIdOfAnEmptyFileNeverNamesItsLaterContent() {
+    ok(admin.create("/b/k", 0666, false), close("/b/k"));
+    VersionId created = admin.stat("/b/k").versionId();
+    ok(admin.open("/b/k"), close("/b/k"));
+    VersionId opened = admin.stat("/b/k").versionId();
+    ok(admin.closeLate(admin.stat("/b/k").id(), 5));
+
+    assertThat(List.of(created, opened, admin.stat("/b/k").versionId())).doesNotHaveDuplicates();
+    assertThat(admin.state.oldVersionCount()).isZero();
   }
 
   @Test

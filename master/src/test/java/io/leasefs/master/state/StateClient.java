@@ -47,6 +47,9 @@ final class StateClient {
   /** The time of its batches. */
   long wallMillis;
 
+  /** Whether the state's invariant is checked after each operation. */
+  boolean checksEachStep = true;
+
   private long sequence;
 
   private StateClient(MetadataState state, List<Placement> places, Identity identity) {
@@ -261,7 +264,9 @@ final class StateClient {
             state.nextOrdinal(1),
             TERM,
             operation.apply(new ClientCall(id, 1_000, TERM, identity, false, false)));
-    state.invariant();
+    if (checksEachStep) {
+      state.invariant();
+    }
     return result;
   }
 

@@ -25,8 +25,11 @@ import java.util.function.LongSupplier;
  * has changed nothing.
  */
 public final class FormerContents {
-  /** Bounds the work of a truncation outside a bucket. Logged entries depend on it. */
-  public static final int MAX_CHUNKS = 16_384;
+  /**
+   * Each version lists all its chunks, so appends take memory by the square of their number. This
+   * bounds how often other files may list the chunks of one file. Logged entries depend on it.
+   */
+  private static final int MAX_REFERENCES = 500_000;
 
   /**
    * One change of a file's content.
@@ -79,7 +82,13 @@ public final class FormerContents {
    * version.
    */
   public void beforeWriting(Change change) {
-    keepVersions(change, finishedVersions(change.file));
+    Inode.File file = change.file;
+    List<Inode> finished = finishedVersions(file);
+    keepVersions(change, finished);
+    if (finished.isEmpty() && !hasWriter(file) && !versionsOf(file).isEmpty()) {
+      // The empty file leaves no version, but a reader may have seen its id.
+      beginVersion(change);
+    }
   }
 
   /** Like {@link #beforeWriting}, and checks that these sources can become old versions too. */
@@ -121,13 +130,12 @@ public final class FormerContents {
     Inode name = core.lookup.mainEntry(file);
     if (!core.level.has(Feature.KEPT_CONTENT)
         || isEmpty(file)
-        || file.chunks.size() > MAX_CHUNKS
         || !core.lookup.isVisible(name)
         || BucketTable.isOutside(name)
-        || core.restores.isMixed(new FileId(file.id))
-        || !objectLocks.unsettledChunks(file).isEmpty()) {
+        || core.restores.isMixed(new FileId(file.id))) {
       return false;
     }
+    checkSettled(file);
     // The copy is as old as the content, so that frequent rewrites count as short-lived files.
     Inode.File copy = copy(change, name, change.changedMillis);
     FilePath path = core.lookup.pathOf(name);
@@ -157,13 +165,17 @@ public final class FormerContents {
 
   /** A shell creates or truncates a file, closes it, and only then writes its content. */
   private List<Inode> finishedVersions(Inode.File file) {
-    if (!core.writers.openings(new FileId(file.id)).isEmpty()) {
+    if (hasWriter(file)) {
       return List.of();
     }
     return versionsOf(file).stream()
         .filter(name ->
             name.parent == null || !isEmpty(file) || core.versionNumbers.isEmptyVersion(file))
         .toList();
+  }
+
+  private boolean hasWriter(Inode.File file) {
+    return !core.writers.openings(new FileId(file.id)).isEmpty();
   }
 
   /** A shared chunk is copied before it is changed, so equal handles mean equal content. */
@@ -211,18 +223,24 @@ public final class FormerContents {
       }
     }
     objectLocks.endRetention(file);
-    versions.name(file);
-    core.versionNumbers.set(file, core.inodes.reserveIds(1, change.ordinal));
+    beginVersion(change);
   }
 
-  /** Ids can be guessed, and a file's other names may be private, so errors name it by its id. */
+  private void beginVersion(Change change) {
+    versions.name(change.file);
+    core.versionNumbers.set(change.file, core.inodes.reserveIds(1, change.ordinal));
+  }
+
   private void check(Inode.File file, List<Inode> names) {
-    FilePath address = FilePath.ofId(new FileId(file.id));
-    if (!objectLocks.unsettledChunks(file).isEmpty()) {
+    checkSettled(file);
+    if (file.chunks.stream().mapToLong(core.chunks::sharerCount).sum() >= MAX_REFERENCES) {
       throw LeaseFsException.at(
-          address.text(), ErrorCode.BUSY, ErrorReason.WAITING_FOR_CHUNK, "is still being closed");
+          address(file).text(),
+          ErrorCode.QUOTA_EXCEEDED,
+          "has too many old versions to be written in place; delete some with"
+              + " 'leasefs versioning rm --old', or write to a new file");
     }
-    references.checkSharers(file, () -> address);
+    references.checkSharers(file, () -> address(file));
     versions.checkKeep(liveAmong(names), List.of());
   }
 
@@ -253,6 +271,21 @@ public final class FormerContents {
   }
 
   // ---------------------------------------------------------------- common
+
+  /** Ids can be guessed, and a file's other names may be private, so errors name it by its id. */
+  private static FilePath address(Inode.File file) {
+    return FilePath.ofId(new FileId(file.id));
+  }
+
+  private void checkSettled(Inode.File file) {
+    if (!objectLocks.unsettledChunks(file).isEmpty()) {
+      throw LeaseFsException.at(
+          address(file).text(),
+          ErrorCode.BUSY,
+          ErrorReason.WAITING_FOR_CHUNK,
+          "its content cannot be kept until its chunkservers have finished an earlier change");
+    }
+  }
 
   private boolean isEmpty(Inode.File file) {
     return core.tree.usage(file).lengthBytes() == 0 && objectLocks.unsettledChunks(file).isEmpty();
