@@ -46,6 +46,7 @@ import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ClientDescription;
+import io.leasefs.common.api.Following;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Internal;
 import io.leasefs.common.api.MasterApi;
@@ -370,6 +371,27 @@ public final class LeaseFs implements AutoCloseable {
   /** Returns the interface for the versions that the trash and snapshots keep. */
   public History history() {
     return new History(masters);
+  }
+
+  /** Follows the changes at and below a directory from now on. */
+  public ChangeFeed changes(String directory) {
+    return changes(directory, Following.NOW);
+  }
+
+  /**
+   * Follows the changes after a cursor. Fails with INVALID_ARGUMENT if the cursor is damaged, or
+   * belongs to another path or cluster.
+   *
+   * @param cursor from an earlier feed of this directory, or {@link ChangeFeed#SCAN_FIRST}
+   */
+  public ChangeFeed changes(String directory, String cursor) {
+    return new ChangeFeed(masters, FilePath.parse(directory), cursor, Following.Mode.TREE);
+  }
+
+  /** Like {@link #changes(String, String)}, in {@link Following.Mode#VERSIONS}. */
+  @Internal
+  public ChangeFeed changesOfVersions(String directory, String cursor) {
+    return new ChangeFeed(masters, FilePath.parse(directory), cursor, Following.Mode.VERSIONS);
   }
 
   /** Returns the interface for versioned buckets and object lock. */

@@ -77,6 +77,11 @@ public final class MasterCalls {
     return clock.wallMillis();
   }
 
+  /** This client's monotonic clock. */
+  public long nanos() {
+    return clock.nanos();
+  }
+
   /** Adds the time that a retention needs. */
   public PublishOptions prepare(PublishOptions options) {
 

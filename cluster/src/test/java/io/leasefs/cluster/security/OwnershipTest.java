@@ -88,7 +88,7 @@ class OwnershipTest {
    */
   private static final String NAME_NO_OWNED_OBJECT =
       """
-      ListMirrors OfferCalls CountSpace GetChecksums ListKeyVersions ListChanges
+      ListMirrors OfferCalls CountSpace GetChecksums ListKeyVersions ListChanges FollowChanges
       Announce ReportActivity GetActivity ListClients GetClient FileHolders
       Greet Stat List Usage ListTrash ListVersions IsFileClosed CheckAccess GetQuota OpenLockSession
       GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Probe Calls ListSnapshots

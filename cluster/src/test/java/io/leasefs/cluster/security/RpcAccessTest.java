@@ -58,7 +58,7 @@ class RpcAccessTest {
       ua-m MasterService Greet Create OpenForWrite AddChunk Close Layout ChunkLayout ReportSilent
       ua-m MasterService ReportDamaged Renew Stat List Mkdir Rename Delete Restore SetAttributes
       ua-m MasterService AllocateSpare AttachSpare RequestAllowance
-      ua-m MasterService ListVersions ListKeyVersions ListChanges GetChecksums
+      ua-m MasterService ListVersions ListKeyVersions ListChanges FollowChanges GetChecksums
       ua-m MasterService LocateWrite Truncate MakeHole ListTrash EmptyTrash Usage ReserveChunks
       ua-m MasterService WriteFiles OpenCacheSession RenewCacheSession CloseCacheSession CacheLookup
       ua-m MasterService CacheList CacheWriteFiles OpenDelegationSession Delegate

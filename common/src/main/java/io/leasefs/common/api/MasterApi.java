@@ -264,6 +264,9 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /** One page of the records of changes that the caller may see. */
   CompletableFuture<Changes.Page> listChanges(Changes.Query query);
 
+  /** The changes below a directory after a cursor. It may wait for the first one. */
+  CompletableFuture<Following.Page> followChanges(Following.Query query);
+
   /** One version of a key, or one page of a bucket's old versions, as the caller may see them. */
   CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query);
 

@@ -29,6 +29,7 @@ final class EffectsDispatcher {
   private final TermTasks tasks;
   private final ServerView servers;
   private final OrphanCollector orphans;
+  private final ChangeFollowers followers;
   private final Consumer<List<ChunkHandle>> changedChunks;
   private final Consumer<List<ChunkHandle>> routineChunks;
   private final Consumer<List<FileId>> files;
@@ -38,7 +39,9 @@ final class EffectsDispatcher {
       Reconfigurator reconfigurator,
       ChunkCloser closer,
       FileEdits edits,
-      OrphanCollector orphans) {
+      OrphanCollector orphans,
+      ChangeFollowers followers) {
+    this.followers = followers;
     this.tasks = context.tasks();
     this.servers = context.servers();
     this.orphans = orphans;
@@ -71,6 +74,7 @@ final class EffectsDispatcher {
     changedChunks.accept(effects.changed());
     routineChunks.accept(effects.routine());
     files.accept(effects.files());
+    followers.entryApplied();
   }
 
   private <T> Consumer<List<T>> bounded(TermContext context, Consumer<T> action) {

@@ -160,6 +160,7 @@ public final class LeaderState {
   final ServerRegistrar registrar;
   final RollbackGuard rollbackGuard;
   public final LockManager locks;
+  public final ChangeFollowers followers;
   public final ClientEvictor evictor;
   public final FileLockGate fileLocks;
   public final SiteLeases sites;
@@ -309,7 +310,8 @@ public final class LeaderState {
             deleter);
     ComingSpace comingSpace = new ComingSpace(context);
     orphans = new OrphanCollector(context, replicaFacts, removals, comingSpace);
-    dispatcher = new EffectsDispatcher(context, reconfigurator, closer, edits, orphans);
+    followers = new ChangeFollowers(metadata, clock);
+    dispatcher = new EffectsDispatcher(context, reconfigurator, closer, edits, orphans, followers);
     log.setDispatcher(dispatcher::dispatch);
     mutations =
         new ClientMutations(
@@ -507,6 +509,7 @@ public final class LeaderState {
     caches.close();
     reconfigurator.close();
     locks.close();
+    followers.close(term.notServing());
     evictor.close();
     copies.close();
     schedules.close();
@@ -542,12 +545,13 @@ public final class LeaderState {
       heartbeats.repeat();
       sessions.updateUnreachable(now);
     }
+    followers.tick(clock.nanos());
   }
 
   /** When the next tick is needed; at least twice per heartbeat interval. */
   long nextDeadline(long now) {
     long next = Math.min(now + settings.terms().heartbeatNanos() / 2, nextExpiryNanos);
-    next = Math.min(next, locks.nextDeadline());
+    next = Math.min(next, Math.min(locks.nextDeadline(), followers.nextDeadline()));
     return Math.min(next, Math.min(reconfigurator.nextDeadline(now), heartbeats.nextDeadline()));
   }
 

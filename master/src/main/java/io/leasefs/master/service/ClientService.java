@@ -9,6 +9,7 @@ import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.DirectoryComparison;
+import io.leasefs.common.api.Following;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
@@ -47,6 +48,7 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.EvictedClients;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
@@ -602,6 +604,23 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Changes.Page> listChanges(Changes.Query query) {
     Optional<Identity> caller = Caller.current();
     return requests.lookUp(Scope.ofSubtree(query.path()), view -> view.changes(query, caller));
+  }
+
+  @Override
+  public CompletableFuture<Following.Page> followChanges(Following.Query query) {
+    Optional<Identity> caller = Caller.current();
+    if (query.mode() == Following.Mode.OPEN) {
+      return requests.lookUp(
+          Scope.ofSubtree(query.directory()), view -> view.follow(query, caller));
+    }
+    if (query.waitNanos() <= 0) {
+      return requests.lookUp(view -> view.follow(query, caller));
+    }
+    // Once the state is confirmed, it has all that the reader has seen, even if the term ends.
+    return requests
+        .lookUp(StateView::lastApplied)
+        .thenCompose(
+            _ -> loop.later((leader, reply) -> leader.followers.add(query, caller, reply)));
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Ordinal;
@@ -387,6 +388,9 @@ public final class MetadataState extends StateView {
     if (former.isBelow(level)) {
       namespace.level.set(level);
       new Migrations(namespace, evicted::enabled, this::abandonCopies).runSince(former);
+      if (!former.has(Feature.CHANGE_RECORDS)) {
+        namespace.changes.restartAt(lastApplied);
+      }
     }
     return Done.DONE;
   }
@@ -426,6 +430,7 @@ public final class MetadataState extends StateView {
     if (operation.wallMillis() > 0) {
       resume(ordinal, operation.wallMillis());
     }
+    namespace.changes.restartAt(lastApplied);
     return Done.DONE;
   }
 
@@ -439,7 +444,7 @@ public final class MetadataState extends StateView {
       sessionApplier.end(session.session(), ordinal, wallMillis);
     }
     restoreApplier.resume(lastApplied);
-    namespace.changes.resume(lastApplied, wallMillis);
+    namespace.changes.resume(wallMillis);
   }
 
   private Value forget(ForgetClients operation, long entryTerm) {

@@ -150,6 +150,7 @@ final class ModificationTimes {
         && !(namespace.writers.hasFinalTime(id) && namespace.writers.openings(id).isEmpty())) {
       namespace.changes.written(file, wallMillis);
     }
+    namespace.changes.sealed(file, written);
     if (namespace.writers.hasFinalTime(id)) {
       namespace.writers.setFinalTime(id, openChunks(file) > 0);
     } else if (hasData) {

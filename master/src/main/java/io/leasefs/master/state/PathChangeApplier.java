@@ -22,6 +22,7 @@ import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.lookup.InodeLookup;
 import io.leasefs.master.state.namespace.EntryExchange;
@@ -212,11 +213,12 @@ final class PathChangeApplier {
       }
       namespace.setReplication(file, set.replication().get());
     }
+    InodeAttributes former = inode.attributes;
     set.mode().ifPresent(mode -> namespace.inodes.setMode(inode, mode));
     set.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
     namespace.edit(inode).changedMillis = in.wallMillis();
     if (set.mode().isPresent() || inode instanceof Inode.File) {
-      namespace.changes.attributesSet(inode, in.wallMillis());
+      namespace.changes.permissionsSet(inode, former, in.wallMillis());
     }
     return entry(path, inode);
   }
@@ -234,12 +236,13 @@ final class PathChangeApplier {
 
   Inode setOwner(FilePath path, PathChange.SetOwner set, ChangeContext in) {
     Inode inode = namespace.lookup.require(path);
+    InodeAttributes former = inode.attributes;
     namespace.inodes.setOwner(
         inode,
         set.owner().orElse(inode.attributes.owner()),
         set.group().orElse(inode.attributes.group()));
     inode.changedMillis = Math.max(inode.changedMillis, in.wallMillis());
-    namespace.changes.attributesSet(inode, in.wallMillis());
+    namespace.changes.permissionsSet(inode, former, in.wallMillis());
     return entry(path, inode);
   }
 
@@ -256,9 +259,10 @@ final class PathChangeApplier {
       throw LeaseFsException.at(
           path.text(), ErrorCode.NOT_A_DIRECTORY, "only a directory has a default ACL");
     }
+    InodeAttributes former = inode.attributes;
     namespace.inodes.setPermissions(inode, set.modeAfter(inode.attributes.mode(), old), acl);
     inode.changedMillis = in.wallMillis();
-    namespace.changes.attributesSet(inode, in.wallMillis());
+    namespace.changes.permissionsSet(inode, former, in.wallMillis());
     return entry(path, inode);
   }
 

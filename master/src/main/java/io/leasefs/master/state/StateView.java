@@ -5,6 +5,7 @@ import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.Following;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi.TrashPage;
@@ -45,6 +46,8 @@ import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Recoveries;
 import io.leasefs.master.state.reads.ChangeReads;
 import io.leasefs.master.state.reads.ChecksumReads;
+import io.leasefs.master.state.reads.FeedKeys;
+import io.leasefs.master.state.reads.FeedReads;
 import io.leasefs.master.state.reads.FileReads;
 import io.leasefs.master.state.reads.KeyVersionReads;
 import io.leasefs.master.state.reads.VersionReads;
@@ -556,6 +559,14 @@ public abstract sealed class StateView permits MetadataState {
 
   public Changes.Page changes(Changes.Query query, Optional<Identity> caller) {
     return new ChangeReads(namespace, namespace.accessByName(caller), query).page();
+  }
+
+  public Following.Page follow(Following.Query query, Optional<Identity> caller) {
+    return new FeedReads(namespace, namespace.accessByName(caller), clusterId, query).page();
+  }
+
+  public FeedKeys feeds() {
+    return new FeedKeys(namespace);
   }
 
   public ChangeLog.Size changeLogSize() {

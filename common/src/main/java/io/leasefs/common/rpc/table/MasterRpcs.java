@@ -10,6 +10,7 @@ import io.leasefs.common.api.Checksums;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.Delegating;
+import io.leasefs.common.api.Following;
 import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
@@ -40,6 +41,7 @@ import io.leasefs.common.rpc.codec.ChangesCodec;
 import io.leasefs.common.rpc.codec.ChecksumsCodec;
 import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.DetailsCodec;
+import io.leasefs.common.rpc.codec.FollowingCodec;
 import io.leasefs.common.rpc.codec.KeyVersionsCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.PathChangeCodec;
@@ -71,6 +73,7 @@ import io.leasefs.proto.v1.DeleteRequest;
 import io.leasefs.proto.v1.EmptyTrashRequest;
 import io.leasefs.proto.v1.EmptyTrashResponse;
 import io.leasefs.proto.v1.FileClosedResponse;
+import io.leasefs.proto.v1.FollowChangesRequest;
 import io.leasefs.proto.v1.GetChecksumsRequest;
 import io.leasefs.proto.v1.GetOpeningRequest;
 import io.leasefs.proto.v1.GetQuotaRequest;
@@ -951,6 +954,19 @@ public interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<Changes.Page> listChanges(Changes.Query query) {
     return LIST_CHANGES.call(calls(), ChangesCodec.toProto(query));
+  }
+
+  Rpc<FollowChangesRequest, Following.Page> FOLLOW_CHANGES =
+      TABLE.add(
+          MasterServiceGrpc.getFollowChangesMethod(),
+          Access.CLIENTS,
+          (master, request) -> master.followChanges(FollowingCodec.toModel(request)),
+          FollowingCodec::toProto,
+          FollowingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Following.Page> followChanges(Following.Query query) {
+    return FOLLOW_CHANGES.call(calls(), FollowingCodec.toProto(query), query.waitNanos());
   }
 
   Rpc<ListKeyVersionsRequest, KeyVersions.Page> LIST_KEY_VERSIONS =

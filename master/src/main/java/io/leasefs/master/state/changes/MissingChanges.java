@@ -58,6 +58,11 @@ public final class MissingChanges {
     return within.getOrDefault(directory, Long.MIN_VALUE) > sinceMillis;
   }
 
+  /** The time of the newest record. */
+  public long latestMillis() {
+    return latestMillis;
+  }
+
   /** A change at this time has no record. Only the root of a new cluster has the time 0. */
   void unrecorded(long wallMillis) {
     if (wallMillis > 0) {

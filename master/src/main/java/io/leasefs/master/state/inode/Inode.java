@@ -87,6 +87,7 @@ public abstract sealed class Inode {
             Directory other = new Directory(id, name, attributes, createdMillis);
             other.usage = directory.usage;
             other.quota = directory.quota;
+            other.lost = directory.lost;
             other.pathBytesBelow = directory.pathBytesBelow;
             yield other;
           }
@@ -111,6 +112,7 @@ public abstract sealed class Inode {
     if (copy instanceof Directory directory) {
       directory.usage = Directory.EMPTY;
       directory.pathBytesBelow = 0;
+      directory.lost = LostPositions.NONE;
     }
     return copy;
   }
@@ -163,6 +165,8 @@ public abstract sealed class Inode {
     public int pathBytesBelow;
 
     public Quota quota = Quota.NONE;
+
+    public LostPositions lost = LostPositions.NONE;
 
     /** How much the subtree's open chunks may still add to its length. Not in checkpoints. */
     public long reservedBytes;

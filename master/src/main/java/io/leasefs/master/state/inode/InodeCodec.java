@@ -27,6 +27,9 @@ public final class InodeCodec {
   /** In the number of a mode: the file has a version id. */
   private static final int NAMED = 1 << 17;
 
+  /** In the place of the flag for a directory: {@link LostPositions} follow its quota. */
+  private static final long WITH_LOSSES = 2;
+
   private long id;
   private long parentId;
   private long createdMillis;
@@ -56,7 +59,9 @@ public final class InodeCodec {
       sink.number(attributes.chunkBytes());
       sink.flag(attributes.sparse());
     }
-    sink.flag(inode instanceof Inode.Directory);
+    boolean withLosses =
+        inode instanceof Inode.Directory one && !one.lost.equals(LostPositions.NONE);
+    sink.number(withLosses ? WITH_LOSSES : inode instanceof Inode.Directory ? 1 : 0);
     switch (inode) {
       case Inode.Directory directory -> {
         sink.number(directory.usage.files());
@@ -68,6 +73,12 @@ public final class InodeCodec {
         sink.number(directory.quota.maxBytes());
         sink.number(directory.quota.maxFiles());
         sink.number(directory.quota.maxRetainedBytes());
+        if (withLosses) {
+          sink.number(directory.lost.below());
+          sink.number(directory.lost.entries());
+          sink.number(directory.lost.tree());
+          sink.number(directory.lost.attributes());
+        }
       }
       case Inode.Link link -> {
         sink.number(HARD_LINK);
@@ -156,7 +167,8 @@ public final class InodeCodec {
                   (permissions.mode() & NAMED) != 0));
     }
     Inode inode;
-    if (source.flag()) {
+    long type = source.number();
+    if (type != 0) {
       Inode.Directory directory =
           new Inode.Directory(
               id, name, values.attributes.share(convertDirectory(attributes)), createdMillis);
@@ -168,6 +180,10 @@ public final class InodeCodec {
       directory.pathBytesBelow = (int) source.number();
       if (source.format() >= 5) {
         directory.quota = readQuota(source);
+      }
+      if (type == WITH_LOSSES && source.format() >= 14) {
+        directory.lost =
+            new LostPositions(source.number(), source.number(), source.number(), source.number());
       }
       inode = directory;
     } else {

@@ -245,7 +245,7 @@ public final class InodeTable {
    * Keeps the inode's current value for the running checkpoints that still need it. That is enough
    * for a field that follows from other inodes.
    */
-  <T extends Inode> T editTotals(T inode) {
+  public <T extends Inode> T editTotals(T inode) {
     for (Capture capture : captures) {
       if (inode.id >= capture.nextId && (inode.id >> PAGE_BITS) <= capture.lastPage) {
         capture.originals.computeIfAbsent(inode.id, id -> inode.copy());

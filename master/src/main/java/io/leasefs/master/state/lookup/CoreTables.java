@@ -41,7 +41,8 @@ public abstract class CoreTables {
   public final LockClock lockClock = new LockClock();
   public final DeletedInodes deleted =
       new DeletedInodes(tree, trash, retainedChunks, holdTable, level);
-  public final ChangeLog changes = new ChangeLog(tree, chunks, trash, level);
+  public final ChangeLog changes =
+      new ChangeLog(tree, chunks, writers, versionNumbers, trash, level);
   public final InodeLookup lookup;
 
   /** {@code addInodes} must add at least the root. */

@@ -2,6 +2,7 @@ package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileChange.Cause;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTree;
@@ -34,8 +35,12 @@ public final class EntryExchange {
     checkMove(namespace, other, one, here);
     Inode.Directory parent = namespace.tree.detach(one, wallMillis);
     Inode.Directory otherParent = namespace.tree.detach(other, wallMillis);
-    place(namespace, one, otherParent, there, wallMillis);
-    place(namespace, other, parent, here, wallMillis);
+    namespace.changes.because(
+        Cause.EXCHANGE,
+        () -> {
+          place(namespace, one, otherParent, there, wallMillis);
+          place(namespace, other, parent, here, wallMillis);
+        });
     namespace.versions.exchanged(one, here, other, there, wallMillis);
     return other;
   }

@@ -190,6 +190,7 @@ public final class Namespace extends CoreTables {
     deleted.recent.remove(inode);
     evicted.forget(inode);
     arrivals.forget(inode);
+    changes.unfinished.forget(inode);
     objectLocks.forget(inode);
     versionNumbers.forget(inode);
     restores.forget(inode.id);

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -36,6 +37,7 @@ public final class WriterTable {
   private final SetMultimap<SessionId, Long> hiddenBySession = TreeMultimap.create();
   private LongSupplier firstLockToken = () -> Long.MAX_VALUE;
   private BiConsumer<FileId, SessionId> onClose = (_, _) -> {};
+  private Consumer<FileId> onLastClose = _ -> {};
   private final NavigableSet<Long> truncated = new TreeSet<>();
 
   /** Files with an open chunk whose seal must not change the modification time. */
@@ -149,6 +151,11 @@ public final class WriterTable {
     onClose = listener;
   }
 
+  /** Sets who learns that a file has lost its last opening, also with the end of a session. */
+  public void onLastClose(Consumer<FileId> listener) {
+    onLastClose = listener;
+  }
+
   public void setFirstLockToken(LongSupplier source) {
     firstLockToken = source;
   }
@@ -253,6 +260,7 @@ public final class WriterTable {
       openings.remove(file.value());
       timesSetSinceWrite.remove(file.value());
       expired.remove(file.value());
+      onLastClose.accept(file);
     } else {
       openings.put(file.value(), List.copyOf(left));
     }

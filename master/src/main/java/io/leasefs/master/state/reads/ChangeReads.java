@@ -14,6 +14,7 @@ import io.leasefs.master.state.changes.Ancestors;
 import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.changes.ChangeRecord;
 import io.leasefs.master.state.changes.ChangeRecord.Place;
+import io.leasefs.master.state.changes.ChangeRecord.Shape;
 import io.leasefs.master.state.changes.MissingChanges;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.Names;
@@ -81,9 +82,10 @@ public final class ChangeReads {
   }
 
   private Optional<String> records(long after) {
-    for (ChangeRecord change : namespace.changes.after(after, query.sinceMillis())) {
+    for (ChangeRecord change : namespace.changes.after(after, query.sinceMillis(), ids)) {
       work.add(VISIT_WORK);
-      if (change.millis() > query.sinceMillis()
+      if (!change.onlyForFeeds()
+          && change.millis() > query.sinceMillis()
           && (query.command() == 0 || query.command() == change.command())) {
         offer(change);
       }
@@ -127,9 +129,7 @@ public final class ChangeReads {
       if (ChangeLog.isRecorded(entry)) {
         Place place = namespace.changes.placeOf(entry);
         long never = Long.MAX_VALUE;
-        offer(
-            new ChangeRecord(
-                never, never, Kind.OPEN, file.id, /* directory= */ false, place, null, 0, 1));
+        offer(ChangeRecord.plain(never, never, Kind.OPEN, file.id, Shape.FILE, place));
       }
     }
   }
@@ -170,14 +170,22 @@ public final class ChangeReads {
     return NONE;
   }
 
-  /** The index of the highest ancestor that keeps this name from the caller. */
   private int closedAncestor(Place place, int asked) {
-    Ancestors ancestors = place.ancestors();
+    work.add(access.isUnrestricted() ? 0 : (long) VISIT_WORK * place.ancestors().size());
+    int listed = name.length > 0 && asked == 0 ? NONE : Math.max(0, asked);
+    return closedAncestor(namespace, access, place.ancestors(), listed);
+  }
+
+  /**
+   * The index of the highest ancestor that keeps a name from the caller, or -1.
+   *
+   * @param listed the caller must list the ancestors up to this index, and search the others
+   */
+  static int closedAncestor(
+      Namespace namespace, FileAccess access, Ancestors ancestors, int listed) {
     if (access.isUnrestricted() || ancestors.size() == 0) {
       return NONE;
     }
-    work.add((long) VISIT_WORK * ancestors.size());
-    int listed = name.length > 0 && asked == 0 ? NONE : Math.max(0, asked);
     for (int i = ancestors.size() - 1; i >= 0; i--) {
       int bits = i <= listed ? FileAccess.LIST : FileMode.EXECUTE;
       Inode now = namespace.inodes.get(ancestors.id(i));
@@ -208,8 +216,10 @@ public final class ChangeReads {
         change.directory(),
         nameOf(removal ? change.place() : change.origin()),
         nameOf(removal ? null : change.place()),
-        removal ? change.kept() : 0,
-        change.kind() == Kind.REPLACED ? Optional.of(new FileId(change.kept())) : Optional.empty(),
+        removal ? change.amount() : 0,
+        change.kind() == Kind.REPLACED
+            ? Optional.of(new FileId(change.amount()))
+            : Optional.empty(),
         change.command(),
         removal && namespace.changes.isPartial(change.command()));
   }

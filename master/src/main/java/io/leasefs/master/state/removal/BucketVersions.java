@@ -12,6 +12,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FileChange.Cause;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Versioning;
@@ -384,7 +385,15 @@ public final class BucketVersions {
         Trash.Entry.ofKept(
             ordinal, marker.id, key.path, wallMillis, user, Kept.ofMarker(named, directory)));
     core.deleted.charge(marker, key.directory);
+    VersionId id = named ? core.versionNumbers.idOf(marker) : VersionId.NULL;
+    record(Cause.MARKER, key, marker, id, wallMillis);
     return marker;
+  }
+
+  private void record(Cause cause, VersionedKey key, Inode entry, VersionId id, long wallMillis) {
+    String above = core.lookup.pathOf(key.directory).text();
+    byte[] rest = Names.bytes(key.path.text().substring(above.length() + 1));
+    core.changes.versionRemoved(cause, key.directory, rest, entry, id, wallMillis);
   }
 
   /** Removes one entry after the other, each directory after its entries, as a mount would. */
@@ -561,6 +570,7 @@ public final class BucketVersions {
       }
       core.deleted.discard(old);
     }
+    record(Cause.VERSION, key, version.entry(), version.id(), wallMillis);
     Trash.Entry next = version.latest() ? key.newestBelow(Long.MAX_VALUE) : null;
     if (next != null && !next.isMarker()) {
       try {
@@ -580,6 +590,8 @@ public final class BucketVersions {
   }
 
   private Inode promote(Trash.Entry old, long wallMillis) {
-    return moves.takeBack(old, core.lookup.slotFor(old.path()).existing(), wallMillis);
+    Inode.Directory parent = core.lookup.slotFor(old.path()).existing();
+    core.changes.because(Cause.VERSION, () -> moves.takeBack(old, parent, wallMillis));
+    return core.lookup.known(old.inode());
   }
 }
