@@ -28,6 +28,7 @@ nav:
       - Databases: docs/using/databases.md
       - S3: docs/using/s3.md
       - S3 keys: docs/using/s3-keys.md
+      - Follow changes: docs/using/changes.md
       - Get a file back: docs/using/recover-files.md
       - Snapshots: docs/using/snapshots.md
       - Versioning and object lock: docs/using/versioning.md
@@ -57,6 +58,7 @@ nav:
       - Settings: docs/reference/configuration.md
       - Files: docs/reference/files.md
       - Trash, history and versions: docs/reference/history.md
+      - Following changes: docs/reference/changes.md
       - Mount: docs/reference/mount.md
       - S3: docs/reference/s3.md
       - Java and Hadoop: docs/reference/java.md

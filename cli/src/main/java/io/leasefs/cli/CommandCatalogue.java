@@ -72,6 +72,7 @@ public final class CommandCatalogue {
             "namespace.Rm",
             "namespace.Restore",
             "namespace.History",
+            "namespace.Changes",
             "namespace.Snapshot",
             "versions.Versioning",
             "versions.Retention",

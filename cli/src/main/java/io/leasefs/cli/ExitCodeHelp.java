@@ -44,7 +44,7 @@ final class ExitCodeHelp {
                   "ls, tree, find, stat, du, rmdir, chmod, chown, chgrp, setrep, quota, lease, why,"
                       + " disk, ec, chunk, masters, context, init, certs, snapshot ls,"
                       + " snapshot diff, snapshot schedules, getfacl, setfacl,"
-                      + " versioning, retention"),
+                      + " versioning, retention, changes"),
               Map.entry("3 4 7", "cat, head, tail, checksum, md5sum, sha256sum, chunk verify"),
               Map.entry("3 4 7 10", "mirror verify"),
               Map.entry("3 4 7 8 9 10", "mirror repair, mirror switch"),

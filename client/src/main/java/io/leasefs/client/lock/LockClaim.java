@@ -124,7 +124,7 @@ public final class LockClaim {
     } else if (failure.code() == ErrorCode.STALE_VERSION) {
       session().remove(number);
       enter();
-    } else if (LockClient.isTransient(failure) && remainingNanos() > 0) {
+    } else if (failure.code().isTransient() && remainingNanos() > 0) {
       client.after(LockClient.RETRY_NANOS, () -> ifWaiting(id, () -> request(id)));
     } else {
       fail(failure);

@@ -143,7 +143,7 @@ public final class LockClient {
           }
         },
         failure -> {
-          if (isTransient(failure)) {
+          if (failure.code().isTransient()) {
             after(RETRY_NANOS, () -> next.accept(knownToken));
           } else {
             stop.accept(failure);
@@ -203,11 +203,6 @@ public final class LockClient {
         future,
         value -> executor.execute(() -> succeeded.accept(value)),
         failure -> executor.execute(() -> failed.accept(failure)));
-  }
-
-  static boolean isTransient(LeaseFsException failure) {
-    return failure.code().reaction() == ErrorCode.Reaction.RETRY
-        || failure.code() == ErrorCode.BUSY;
   }
 
   private void reserveWait(String name) {

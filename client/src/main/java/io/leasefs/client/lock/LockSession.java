@@ -254,7 +254,7 @@ final class LockSession {
 
   private void renewalFailed(LeaseFsException failure) {
     if (failure.code() == ErrorCode.UNKNOWN_SESSION
-        || (isInDoubt() && !LockClient.isTransient(failure))) {
+        || (isInDoubt() && !failure.code().isTransient())) {
       lose(String.valueOf(failure.getMessage()));
     } else {
       client.after(LockClient.RETRY_NANOS, this::renew);

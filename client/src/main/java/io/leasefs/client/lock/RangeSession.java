@@ -69,7 +69,7 @@ public final class RangeSession {
           if (failure.code() == ErrorCode.STALE_VERSION) {
             return set(name, range, call);
           }
-          if (LockClient.isTransient(failure) || failure.code() == ErrorCode.UNKNOWN_SESSION) {
+          if (failure.code().isTransient() || failure.code() == ErrorCode.UNKNOWN_SESSION) {
             // Only ending the session makes it certain what is held.
             client.executor.execute(() -> session.lose(String.valueOf(failure.getMessage())));
           }
@@ -84,8 +84,7 @@ public final class RangeSession {
         .router
         .ask("lock " + name, request)
         .exceptionallyCompose(thrown -> {
-          if (!LockClient.isTransient(Futures.failureOf(thrown))
-              || !session.mayRepeat(startNanos)) {
+          if (!Futures.failureOf(thrown).code().isTransient() || !session.mayRepeat(startNanos)) {
             return CompletableFuture.failedFuture(thrown);
           }
           CompletableFuture<T> repeated = new CompletableFuture<>();

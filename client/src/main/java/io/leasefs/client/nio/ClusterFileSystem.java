@@ -85,7 +85,7 @@ final class ClusterFileSystem extends FileSystem {
     return store;
   }
 
-  /** Closes a channel or stream with this file system, unless it is unregistered first. */
+  /** Closes a channel, stream or watch service with this file system, unless it is unregistered. */
   <T extends Closeable> T register(T file) {
     openFiles.add(file);
     return file;
@@ -179,7 +179,8 @@ final class ClusterFileSystem extends FileSystem {
 
   @Override
   public WatchService newWatchService() {
-    throw new UnsupportedOperationException("LeaseFS does not support watching directories");
+    checkOpen();
+    return register(new ClusterWatchService(this));
   }
 
   @Override

@@ -210,9 +210,9 @@ final class ClusterPath implements Path {
 
   @Override
   public WatchKey register(
-      WatchService watcher, WatchEvent.Kind<?>[] events, WatchEvent.Modifier... modifiers) {
-    Objects.requireNonNull(watcher);
-    throw new ProviderMismatchException("LeaseFS does not support watching directories");
+      WatchService watcher, WatchEvent.Kind<?>[] events, WatchEvent.Modifier... modifiers)
+      throws IOException {
+    return ClusterWatchService.register(this, watcher, events, modifiers);
   }
 
   @Override

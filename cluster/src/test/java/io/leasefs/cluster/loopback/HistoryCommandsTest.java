@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Splitter;
+import com.google.gson.JsonObject;
+import io.leasefs.cli.Cli;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
@@ -16,7 +18,12 @@ import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +37,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** The commands history, restore and trash rm, and the owners that cp keeps. */
+/** The commands changes, history, restore and trash rm, and the owners that cp keeps. */
 class HistoryCommandsTest {
   private static InProcessCluster cluster;
 
@@ -45,6 +53,73 @@ class HistoryCommandsTest {
   @AfterAll
   static void stop() {
     cluster.close();
+  }
+
+  @Test
+  void changesContinueFromASavedCursor(@TempDir Path local) throws IOException {
+    Path saved = local.resolve("cursor");
+    run("mkdir /feed").mustBe(0);
+    assertThat(changes("/feed --save-cursor " + saved)).containsExactly("rescan /feed/");
+    run("mkdir /feed/x").mustBe(0);
+    run("mv /feed/x /feed/y").mustBe(0);
+    assertThat(changes("/feed --save-cursor " + saved + " --since " + Files.readString(saved)))
+        .as("a move that the scan may have seen")
+        .containsExactly("created /feed/x/", "deleted /feed/x/", "created /feed/y/");
+    String since = "/feed --since " + Files.readString(saved).replace("\n", "\r\n");
+    put("/feed/d/a\nb", "one");
+    run("mv /feed/d/a\nb /feed/c").mustBe(0);
+    run("chmod 600 /feed/c").mustBe(0);
+    run("rm -r --yes /feed/d").mustBe(0);
+
+    assertThat(changes(since + " --save-cursor " + saved))
+        .containsExactly(
+            "created /feed/d/",
+            "created /feed/d/a\\nb",
+            "written /feed/d/a\\nb",
+            "moved /feed/d/a\\nb -> /feed/c",
+            "attributes /feed/c",
+            "deleted /feed/d/");
+    assertThat(changes("/feed --since " + Files.readString(saved))).isEmpty();
+    assertThat(run("changes -o name --kind moved,deleted " + since).mustBe(0).outLines())
+        .containsExactly("/feed/d/a", "b", "/feed/c", "/feed/d");
+    JsonObject written =
+        run("changes --json --kind written " + since).json().getFirst().getAsJsonObject();
+    assertThat(written.keySet())
+        .containsExactly("kind", "path", "folder", "id", "lengthBytes", "time", "cursor");
+    assertThat(written.get("path").getAsString()).isEqualTo("/feed/d/a\nb");
+    assertThat(changes("/feed --since " + written.get("cursor").getAsString())).hasSize(3);
+  }
+
+  @Test
+  void changesRefuseADamagedCursorAndKeepTheSavedOne(@TempDir Path local) throws IOException {
+    Path saved = local.resolve("cursor");
+    put("/refused/file", "");
+    assertThat(changes("/refused --kind written --save-cursor " + saved))
+        .containsExactly("rescan /refused/");
+    String good = Files.readString(saved);
+    put("/refused/file", "new");
+    for (String bad : List.of("", "\r", "10m", good.substring(0, good.length() - 2))) {
+      run("changes /refused --save-cursor " + saved + " --since " + bad).mustFail(2, "cursor");
+    }
+    OutputStream full = OutputStream.nullOutputStream();
+    full.close();
+    Cli failing =
+        cluster.shell().cli(InputStream.nullInputStream(), full, OutputStream.nullOutputStream());
+    assertThat(failing.run("changes", "/refused", "--since", good, "--save-cursor=" + saved))
+        .isEqualTo(1);
+    assertThat(saved).hasContent(good);
+
+    run("changes /refused --follow --save-cursor " + saved).mustFail(2, "--follow");
+    run("changes /refused --save-cursor " + local).mustFail(2, "not a regular file");
+    run("changes /refused/file").mustFail(4, "/refused/file");
+    run("changes /refused/none").mustFail(3, "/refused/none");
+  }
+
+  /** The lines of the command, without their times. */
+  private static List<String> changes(String arguments) {
+    return run("changes " + arguments).mustBe(0).outLines().stream()
+        .map(line -> line.replaceFirst("\\S+ +(\\w+) +", "$1 "))
+        .toList();
   }
 
   @Test

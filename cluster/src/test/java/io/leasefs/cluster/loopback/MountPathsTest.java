@@ -55,6 +55,8 @@ class MountPathsTest {
         assertThat(shell.in(point).run("trash", "ls", "-o", "name", ".").mustBe(0).outLines())
             .containsExactly("/home/d");
         assertThat(shell.run("history", point + "/d/e/f").mustBe(0).out()).contains("trash");
+        assertThat(shell.in(point).run("changes", "-o", "name", ".").mustBe(0).outLines())
+            .containsExactly("/home");
         shell.in(point).run("restore", "d/e", "--to", "copy").mustBe(0);
         assertThat(shell.run("restore", point + "/d/").mustBe(0).err()).contains("/home/d: ");
         shell.run("stat", "/home/copy/f", "/home/d/e/f").mustBe(0);

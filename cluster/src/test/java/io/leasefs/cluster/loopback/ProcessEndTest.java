@@ -3,6 +3,7 @@ package io.leasefs.cluster.loopback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -62,6 +63,22 @@ class ProcessEndTest {
     assertThat(cat.waitFor(40, TimeUnit.SECONDS)).isTrue();
     assertThat(stderr()).isEmpty();
     assertThat(cat.exitValue()).isEqualTo(141);
+  }
+
+  @Test
+  void followerEndsWithItsReaderAlthoughItHasNothingToPrint() throws Exception {
+    String cursor = local.resolve("cursor").toString();
+    cluster.shell().run("mkdir", "/followed").mustBe(0);
+    cluster.shell().run("changes", "/followed", "--save-cursor", cursor).mustBe(0);
+    cluster.shell().run("mkdir", "/followed/new").mustBe(0);
+    Process follower =
+        program("changes", "/followed", "-f", "--since", Files.readString(Path.of(cursor)));
+    try (BufferedReader lines = follower.inputReader()) {
+      assertThat(lines.readLine()).endsWith(" /followed/new/");
+    }
+    assertThat(follower.waitFor(40, TimeUnit.SECONDS)).isTrue();
+    assertThat(stderr()).isEmpty();
+    assertThat(follower.exitValue()).isEqualTo(141);
   }
 
   @Test

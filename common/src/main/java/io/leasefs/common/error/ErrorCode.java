@@ -71,6 +71,11 @@ public enum ErrorCode {
     return reaction;
   }
 
+  /** Whether the same request to the masters may succeed after a while. */
+  public boolean isTransient() {
+    return reaction == Reaction.RETRY || this == BUSY;
+  }
+
   /** Returns the CLI's exit code for this error. */
   public int exitCode() {
     return exitCode;

@@ -9,6 +9,9 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.WRITE;
+import static java.nio.file.StandardWatchEventKinds.ENTRY_CREATE;
+import static java.nio.file.StandardWatchEventKinds.ENTRY_DELETE;
+import static java.nio.file.StandardWatchEventKinds.ENTRY_MODIFY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -39,13 +42,18 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.nio.file.ProviderMismatchException;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
@@ -61,6 +69,8 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -499,6 +509,95 @@ class FileSystemProviderTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> Files.getAttribute(file, "dos:hidden"))
         .isInstanceOf(UnsupportedOperationException.class);
+  }
+
+  @Test
+  void watchKeyReportsTheEntriesOfItsDirectoryUntilThatIsGone() throws Exception {
+    Path watched = Files.createDirectory(directory.resolve("watched"));
+    WatchService service = directory.getFileSystem().newWatchService();
+    WatchKey key = watched.register(service, ENTRY_DELETE);
+    assertThat(watched.register(service, ENTRY_CREATE, ENTRY_MODIFY, ENTRY_DELETE)).isSameAs(key);
+    assertThat(key.watchable()).isEqualTo(watched);
+    assertThat(service.poll(1, TimeUnit.MILLISECONDS)).isNull();
+
+    Path sub = Files.createDirectory(watched.resolve("sub"));
+    Files.move(Files.writeString(sub.resolve("deep"), "1"), watched.resolve("a"));
+    Files.move(watched.resolve("a"), watched.resolve("b"));
+    Files.writeString(watched.resolve("b"), "2", APPEND);
+    Files.move(watched.resolve("b"), sub.resolve("deep"));
+    Files.delete(sub.resolve("deep"));
+    Files.delete(sub);
+    Files.delete(watched);
+
+    assertThat(eventsUntilInvalid(service))
+        .containsExactly(
+            "ENTRY_CREATE sub",
+            "ENTRY_CREATE a",
+            "ENTRY_DELETE a",
+            "ENTRY_CREATE b",
+            "ENTRY_MODIFY b",
+            "ENTRY_DELETE b",
+            "ENTRY_DELETE sub");
+    assertThat(Files.createDirectory(watched).register(service, ENTRY_CREATE)).isNotSameAs(key);
+  }
+
+  @Test
+  void watchKeyThatIsNotReadOverflows() throws Exception {
+    Path watched = Files.createDirectory(directory.resolve("watched"));
+    WatchService service = directory.getFileSystem().newWatchService();
+    WatchKey key = watched.register(service, ENTRY_CREATE, ENTRY_DELETE);
+    Files.createDirectory(watched.resolve("0"));
+    for (int i = 0; i < 600; i++) {
+      Files.move(watched.resolve("" + i), watched.resolve("" + (i + 1)));
+    }
+    Files.move(watched, directory.resolve("elsewhere"));
+    while (key.isValid()) {
+      Thread.sleep(10);
+    }
+    assertThat(eventsUntilInvalid(service)).hasSize(1025).endsWith("OVERFLOW null");
+  }
+
+  private static List<String> eventsUntilInvalid(WatchService service) throws Exception {
+    List<String> events = new ArrayList<>();
+    WatchKey key;
+    do {
+      key = service.poll(1, TimeUnit.MINUTES);
+      key.pollEvents().forEach(event -> events.add(event.kind() + " " + event.context()));
+    } while (key.reset());
+    key.pollEvents().forEach(event -> events.add(event.kind() + " " + event.context()));
+    return events;
+  }
+
+  @Test
+  void watchServiceRefusesWhatItCannotWatchAndClosesWithItsFileSystem(@TempDir Path local)
+      throws Exception {
+    WatchService service = directory.getFileSystem().newWatchService();
+    Path file = Files.createFile(directory.resolve("file"));
+    assertThatThrownBy(() -> file.register(service, ENTRY_CREATE))
+        .isInstanceOf(NotDirectoryException.class);
+    assertThatThrownBy(() -> directory.register(service))
+        .isInstanceOf(IllegalArgumentException.class);
+    try (WatchService foreign = local.getFileSystem().newWatchService()) {
+      assertThatThrownBy(() -> directory.register(foreign, ENTRY_CREATE))
+          .isInstanceOf(ProviderMismatchException.class);
+    }
+    WatchKey cancelled = directory.register(service, ENTRY_DELETE);
+    cancelled.cancel();
+    WatchKey key = directory.register(service, ENTRY_DELETE);
+    Files.delete(file);
+    assertThat(service.take()).isSameAs(key);
+    assertThat(cancelled.reset()).isFalse();
+    assertThat(cancelled.pollEvents()).isEmpty();
+    assertThat(key.reset()).isTrue();
+    assertThat(service.poll()).as("a key with unread events").isSameAs(key);
+
+    FutureTask<WatchKey> waiting = new FutureTask<>(service::take);
+    new Thread(waiting).start();
+    directory.getFileSystem().close();
+    assertThatThrownBy(waiting::get).hasCauseInstanceOf(ClosedWatchServiceException.class);
+    assertThat(key.isValid()).isFalse();
+    assertThatThrownBy(() -> directory.register(service, ENTRY_CREATE))
+        .isInstanceOf(ClosedWatchServiceException.class);
   }
 
   @Test
