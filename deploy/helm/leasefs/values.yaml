@@ -75,6 +75,8 @@ s3:
   # Serves plain HTTP instead, which shows all objects to whoever can watch the network.
   plainHttp: false
   serviceType: ClusterIP
+  # To name webhooks, set {webhooks: "NAME=URL,...", webhook-tokens: /keys}, and add each token to keysSecret
+  # as the entry NAME. No webhook may then be named "keys".
   settings: {}
   resources:
     requests: {cpu: 100m}

@@ -5,10 +5,13 @@ The argument is the source tree.
 
 import concurrent.futures
 import contextlib
+import http.server
 import json
 import os
 import pathlib
+import queue
 import random
+import select
 import signal
 import socket
 import subprocess
@@ -54,8 +57,24 @@ def connect(endpoint, verify=None, key=ACCESS_KEY):
                         aws_access_key_id=key, aws_secret_access_key=SECRET_KEY)
 
 
+def start_webhook():
+    """Returns the URL of a listener on loopback, and a queue of the messages that it gets."""
+    messages = queue.Queue()
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            messages.put(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_response_only(204)
+            self.end_headers()
+
+    server = resources.enter_context(http.server.HTTPServer(("127.0.0.1", 0), Handler))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    resources.callback(server.shutdown)
+    return f"http://127.0.0.1:{server.server_port}/", messages
+
+
 def setUpModule():
-    global scratch, cluster, endpoint, plain, secure, tree
+    global scratch, cluster, endpoint, plain, secure, tree, posted
     unittest.addModuleCleanup(resources.close)
     scratch = pathlib.Path(resources.enter_context(tempfile.TemporaryDirectory(prefix="leasefs-s3-check-")))
     for name in [name for name in os.environ if name.startswith(("AWS_", "RCLONE_", "MC_", "MINIO_"))]:
@@ -74,12 +93,15 @@ def setUpModule():
     certs = scratch / "certs"
     run("leasefs", "certs", "init", "--dir", certs)
     run("leasefs", "certs", "issue", "gateway", "--dir", certs, "--role", "chunkserver", "--host", "127.0.0.1")
-    https = next(serve("s3", "--listen", "127.0.0.1:0",
+    webhook, posted = start_webhook()
+    https = next(serve("s3", "--listen", "127.0.0.1:0", "--webhooks", f"ingest={webhook}",
                        "--https-cert", certs / "gateway.crt", "--https-key", certs / "gateway.key"))
     secure = connect(https["endpoint"], str(certs / "ca.crt"))
 
     os.environ["MC_CONFIG_DIR"] = str(scratch / "mc")
     run("mc", "alias", "set", "leasefs", endpoint, ACCESS_KEY, SECRET_KEY)
+    (scratch / "mc/certs/CAs/ca.crt").write_bytes((certs / "ca.crt").read_bytes())
+    run("mc", "alias", "set", "https", https["endpoint"], ACCESS_KEY, SECRET_KEY)
 
     os.environ.update(
         RCLONE_CONFIG=os.devnull, RCLONE_RETRIES="1", RCLONE_LOW_LEVEL_RETRIES="1", RCLONE_CONFIG_LEASEFS_TYPE="s3",
@@ -231,6 +253,27 @@ class Clients(unittest.TestCase):
         run("mc", "retention", "clear", key)
         run("mc", "rm", "--version-id", version, key)
         run("mc", "rb", "leasefs/locked")
+
+    def test_mc_configures_and_watches_events(self):
+        arn = "arn:minio:sqs::ingest:webhook"
+        run("mc", "mb", "https/events")
+        run("mc", "event", "add", "https/events", arn, "--event", "put,delete", "--suffix", ".csv")
+        self.assertEqual(json.loads(run("mc", "--json", "event", "ls", "https/events"))["arn"], arn)
+        plain.put_object(Bucket="events", Key="a b.csv", Body=b"1,2")
+        self.assertEqual(posted.get(timeout=60)["Records"][0]["s3"]["object"]["key"], "a+b.csv")
+        run("mc", "event", "rm", "https/events", arn)
+        self.assertEqual(run("mc", "--json", "event", "ls", "https/events"), b"")
+
+        with subprocess.Popen(["mc", "--json", "watch", "leasefs/events"], stdout=subprocess.PIPE) as watch:
+            try:
+                # mc does not say when it has connected.
+                while not select.select([watch.stdout], [], [], 0.2)[0]:
+                    plain.put_object(Bucket="events", Key="c d", Body=b"12345")
+                event = json.loads(watch.stdout.readline())["events"]
+            finally:
+                watch.terminate()
+        self.assertEqual((event["type"], event["path"], event["size"]),
+                         ("s3:ObjectCreated:Put", f"{endpoint}/events/c d", 5))
 
     def test_pyarrow_writes_and_reads_parquet(self):
         plain.create_bucket(Bucket="parquet")

@@ -6,11 +6,14 @@ import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -107,7 +110,7 @@ final class HttpExchange {
     return new S3Request(
         request.getMethod(),
         path,
-        S3Request.parseQuery(request.getHttpURI().getQuery()),
+        S3Request.parseQuery(request.getHttpURI().getQuery(), Set.of(S3Request.REPEATABLE)),
         headers,
         bucket,
         body);
@@ -119,6 +122,10 @@ final class HttpExchange {
     response.setStatus(answer.status());
     answer.headers().forEach(response.getHeaders()::put);
     response.getHeaders().put("x-amz-request-id", id);
+    if (answer.stream().isPresent()) {
+      sendStream(answer.stream().get());
+      return;
+    }
     if (answer.status() != 204 && answer.status() != 304) {
       response.getHeaders().put(HttpHeader.CONTENT_LENGTH, answer.length());
     }
@@ -129,6 +136,20 @@ final class HttpExchange {
     sendBody(answer.body(), request.getMethod().equals("HEAD") ? 0 : answer.length());
     if (unread) {
       discardBody();
+    }
+  }
+
+  private void sendStream(S3Response.Stream content) throws IOException {
+    try {
+      content.writeTo(text -> {
+        try {
+          Content.Sink.write(response, /* last= */ false, StandardCharsets.UTF_8.encode(text));
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      });
+    } catch (UncheckedIOException gone) {
+      throw gone.getCause();
     }
   }
 

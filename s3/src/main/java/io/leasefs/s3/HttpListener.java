@@ -27,6 +27,9 @@ final class HttpListener implements AutoCloseable {
   /** A request holds up to half a MiB of buffers. */
   private static final int MAX_THREADS = Math.clamp(HEAP_BYTES / (3 << 19), 32, 256);
 
+  /** A client that listens for events keeps its thread. */
+  static final int MAX_LISTENERS = MAX_THREADS / 4;
+
   private static final int SELECTORS =
       Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, MAX_THREADS / 16);
   private static final int MAX_CONNECTIONS = 4096;

@@ -8,10 +8,12 @@ import io.leasefs.s3.access.BucketView;
 import io.leasefs.s3.access.ClusterErrors;
 import io.leasefs.s3.api.Encryption;
 import io.leasefs.s3.api.FormUpload;
+import io.leasefs.s3.api.NotificationOperations;
 import io.leasefs.s3.api.Operation;
 import io.leasefs.s3.api.S3Call;
 import io.leasefs.s3.auth.Authenticator;
 import io.leasefs.s3.auth.SignatureKind;
+import io.leasefs.s3.events.NotificationLoop;
 import io.leasefs.s3.form.UploadForm;
 import io.leasefs.s3.policy.ConditionKey;
 import io.leasefs.s3.protocol.S3Error;
@@ -24,13 +26,21 @@ import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Authenticates one request, and runs it as a preflight, a form or an ordinary operation. */
 final class RequestRouter {
   /** What all requests share. */
   record Services(
-      GatewayConfig config, AccountTable accounts, BucketHosts hosts, Runnable onLifecycleChange) {}
+      GatewayConfig config,
+      AccountTable accounts,
+      BucketHosts hosts,
+      Runnable onLifecycleChange,
+      NotificationLoop notifications,
+      Semaphore listeners,
+      BooleanSupplier stopping) {}
 
   private final Services services;
   private final Accounts accounts;
@@ -83,22 +93,50 @@ final class RequestRouter {
     FormUpload upload = new FormUpload(post, form, accounts.authenticator(), Instant.now());
     Authorizer admitted = admit(post, upload.accessKey(), SignatureKind.ofForm(form.fields()));
     label = "PostObject";
-    return upload.execute(admitted, encryption, exchange.origin() + post.rawPath());
+    return upload.execute(
+        admitted,
+        encryption,
+        notifications(post, Instant.now()),
+        exchange.origin() + post.rawPath());
   }
 
   private S3Response runOperation(S3Request signed) {
-    Authenticator.Result caller = accounts.authenticator().authenticate(signed, Instant.now());
+    Instant arrival = Instant.now();
+    Authenticator.Result caller = accounts.authenticator().authenticate(signed, arrival);
     Authorizer admitted = admit(signed, caller.accessKey(), SignatureKind.of(signed));
     S3Request merged = signed.withQueryHeaders();
     Operation operation = Operation.of(merged, admitted.isAnonymous());
     label = operation.label();
     S3Response response =
         S3Call.execute(
-            operation, merged, caller.payload(), admitted, encryption, exchange.origin());
+            operation,
+            merged,
+            caller.payload(),
+            admitted,
+            encryption,
+            notifications(signed, arrival),
+            exchange.origin());
     if (operation == Operation.PUT_BUCKET_LIFECYCLE_CONFIGURATION) {
       services.onLifecycleChange().run();
     }
     return response;
+  }
+
+  private NotificationOperations notifications(S3Request signed, Instant arrival) {
+    return new NotificationOperations(
+        services.notifications().names(),
+        services.notifications()::wakeUp,
+        services.listeners(),
+        () -> new RequestRouter(services, exchange).readmit(signed, arrival));
+  }
+
+  /** Admits a request that is still running again, with the keys as they are now. */
+  private Authorizer readmit(S3Request signed, Instant arrival) {
+    if (services.stopping().getAsBoolean()) {
+      throw S3Error.SERVICE_UNAVAILABLE.exception("The gateway is stopping.");
+    }
+    Optional<String> key = accounts.authenticator().authenticate(signed, arrival).accessKey();
+    return admit(signed, key, SignatureKind.of(signed));
   }
 
   private Authorizer admit(S3Request parsed, Optional<String> accessKey, SignatureKind signature) {

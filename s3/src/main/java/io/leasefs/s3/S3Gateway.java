@@ -4,6 +4,8 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Reloader;
+import io.leasefs.s3.events.NotificationLoop;
+import io.leasefs.s3.events.Webhook;
 import io.leasefs.s3.lifecycle.LifecycleLoop;
 import io.leasefs.s3.store.UploadExpiry;
 import io.leasefs.server.admin.AdminServer;
@@ -21,6 +23,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -36,6 +39,8 @@ public final class S3Gateway implements AutoCloseable {
   private final AdminServer admin;
   private final AccountTable accounts;
   private final LifecycleLoop lifecycle;
+  private final NotificationLoop notifications;
+  private volatile boolean stopping;
   private final HttpListener listener;
   private volatile Supplier<Health> health = () -> Health.STARTING;
   private final List<Reloader> reloaders = new CopyOnWriteArrayList<>();
@@ -43,7 +48,7 @@ public final class S3Gateway implements AutoCloseable {
   /** Stop the running parts, the newest first. */
   private final Deque<Runnable> stops = new ConcurrentLinkedDeque<>();
 
-  private S3Gateway(GatewayConfig config) {
+  private S3Gateway(GatewayConfig config, List<Webhook> webhooks) {
     secure = config.cluster().credentials().isPresent();
     PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new JvmMemoryMetrics().bindTo(metrics);
@@ -54,8 +59,17 @@ public final class S3Gateway implements AutoCloseable {
       stops.push(accounts::close);
       lifecycle =
           new LifecycleLoop(() -> accounts.current().settings(), config.lifecycleDay(), metrics);
+      notifications = new NotificationLoop(() -> accounts.current().settings(), webhooks, metrics);
+      stops.push(notifications::close);
       var services =
-          new RequestRouter.Services(config, accounts, new BucketHosts(config), lifecycle::wakeUp);
+          new RequestRouter.Services(
+              config,
+              accounts,
+              new BucketHosts(config),
+              lifecycle::wakeUp,
+              notifications,
+              new Semaphore(HttpListener.MAX_LISTENERS),
+              () -> stopping);
       listener =
           new HttpListener(config, new RequestHandler(services, new GatewayMetrics(metrics)));
       stops.push(listener::close);
@@ -63,6 +77,7 @@ public final class S3Gateway implements AutoCloseable {
       close();
       throw e;
     }
+    notifications.start();
     lifecycle.start();
     stops.push(lifecycle::close);
     Thread expiry =
@@ -77,7 +92,12 @@ public final class S3Gateway implements AutoCloseable {
 
   /** Fails if the cluster does not answer, or a port or a certificate cannot be used. */
   public static S3Gateway start(GatewayConfig config) {
-    return new S3Gateway(config);
+    return start(config, List.of());
+  }
+
+  /** Likewise, for a gateway that delivers events to these webhooks. */
+  public static S3Gateway start(GatewayConfig config, List<Webhook> webhooks) {
+    return new S3Gateway(config, webhooks);
   }
 
   /** From now on, the access keys are those of this file. */
@@ -157,6 +177,7 @@ public final class S3Gateway implements AutoCloseable {
 
   @Override
   public void close() {
+    stopping = true;
     health = () -> Health.STOPPING;
     for (Runnable stop = stops.poll(); stop != null; stop = stops.poll()) {
       stop.run();

@@ -31,6 +31,7 @@ import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.access.SettingsReader;
 import io.leasefs.s3.access.User;
 import io.leasefs.s3.api.Encryption;
+import io.leasefs.s3.api.NotificationOperations;
 import io.leasefs.s3.api.Operation;
 import io.leasefs.s3.api.S3Call;
 import io.leasefs.s3.auth.Payload;
@@ -58,6 +59,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -316,7 +318,13 @@ class FailingMasterTest {
             Map.of());
     try (S3Response response =
         S3Call.execute(
-            Operation.of(request, false), request, payload, access, new Encryption(false), "")) {
+            Operation.of(request, false),
+            request,
+            payload,
+            access,
+            new Encryption(false),
+            new NotificationOperations(Set.of(), () -> {}, new Semaphore(0), () -> access),
+            "")) {
       ByteBuffer text = ByteBuffer.allocate((int) response.length());
       response.body().fill(text);
       return UTF_8.decode(text.flip()).toString();

@@ -87,7 +87,7 @@ record BucketSurvey(SwitchSide source, SwitchSide standby, SwitchReport report) 
 
     /** Lifecycle rules delete objects, and in secure mode a policy lends a key's permissions. */
     private boolean needsConsent(Setting setting) {
-      return setting == Setting.LIFECYCLE
+      return setting.actsByItself()
           || (setting == Setting.POLICY && site.credentials().isPresent());
     }
   }

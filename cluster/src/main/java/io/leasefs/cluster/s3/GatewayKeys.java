@@ -45,6 +45,13 @@ final class GatewayKeys {
               "addresses such as 192.0.2.7 or 192.0.2.0/24, separated by commas",
               TrustedProxies::parse)
           .withDefault("");
+  // Parsed later, because the message about an invalid value would repeat the URLs.
+  static final ConfigKey<String> WEBHOOKS =
+      ConfigKey.text("webhooks", "destinations of events as NAME=URL, separated by commas")
+          .optional();
+  static final ConfigKey<String> WEBHOOK_TOKENS =
+      ConfigKey.pathText("webhook-tokens", "directory with a file NAME for each webhook's token")
+          .optional();
   static final ConfigKey<Duration> LIFECYCLE_DAY =
       ConfigKey.of(
               "lifecycle-day",
@@ -84,6 +91,8 @@ final class GatewayKeys {
             PRIVATE_BUCKETS,
             ENCRYPTED_DISKS,
             TRUSTED_PROXIES,
+            WEBHOOKS,
+            WEBHOOK_TOKENS,
             LIFECYCLE_DAY,
             ServerKeys.LOG_FILE,
             ServerKeys.LOG_LEVEL));

@@ -15,6 +15,7 @@ import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.HttpsCertificate;
 import io.leasefs.s3.S3Gateway;
 import io.leasefs.s3.access.Adoption;
+import io.leasefs.s3.events.Webhook;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.config.ConfigReader;
@@ -100,6 +101,14 @@ final class S3Command extends BaseCommand {
               "CIDR,...",
               "Accept X-Forwarded-For and X-Forwarded-Proto from these addresses.")
           .value(
+              GatewayKeys.WEBHOOKS,
+              "NAME=URL,...",
+              "The destinations that a bucket's notifications may name.")
+          .value(
+              GatewayKeys.WEBHOOK_TOKENS,
+              "DIR",
+              "Send the content of the file DIR/NAME to that webhook as its token.")
+          .value(
               GatewayKeys.LIFECYCLE_DAY,
               "DURATION",
               "For tests: expire objects as if a day were this long. Default: 24h.");
@@ -146,13 +155,14 @@ final class S3Command extends BaseCommand {
       throw usageError("--adopt-as needs --adopt BUCKET");
     }
     GatewayConfig gatewayConfig = gatewayConfig(config);
+    List<Webhook> webhooks = webhooks(config);
     DnsCache.shorten();
     checkListeners(config);
     LogSetup.forServer(config.get(ServerKeys.LOG_LEVEL), config.find(ServerKeys.LOG_FILE));
     for (ConfigKey<ServerAddress> key : List.of(GatewayKeys.LISTEN, ServerKeys.ADMIN)) {
       Reachability.check(key, config.get(key), Optional.empty(), List.of());
     }
-    try (S3Gateway gateway = S3Gateway.start(gatewayConfig)) {
+    try (S3Gateway gateway = S3Gateway.start(gatewayConfig, webhooks)) {
       config.find(ServerKeys.ADMIN_HOSTS).ifPresent(gateway::allowAdminHosts);
       // A pipe can be read only once.
       config
@@ -253,6 +263,16 @@ final class S3Command extends BaseCommand {
         config.get(GatewayKeys.PRIVATE_BUCKETS),
         config.get(GatewayKeys.TRUSTED_PROXIES),
         config.get(GatewayKeys.ENCRYPTED_DISKS));
+  }
+
+  private List<Webhook> webhooks(Config config) {
+    Optional<Path> tokens = config.find(GatewayKeys.WEBHOOK_TOKENS).map(this::localPath);
+    if (tokens.isPresent() && !Files.isDirectory(tokens.get())) {
+      throw invalid(
+          "--webhook-tokens " + tokens.get() + ": is not a directory",
+          "put each token in a file that has the name of its webhook, and give their directory");
+    }
+    return Webhook.parse(config.find(GatewayKeys.WEBHOOKS).orElse(""), tokens);
   }
 
   private List<AccessKey> keys(Config config, boolean secure) {

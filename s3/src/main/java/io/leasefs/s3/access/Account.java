@@ -54,12 +54,17 @@ public final class Account {
 
   /** Stores a setting in this key's name. An unchanged one stays valid at the other site. */
   public void set(FileStatus bucket, Setting setting, String document) {
+    store.buckets().set(bucket, setting, sign(bucket, setting, document));
+  }
+
+  /** Returns what {@link #set} stores. */
+  public StoredSetting sign(FileStatus bucket, Setting setting, String document) {
     String name = bucket.path().name();
     StoredSetting unbound =
         StoredSetting.ofAnyOrigin(bucket, setting)
             .filter(old -> old.bucketName().equals(name) && old.document().equals(document))
             .orElse(new StoredSetting(name, document, List.of()));
-    store.buckets().set(bucket, setting, signer.bind(bucket, setting, unbound));
+    return signer.bind(bucket, setting, unbound);
   }
 
   SettingSigner signer() {

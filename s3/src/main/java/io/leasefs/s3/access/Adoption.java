@@ -16,9 +16,9 @@ import java.util.function.Predicate;
  * Plans how to put in force the settings that a mirror, a restore or a clone has copied to a
  * bucket.
  *
- * <p>In secure mode, a policy and lifecycle rules lend the permissions of a key. Their signature is
- * renewed only if it proves that this key has set them for a bucket of this name. Otherwise they
- * could be forged, and the administrator must choose the key.
+ * <p>In secure mode, a policy, lifecycle rules and notifications lend the permissions of a key.
+ * Their signature is renewed only if it proves that this key has set them for a bucket of this
+ * name. Otherwise they could be forged, and the administrator must choose the key.
  *
  * @param signers the keys that may change settings; at least one
  * @param chosen the key for the settings whose signature proves nothing here
@@ -43,7 +43,7 @@ public record Adoption(
     Binding first = stored.bindings().getFirst();
     return lendsPermissions(setting)
         ? first.isFor(bucket) && author(setting, stored, first::equals).isPresent()
-        : first.isFor(bucket) || (setting != Setting.LIFECYCLE && hasSameName(bucket, stored));
+        : first.isFor(bucket) || (!setting.actsByItself() && hasSameName(bucket, stored));
   }
 
   private SettingSigner signer(FileStatus bucket, Setting setting, StoredSetting stored) {
@@ -69,7 +69,7 @@ public record Adoption(
   }
 
   private boolean lendsPermissions(Setting setting) {
-    return secure && (setting == Setting.POLICY || setting == Setting.LIFECYCLE);
+    return secure && (setting == Setting.POLICY || setting.actsByItself());
   }
 
   private static boolean hasSameName(FileStatus bucket, StoredSetting stored) {

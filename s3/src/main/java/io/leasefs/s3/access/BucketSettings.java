@@ -7,6 +7,7 @@ import io.leasefs.s3.policy.BucketPolicy;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.settings.CorsRules;
 import io.leasefs.s3.settings.LifecycleRules;
+import io.leasefs.s3.settings.NotificationRules;
 import io.leasefs.s3.settings.PublicAccessBlock;
 import io.leasefs.s3.store.Buckets;
 import io.leasefs.s3.store.Setting;
@@ -22,6 +23,7 @@ import org.slf4j.LoggerFactory;
  * @param policyKey the access key that set the policy
  * @param grantor whose permissions the policy lends; empty if this gateway cannot act for that key
  * @param expirer likewise, for the lifecycle rules
+ * @param notifier likewise, for the notifications
  */
 public record BucketSettings(
     CorsRules cors,
@@ -30,7 +32,9 @@ public record BucketSettings(
     String policyKey,
     Optional<Account> grantor,
     LifecycleRules lifecycle,
-    Optional<Account> expirer) {
+    Optional<Account> expirer,
+    NotificationRules notifications,
+    Optional<Account> notifier) {
   private static final Logger LOG = LoggerFactory.getLogger(BucketSettings.class);
 
   static final BucketSettings NONE = only(PublicAccessBlock.NONE, BucketPolicy.NONE);
@@ -40,7 +44,15 @@ public record BucketSettings(
 
   private static BucketSettings only(PublicAccessBlock block, BucketPolicy policy) {
     return new BucketSettings(
-        CorsRules.NONE, block, policy, "", Optional.empty(), LifecycleRules.NONE, Optional.empty());
+        CorsRules.NONE,
+        block,
+        policy,
+        "",
+        Optional.empty(),
+        LifecycleRules.NONE,
+        Optional.empty(),
+        NotificationRules.NONE,
+        Optional.empty());
   }
 
   /** The grantor, unless the public access block suspends what the policy allows. */
@@ -71,7 +83,14 @@ public record BucketSettings(
         setter.apply(Setting.POLICY),
         parse(bucket, Setting.LIFECYCLE, it -> LifecycleRules.parse(bytes(it)), LifecycleRules.NONE)
             .orElse(NONE.lifecycle),
-        setter.apply(Setting.LIFECYCLE));
+        setter.apply(Setting.LIFECYCLE),
+        parse(
+                bucket,
+                Setting.NOTIFICATION,
+                it -> NotificationRules.parse(bytes(it)),
+                NotificationRules.NONE)
+            .orElse(NONE.notifications),
+        setter.apply(Setting.NOTIFICATION));
   }
 
   private static <T> Optional<T> parse(

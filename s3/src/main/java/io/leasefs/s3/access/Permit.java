@@ -59,7 +59,7 @@ public final class Permit {
         : stores.getLast();
   }
 
-  boolean includes(ObjectStore store) {
+  public boolean includes(ObjectStore store) {
     return stores.contains(store);
   }
 }

@@ -12,6 +12,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.Buckets;
+import io.leasefs.s3.store.EventCursors;
 import io.leasefs.s3.store.Setting;
 import io.leasefs.s3.store.StoredSetting;
 import java.time.Duration;
@@ -84,21 +85,23 @@ public final class SettingsReader {
 
   /** Returns the buckets with lifecycle rules that this gateway can apply. */
   public List<BucketView> withLifecycleRules() {
+    return having(Setting.LIFECYCLE).stream()
+        .filter(it -> !it.settings().lifecycle().isEmpty() && it.settings().expirer().isPresent())
+        .toList();
+  }
+
+  /** Returns the buckets that have a setting, and possibly others. */
+  public List<BucketView> having(Setting setting) {
     for (User user : users) {
       Optional<List<FileStatus>> candidates =
           Tolerated.get(
               () ->
                   Buckets.matching(
                       user.client(),
-                      it ->
-                          !user.mayRead(it) || StoredSetting.of(it, Setting.LIFECYCLE).isPresent()),
+                      it -> !user.mayRead(it) || StoredSetting.of(it, setting).isPresent()),
               ErrorCode.PERMISSION);
       if (candidates.isPresent()) {
-        return candidates.get().stream()
-            .flatMap(it -> ofListed(it, user).stream())
-            .filter(
-                it -> !it.settings().lifecycle().isEmpty() && it.settings().expirer().isPresent())
-            .toList();
+        return candidates.get().stream().flatMap(it -> ofListed(it, user).stream()).toList();
       }
     }
     return List.of();
@@ -118,7 +121,7 @@ public final class SettingsReader {
     if (bucket.details().xattrsHidden()) {
       return new BucketView(Optional.of(bucket), BucketSettings.HIDDEN);
     }
-    Xattrs attributes = bucket.details().xattrs();
+    Xattrs attributes = EventCursors.settingsOf(bucket);
     if (attributes.isEmpty()) {
       return new BucketView(Optional.of(bucket), BucketSettings.NONE);
     }

@@ -115,9 +115,17 @@ public final class FormUpload {
   }
 
   /** Stores the file, and answers as the form asks. Takes the URL to which it was posted. */
-  public S3Response execute(Authorizer access, Encryption encryption, String url) {
+  public S3Response execute(
+      Authorizer access, Encryption encryption, NotificationOperations notifications, String url) {
     try (S3Response stored =
-        S3Call.execute(Operation.PUT_OBJECT, put, Payload.unsigned(put), access, encryption, "")) {
+        S3Call.execute(
+            Operation.PUT_OBJECT,
+            put,
+            Payload.unsigned(put),
+            access,
+            encryption,
+            notifications,
+            "")) {
       String etag = stored.headers().getOrDefault("ETag", "");
       String location =
           url + (url.endsWith("/") ? "" : "/") + PercentEncoding.encodePath(put.key());

@@ -79,7 +79,7 @@ final class Permissions {
     return facts;
   }
 
-  private static Map<ConditionKey, String> listingFacts(Action action, S3Request request) {
+  static Map<ConditionKey, String> listingFacts(Action action, S3Request request) {
     Map<ConditionKey, String> facts = new EnumMap<>(ConditionKey.class);
     if (action.kind() == Action.Kind.LISTING) {
       facts.put(ConditionKey.PREFIX, request.text("prefix"));

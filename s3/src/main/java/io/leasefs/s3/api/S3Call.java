@@ -31,6 +31,7 @@ public record S3Call(
       Payload payload,
       Authorizer access,
       Encryption encryption,
+      NotificationOperations notifications,
       String origin) {
     if (!request.bucket().isEmpty()) {
       access.checkReach(new Bucket(request.bucket()));
@@ -45,10 +46,12 @@ public record S3Call(
         store ->
             encryption.describe(
                 operation,
-                new S3Call(request, payload, store, access, origin).run(operation, encryption)));
+                new S3Call(request, payload, store, access, origin)
+                    .run(operation, encryption, notifications)));
   }
 
-  private S3Response run(Operation operation, Encryption encryption) {
+  private S3Response run(
+      Operation operation, Encryption encryption, NotificationOperations notifications) {
     encryption.check(operation, request);
     UnsupportedHeaders.check(operation, request);
     return switch (operation) {
@@ -78,8 +81,9 @@ public record S3Call(
       case GET_BUCKET_LOGGING -> DefaultSettings.empty(this, "BucketLoggingStatus");
       case GET_BUCKET_METRICS_CONFIGURATION ->
           DefaultSettings.emptyList(this, "ListMetricsConfigurationsResult");
-      case GET_BUCKET_NOTIFICATION_CONFIGURATION ->
-          DefaultSettings.empty(this, "NotificationConfiguration");
+      case GET_BUCKET_NOTIFICATION_CONFIGURATION -> notifications.get(this);
+      case PUT_BUCKET_NOTIFICATION_CONFIGURATION -> notifications.put(this);
+      case LISTEN_BUCKET_NOTIFICATION -> notifications.listen(this);
       case GET_BUCKET_OWNERSHIP_CONTROLS -> SettingOperations.ownership(this);
       case GET_BUCKET_POLICY ->
           SettingOperations.get(this, Setting.POLICY, S3Error.NO_SUCH_BUCKET_POLICY);

@@ -171,11 +171,17 @@ final class SettingOperations {
   }
 
   private static void put(S3Call call, Setting setting, byte[] document) {
+    String text = text(document);
+    call.access().caller().set(directory(call), setting, text);
+  }
+
+  /** Fails if the document is too large to be stored. */
+  static String text(byte[] document) {
     if (document.length > StoredSetting.MAX_DOCUMENT_BYTES) {
       throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.exception(
           "A setting has at most " + StoredSetting.MAX_DOCUMENT_BYTES + " bytes.");
     }
-    call.access().caller().set(directory(call), setting, new String(document, UTF_8));
+    return new String(document, UTF_8);
   }
 
   /** The directory whose owner and policy have been checked, even if another has its name now. */

@@ -10,6 +10,7 @@ import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.Timestamps;
 import java.security.MessageDigest;
 import java.time.Instant;
@@ -46,6 +47,11 @@ public final class SignatureV4 {
     SortedMap<String, String> encoded = new TreeMap<>();
     query.forEach(
         (name, value) -> encoded.put(PercentEncoding.encode(name), PercentEncoding.encode(value)));
+    // MinIO's clients sign the values of a repeated parameter in the order in which they send them.
+    encoded.computeIfPresent(
+        S3Request.REPEATABLE,
+        (name, values) ->
+            values.replace(PercentEncoding.encode(S3Request.VALUE_SEPARATOR), "&" + name + "="));
     encoded.remove("X-Amz-Signature");
     return Joiner.on('&').withKeyValueSeparator('=').join(encoded);
   }

@@ -12,6 +12,7 @@ import io.leasefs.s3.access.BucketSettings;
 import io.leasefs.s3.access.BucketView;
 import io.leasefs.s3.access.SettingsReader;
 import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.EventCursors;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -157,7 +158,7 @@ public final class LifecycleLoop implements AutoCloseable {
 
   private static boolean isSame(FileStatus before, FileStatus now) {
     return before.path().equals(now.path())
-        && before.details().xattrs().equals(now.details().xattrs());
+        && EventCursors.settingsOf(before).equals(EventCursors.settingsOf(now));
   }
 
   /** Returns whether there was work. A job that has failed waits for the next poll. */

@@ -16,10 +16,10 @@ final class AbsentActions {
       CreateJob DeleteBucketWebsite DeleteJobTagging DescribeJob ForceDeleteBucket
       GetAccountPublicAccessBlock GetBucketAbac GetDataAccess GetJobTagging GetObjectTorrent
       GetObjectVersionForReplication GetObjectVersionTorrent InitiateReplication
-      ListAllMyBuckets ListJobs ListTagsForResource ListenBucketNotification ListenNotification
+      ListAllMyBuckets ListJobs ListTagsForResource ListenNotification
       ObjectOwnerOverrideToBucketOwner PauseReplication PutAccelerateConfiguration
       PutAccountPublicAccessBlock PutAnalyticsConfiguration PutBucketAbac PutBucketLogging
-      PutBucketNotification PutBucketRequestPayment PutBucketWebsite
+      PutBucketRequestPayment PutBucketWebsite
       PutIntelligentTieringConfiguration PutInventoryConfiguration PutJobTagging
       PutMetricsConfiguration PutObjectFanOut PutObjectVersionAcl PutReplicationConfiguration
       ReplicateDelete ReplicateObject ReplicateTags ResetBucketReplicationState RestoreObject

@@ -8,6 +8,7 @@ import com.google.common.primitives.Ints;
 import java.io.InputStream;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -29,15 +30,28 @@ public record S3Request(
     InputStream body) {
   public static final String AMZ = "x-amz-";
 
+  /** The only parameter that a request may repeat, as MinIO's clients do. */
+  public static final String REPEATABLE = "events";
+
+  /** Stands between the values of {@link #REPEATABLE}. */
+  public static final String VALUE_SEPARATOR = "\0";
+
   /** Fails with InvalidArgument if a parameter is repeated, since its meaning would be unclear. */
   public static SortedMap<String, String> parseQuery(@Nullable String raw) {
+    return parseQuery(raw, Set.of());
+  }
+
+  /** Likewise, but joins the values of some parameters. */
+  public static SortedMap<String, String> parseQuery(@Nullable String raw, Set<String> repeatable) {
     SortedMap<String, String> query = new TreeMap<>();
     for (String pair :
         Splitter.on('&').omitEmptyStrings().split(raw == null ? "" : raw.replace('+', ' '))) {
       int equals = pair.indexOf('=');
       String name = PercentEncoding.decode(equals < 0 ? pair : pair.substring(0, equals));
       String value = equals < 0 ? "" : PercentEncoding.decode(pair.substring(equals + 1));
-      if (query.put(name, value) != null) {
+      if (repeatable.contains(name)) {
+        query.merge(name, value, (earlier, next) -> earlier + VALUE_SEPARATOR + next);
+      } else if (query.put(name, value) != null) {
         throw S3Error.INVALID_ARGUMENT.exception("The query parameter '" + name + "' is repeated.");
       }
     }

@@ -3,6 +3,8 @@ package io.leasefs.s3.protocol;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /** A status, headers and a body that has yet to be sent. It must be closed. */
 public final class S3Response implements AutoCloseable {
@@ -18,9 +20,17 @@ public final class S3Response implements AutoCloseable {
     default void close() {}
   }
 
+  /** Text of an unknown length, each piece of which is sent at once. */
+  public interface Stream {
+    /** The consumer throws UncheckedIOException once the client has gone. */
+    void writeTo(Consumer<String> out);
+  }
+
   private final int status;
   private final Map<String, String> headers = new LinkedHashMap<>();
   private long length;
+  private Optional<Stream> stream = Optional.empty();
+  private Runnable onClose = () -> {};
   private Body body = _ -> {};
 
   public S3Response(int status) {
@@ -78,6 +88,17 @@ public final class S3Response implements AutoCloseable {
     return this;
   }
 
+  /** Sets a stream in place of the body. */
+  public S3Response stream(Stream content, Runnable whenClosed) {
+    stream = Optional.of(content);
+    onClose = whenClosed;
+    return this;
+  }
+
+  public Optional<Stream> stream() {
+    return stream;
+  }
+
   public Body body() {
     return body;
   }
@@ -96,6 +117,7 @@ public final class S3Response implements AutoCloseable {
 
   @Override
   public void close() {
+    onClose.run();
     body.close();
   }
 }

@@ -104,8 +104,14 @@ public final class Buckets {
   }
 
   public void set(FileStatus bucket, Setting setting, StoredSetting value) {
+    changeSettings(
+        bucket,
+        () -> fs.setXattr(FilePath.ofId(bucket.id()).text(), setting.attribute(), value.encode()));
+  }
+
+  static void changeSettings(FileStatus bucket, Runnable change) {
     try {
-      fs.setXattr(FilePath.ofId(bucket.id()).text(), setting.attribute(), value.encode());
+      change.run();
     } catch (LeaseFsException failure) {
       if (failure.reason() == ErrorReason.XATTRS_TOO_LARGE) {
         throw S3Error.MAX_MESSAGE_LENGTH_EXCEEDED.exception(

@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Finds and deletes what lifecycle rules expire in one bucket. Whatever the identity may not read
@@ -25,14 +27,14 @@ public final class Expirations {
   private final ObjectDeletion deletion;
   private final Bucket bucket;
   private final boolean versioned;
-  private final PathChange.At sameSettings;
+  private FileStatus directory;
 
   Expirations(LeaseFs fs, ObjectDeletion deletion, FileStatus directory) {
     this.fs = fs;
     this.deletion = deletion;
     this.bucket = new Bucket(directory.path().name());
     this.versioned = Buckets.isVersioned(directory);
-    this.sameSettings = GuardedChanges.unchanged(directory, directory.path());
+    this.directory = directory;
   }
 
   /** Returns a page of objects. It may leave out files that are being written. */
@@ -47,7 +49,7 @@ public final class Expirations {
   /** Returns whether it was deleted. */
   public boolean delete(StoredObject object) {
     return object.canExpire()
-        && unlessForbidden(() -> deletion.expire(object.status(), sameSettings));
+        && withSameSettings(sameSettings -> deletion.expire(object.status(), sameSettings));
   }
 
   public boolean isVersioned() {
@@ -84,7 +86,7 @@ public final class Expirations {
    */
   public boolean deleteOld(ObjectVersion version, int minNewer) {
     FileStatus file = version.status();
-    List<PathChange.At> changes = new ArrayList<>(List.of(sameSettings));
+    List<PathChange.At> changes = new ArrayList<>();
     Optional<DeleteVersion.Age> age = Optional.empty();
     if (!version.marker()) {
       changes.add(GuardedChanges.unchanged(file, FilePath.ofId(file.id())));
@@ -97,7 +99,9 @@ public final class Expirations {
                 /* onlyIfOld= */ true,
                 age)
             .at(file.path()));
-    return unlessForbidden(() -> GuardedChanges.apply(fs, changes));
+    return withSameSettings(sameSettings ->
+        GuardedChanges.apply(
+            fs, Stream.concat(Stream.of(sameSettings), changes.stream()).toList()));
   }
 
   /** Lists the uploads whose keys have a prefix, and possibly others, as they are needed. */
@@ -111,11 +115,28 @@ public final class Expirations {
         new PathChange.Delete(/* recursive= */ true, /* skipTrash= */ true, /* expendable= */ false)
             .at(upload.directory().path());
     boolean aborted =
-        unlessForbidden(() -> GuardedChanges.apply(fs, List.of(sameSettings, delete)));
+        withSameSettings(sameSettings -> GuardedChanges.apply(fs, List.of(sameSettings, delete)));
     if (aborted) {
       Staging.removePointers(fs, upload.key(), upload.directory());
     }
     return aborted;
+  }
+
+  /** Tries again if only a webhook's cursor has changed, which the precondition covers too. */
+  private boolean withSameSettings(Predicate<PathChange.At> change) {
+    while (!unlessForbidden(
+        () -> change.test(GuardedChanges.unchanged(directory, directory.path())))) {
+      Optional<FileStatus> now =
+          Buckets.find(fs, bucket)
+              .filter(it -> it.id().equals(directory.id()))
+              .filter(it -> !it.details().xattrs().equals(directory.details().xattrs()))
+              .filter(it -> EventCursors.settingsOf(it).equals(EventCursors.settingsOf(directory)));
+      if (now.isEmpty()) {
+        return false;
+      }
+      directory = now.get();
+    }
+    return true;
   }
 
   private static boolean unlessForbidden(Supplier<Boolean> change) {

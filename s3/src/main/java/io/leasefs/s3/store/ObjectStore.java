@@ -62,6 +62,15 @@ public final class ObjectStore {
     return new Expirations(fs, deletion, bucket);
   }
 
+  public EventCursors cursors(FileStatus bucket) {
+    return new EventCursors(fs, bucket);
+  }
+
+  /** The bucket's events from now on. */
+  public ObjectEvents events(FileStatus bucket) {
+    return ObjectEvents.fromNow(fs, bucket);
+  }
+
   /** Whether this identity may write to the nearest existing directory of a key. */
   public boolean mayCreate(ObjectKey key) {
     return Tolerated.get(

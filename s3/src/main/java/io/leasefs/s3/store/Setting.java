@@ -8,6 +8,7 @@ public enum Setting {
   LIFECYCLE,
   /** Present once the ownership controls, which a new bucket has, are deleted. */
   NO_OWNERSHIP_CONTROLS,
+  NOTIFICATION,
   POLICY,
   PUBLIC_ACCESS_BLOCK,
   TAGS;
@@ -15,6 +16,11 @@ public enum Setting {
   /** Its name in messages. */
   public String description() {
     return Ascii.toLowerCase(name()).replace('_', '-');
+  }
+
+  /** Whether gateways act on it in the background, which a copy of the bucket must not cause. */
+  public boolean actsByItself() {
+    return this == LIFECYCLE || this == NOTIFICATION;
   }
 
   String attribute() {

@@ -61,8 +61,8 @@ public record StoredSetting(String bucketName, String document, List<Binding> bi
   /**
    * Ignores a setting that came with a copy of another directory. A copy under the same name is a
    * restored or mirrored bucket, and loses only its lifecycle rules, which would delete the
-   * restored objects. Any copy keeps its policy, because that may deny something; see {@link
-   * #isMeantFor}.
+   * restored objects, and its notifications. Any copy keeps its policy, because that may deny
+   * something; see {@link #isMeantFor}.
    */
   public static Optional<StoredSetting> of(FileStatus bucket, Setting setting) {
     return bucket
@@ -106,7 +106,7 @@ public record StoredSetting(String bucketName, String document, List<Binding> bi
     boolean sameName = fields.get("bucket").equals(PercentEncoding.encode(bucket.path().name()));
     return setting == Setting.POLICY
         || bindings(fields).stream().anyMatch(binding -> binding.isFor(bucket))
-        || (sameName && setting != Setting.LIFECYCLE);
+        || (sameName && !setting.actsByItself());
   }
 
   private static int endOfFields(byte[] value) {

@@ -46,6 +46,7 @@ public final class Frontends implements AutoCloseable {
   private final List<Frontend> gateways = new ArrayList<>();
   private Optional<MountAgent> agent = Optional.empty();
   private final FileSystem nio;
+  private final WebhookReceiver webhook = new WebhookReceiver();
 
   /** Creates a set in which no process has started. */
   Frontends(MiniCluster cluster, LeaseFsConfig config) {
@@ -102,6 +103,7 @@ public final class Frontends implements AutoCloseable {
   private GuardedProcess launchGateway() throws IOException {
     String address = FreePorts.next().toString();
     ProcessBuilder command = command(config, "s3", "--listen", address, "--lifecycle-day", "10s");
+    command.environment().put("LEASEFS_WEBHOOKS", WebhookReceiver.NAME + "=" + webhook.url());
     command.environment().put("LEASEFS_S3_ACCESS_KEY", key.id());
     command.environment().put("LEASEFS_S3_SECRET_KEY", key.secret());
     return new GuardedProcess("s3", command, address, Optional.empty(), log("s3"));
@@ -166,6 +168,10 @@ public final class Frontends implements AutoCloseable {
     return FileInterface.ofNio(nio);
   }
 
+  WebhookReceiver webhook() {
+    return webhook;
+  }
+
   S3Interface s3Interface() {
     return new S3Interface(gateway(), key);
   }
@@ -187,6 +193,7 @@ public final class Frontends implements AutoCloseable {
   @Override
   public void close() {
     kill();
+    webhook.close();
     try {
       nio.close();
     } catch (IOException e) {

@@ -135,14 +135,9 @@ final class S3Interface implements FileView {
         Tags.MAX_OF_OBJECT);
   }
 
-  void setLifecycle(String bucket, String document) {
+  void configure(String bucket, String setting, String document) {
     var _ =
-        send(
-            "PUT",
-            bucket,
-            Map.of("lifecycle", ""),
-            Map.of(),
-            new Content(document.getBytes(UTF_8)));
+        send("PUT", bucket, Map.of(setting, ""), Map.of(), new Content(document.getBytes(UTF_8)));
   }
 
   /** Creates a multipart upload, uploads its parts and completes it. */

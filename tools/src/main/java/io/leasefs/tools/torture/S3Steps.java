@@ -133,7 +133,7 @@ final class S3Steps {
     String expired = prefix + "-b";
     Content newer = directory.randomContent(1 << 10);
     s3.putTagged(replaced, Content.EMPTY, EXPIRING);
-    s3.setLifecycle(bucket, LIFECYCLE);
+    s3.configure(bucket, "lifecycle", LIFECYCLE);
     s3.put(replaced, newer, true);
     s3.putTagged(expired, Content.EMPTY, EXPIRING);
     Violation.unless(

@@ -112,6 +112,7 @@ public final class WorkloadMix implements AutoCloseable {
     workloads.put("maintenance", new MaintenanceWorkload(clients, upgrade));
     workloads.put("disks", new DiskWorkload(cluster, clients));
     workloads.putAll(InterfaceWorkload.all(frontends, clients.admin()));
+    workloads.put(NotificationWorkload.NAME, new NotificationWorkload(frontends, upgrade));
     if (clients.isSecure()) {
       workloads.put("permissions", new PermissionWorkload(clients, upgrade));
     }
