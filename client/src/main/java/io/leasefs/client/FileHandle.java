@@ -10,6 +10,7 @@ import io.leasefs.client.file.OpenFile;
 import io.leasefs.client.file.Resize;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.HoleChange;
+import io.leasefs.common.api.Internal;
 import io.leasefs.common.checksum.Zeros;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -96,6 +97,12 @@ public final class FileHandle implements AutoCloseable {
   /** Discards what all handles of the file have read ahead. */
   public void invalidateReads() {
     file.invalidateReaders();
+  }
+
+  /** Keeps followers from being told that the file is written until this handle is closed. */
+  @Internal
+  public void willWrite() {
+    descriptor.willWrite();
   }
 
   /** Discards the bytes, of all handles of the file, that are due while the condition is false. */

@@ -130,4 +130,9 @@ public final class InternalAccess {
   public static Optional<FileChecksum> firstChunkChecksum(FileReader reader) {
     return reader.firstChunkChecksum();
   }
+
+  /** A feed that also has the markers and deleted versions of a bucket. */
+  public static ChangeFeed changesOfVersions(LeaseFs client, String directory, String cursor) {
+    return client.changesOfVersions(directory, cursor);
+  }
 }

@@ -90,6 +90,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -389,8 +390,7 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /** Like {@link #changes(String, String)}, in {@link Following.Mode#VERSIONS}. */
-  @Internal
-  public ChangeFeed changesOfVersions(String directory, String cursor) {
+  ChangeFeed changesOfVersions(String directory, String cursor) {
     return new ChangeFeed(masters, FilePath.parse(directory), cursor, Following.Mode.VERSIONS);
   }
 
@@ -1100,6 +1100,7 @@ public final class LeaseFs implements AutoCloseable {
     try {
       openWriters.closeAll(this::disconnect);
       Waits.join(smallFiles.flushCloses());
+      Waits.join(smallFiles.marks().flush().copy().completeOnTimeout(null, 5, TimeUnit.SECONDS));
     } finally {
       Locks.awaitQuietly(locks.close());
       disconnect();

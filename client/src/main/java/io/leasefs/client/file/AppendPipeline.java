@@ -195,7 +195,7 @@ final class AppendPipeline {
       track(appender.seal(), written -> {}, unfinished ? lost : failure -> {});
       unfinished = false;
     }
-    return finish()
+    return CompletableFuture.allOf(context.marks().send(appender.status().id()), finish())
         .thenCompose(
             settled -> closeOpening(seals && !failed ? seal : Optional.empty(), writtenMillis, 1));
   }

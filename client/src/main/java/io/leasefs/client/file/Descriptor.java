@@ -51,6 +51,24 @@ public final class Descriptor {
   }
 
   /**
+   * Keeps followers from being told that the file is written until {@link #release}. A descriptor
+   * that has created or changed the file does so by itself.
+   */
+  public void willWrite() {
+    synchronized (file) {
+      if (!released) {
+        file.mark(this);
+      }
+    }
+  }
+
+  boolean isReleased() {
+    synchronized (file) {
+      return released;
+    }
+  }
+
+  /**
    * Has the master check the permissions now, and show the file as open until {@link #release}.
    * Call it at most once, before any write.
    */

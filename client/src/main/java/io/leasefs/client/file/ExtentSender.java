@@ -158,6 +158,7 @@ final class ExtentSender {
   }
 
   private CompletableFuture<Void> sendThrough(AppendPipeline pipeline, Extent extent) {
+    Futures.ignore(context.marks().send(file.id()));
     return owner
         .writeGate()
         .thenCompose(passed -> claim(extent) ? pipeline.send(extent) : Futures.done());
@@ -348,12 +349,19 @@ final class ExtentSender {
                 : Futures.done());
   }
 
+  /** Whether {@link #close} would end one opening only, which lasts until the file is whole. */
+  boolean closesAtOnce(@Nullable Extent last) {
+    AppendPipeline current = stream.get();
+    return current != null && (last == null || current.continuesWith(last));
+  }
+
   /** Sends the extent, if any, and closes all writers. Never fails. */
   CompletableFuture<Void> close(@Nullable Extent last) {
     return resumeStream(last)
         .thenCompose(resumed -> endStream(last))
         .thenCompose(ended -> finishOverwrites())
         .thenCompose(finished -> closeAppender())
+        .thenCompose(closed -> editor == null ? Futures.done() : context.marks().send(file.id()))
         .thenCompose(closed -> {
           AsyncEditor closing = editor;
           Optional<Long> time = takeWrittenMillis();
@@ -454,6 +462,7 @@ final class ExtentSender {
           owner.noteVersion(opened.openedStatus());
           opened.resumeOnlyAfter(() -> owner.writeGate().thenRun(owner::checkMayWrite));
           editor = opened;
+          Futures.ignore(context.marks().send(file.id()));
           return opened;
         });
   }

@@ -10,6 +10,7 @@ import io.leasefs.client.write.append.OpenFiles;
 import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.client.write.small.WriterMarks;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -55,6 +56,10 @@ public record FileContext(
     return reader(editor.file(), editor.path())
         .lengthUpTo(wanted)
         .thenCompose(length -> length >= wanted ? Futures.done() : editor.extend(length, wanted));
+  }
+
+  WriterMarks marks() {
+    return smallFiles.marks();
   }
 
   long now() {

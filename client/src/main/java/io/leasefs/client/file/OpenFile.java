@@ -102,6 +102,9 @@ public final class OpenFile {
   /** The descriptors that have written since their last close. */
   private final Set<Descriptor> unclosedWriters = new LinkedHashSet<>();
 
+  /** The descriptors that keep the file marked as being written, until they are released. */
+  private final Set<Descriptor> markers = new HashSet<>();
+
   /** Incomplete while a delegation keeps the writers open after a close. */
   private CompletableFuture<Void> keptWriters = Futures.done();
 
@@ -266,6 +269,24 @@ public final class OpenFile {
   /** Called under this file's lock. */
   void written(Descriptor writer) {
     unclosedWriters.add(writer);
+    mark(writer);
+  }
+
+  synchronized void mark(Descriptor writer) {
+    if (markers.add(writer)) {
+      context.marks().begin(id);
+    }
+  }
+
+  private void unmark(Descriptor released) {
+    Runnable end;
+    synchronized (this) {
+      if (!markers.remove(released) || !markers.isEmpty()) {
+        return;
+      }
+      end = context.marks().end(id, () -> delegated.settle(id));
+    }
+    end.run();
   }
 
   /** Called under this file's lock. */
@@ -288,9 +309,12 @@ public final class OpenFile {
     changed();
   }
 
-  synchronized void forget(Descriptor released) {
-    memoryWriters.remove(released);
-    unclosedWriters.remove(released);
+  void forget(Descriptor released) {
+    synchronized (this) {
+      memoryWriters.remove(released);
+      unclosedWriters.remove(released);
+    }
+    unmark(released);
   }
 
   void lostInMemory(LeaseFsException failure) {
@@ -322,8 +346,15 @@ public final class OpenFile {
   }
 
   private CompletableFuture<Void> finishWrites(@Nullable Descriptor closing) {
-    return withBuffer(last ->
-        keepers > 0 || isWithinVersion(closing) ? writers.share(last) : writers.close(last));
+    return withBuffer(last -> {
+      if (keepers > 0 || isWithinVersion(closing)) {
+        return writers.share(last);
+      }
+      if (closing != null && closing.isReleased() && writers.closesAtOnce(last)) {
+        unmark(closing); // The close then needs no mark, and no further request.
+      }
+      return writers.close(last);
+    });
   }
 
   /** Closes the writers whoever uses them, and fails if that loses bytes. */
@@ -464,6 +495,7 @@ public final class OpenFile {
       if (countsAsWrite) {
         writer.beforeWrite();
       }
+      writer.willWrite();
       before = losses;
       inMemory = !writing && delegated.resize(id, length, direction, skipTrash);
       if (inMemory) {

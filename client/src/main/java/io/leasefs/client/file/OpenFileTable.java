@@ -119,7 +119,11 @@ public final class OpenFileTable {
       entry.descriptors++;
     }
     entry.file.opened(file);
-    return new Descriptor(entry.file, created, () -> leave(entry));
+    Descriptor descriptor = new Descriptor(entry.file, created, () -> leave(entry));
+    if (created) {
+      descriptor.willWrite();
+    }
+    return descriptor;
   }
 
   /** The last descriptor closes the writers. The file stays listed until they are closed. */

@@ -1,8 +1,8 @@
 package io.leasefs.client.meta;
 
+import io.leasefs.common.api.FileChange;
 import io.leasefs.common.api.Following;
 import io.leasefs.common.api.Following.Mode;
-import io.leasefs.common.model.FileChange;
 import io.leasefs.common.model.FilePath;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -7,9 +7,9 @@ import static java.nio.file.StandardWatchEventKinds.OVERFLOW;
 
 import io.leasefs.client.ChangeFeed;
 import io.leasefs.client.nio.ClusterWatchService.Watched;
+import io.leasefs.common.api.FileChange;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FileChange;
 import io.leasefs.common.model.FilePath;
 import java.nio.file.Path;
 import java.nio.file.WatchEvent;

@@ -8,11 +8,13 @@ import static io.leasefs.fuse.kernel.Operations.ROOT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.ChangeFeed;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
+import io.leasefs.common.api.FileChange;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -24,7 +26,9 @@ import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -102,6 +106,40 @@ class DelegatedMountTest {
 
     assertThat(System.nanoTime() - asked).isGreaterThan(entry.nameValid().toNanos());
     assertThat(mount.fs.lookUp(dir, ancestor ? "file" : "file-moved").nameValid()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 3", "true, 3", "false, 300000"})
+  void followersLearnOfContentOnlyWhenItsDescriptorIsReleased(boolean writeBack, int bytes) {
+    mountAndObtainDelegation(writeBack);
+    ChangeFeed feed = client.changes(path);
+    OpenFile file = mount.create(dir, "f", EXCLUSIVE);
+    for (int part = 0; part < 3; part++) {
+      mount.fs.flush(file.handle(), 0).join(); // A child process closes its duplicate.
+      client.stat(path + "/f");
+      mount.write(file, (long) part * bytes, "x".repeat(bytes));
+    }
+    mount.close(file);
+    assertThat(firstWritten(feed)).isEqualTo(3L * bytes);
+
+    file = mount.open(dir, "f", READ_WRITE);
+    mount.fs.setAttributes(file.inode(), length(0), 0);
+    client.stat(path + "/f");
+    mount.write(file, 0, "new");
+    mount.close(file);
+    assertThat(firstWritten(feed)).isEqualTo(3);
+  }
+
+  private static long firstWritten(ChangeFeed feed) {
+    while (true) {
+      List<FileChange> changes = feed.poll(Duration.ofSeconds(60));
+      assertThat(changes).isNotEmpty();
+      for (FileChange change : changes) {
+        if (change.kind() == FileChange.Kind.WRITTEN) {
+          return change.lengthBytes().orElseThrow();
+        }
+      }
+    }
   }
 
   private boolean isDelegated() {

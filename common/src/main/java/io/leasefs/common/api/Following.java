@@ -1,7 +1,6 @@
 package io.leasefs.common.api;
 
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FileChange;
 import io.leasefs.common.model.FilePath;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -261,15 +261,40 @@ public final class SmallFiles {
   }
 
   /**
+   * Says that a program has a file open for writing, or that this has ended. Followers are told
+   * that a file is written only when no session has a mark on it.
+   *
+   * @param number an end does not remove a mark with a higher one, which it may have overtaken
+   */
+  @Internal
+  public record WriterMark(FileId file, long number, boolean ended) {}
+
+  /**
    * Changes that are applied in order; each succeeds or fails on its own.
    *
    * @param released the first handles of reservations that end after the changes
    * @param endSession ends the client's session if it has no open file after the changes
    */
-  public record Batch(List<Change> changes, List<ChunkHandle> released, boolean endSession) {
+  public record Batch(
+      List<Change> changes,
+      List<ChunkHandle> released,
+      boolean endSession,
+      @Internal List<WriterMark> marks) {
     public Batch {
       changes = List.copyOf(changes);
       released = List.copyOf(released);
+      marks = List.copyOf(marks);
+    }
+
+    /** A batch without marks. */
+    public Batch(List<Change> changes, List<ChunkHandle> released, boolean endSession) {
+      this(changes, released, endSession, List.of());
+    }
+
+    /** This batch with other changes. */
+    @Internal
+    public Batch with(List<Change> others) {
+      return new Batch(others, released, endSession, marks);
     }
 
     /** A batch that ends no reservation and no session. */
@@ -361,6 +386,7 @@ public final class SmallFiles {
     }
     requireRange("changes in a batch", batch.members().size(), 0, MAX_BATCH);
     requireRange("released reservations", batch.released().size(), 0, MAX_BATCH);
+    requireRange("marks of writers", batch.marks().size(), 0, 2L * MAX_BATCH);
     requireRange(
         "total path length of a batch",
         Loops.sum(batch.changes(), Change::pathChars),

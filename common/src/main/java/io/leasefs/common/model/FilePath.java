@@ -31,6 +31,9 @@ public record FilePath(String text) implements Comparable<FilePath> {
   /** The name prefix of an S3 gateway's unfinished uploads, which have no versions. */
   public static final String S3_STAGING_PREFIX = ".leasefs-s3-";
 
+  /** The name prefix of the directory in which a mirror assembles files. */
+  public static final String MIRROR_STAGING_PREFIX = ".leasefs-mirror-";
+
   /** Begins a path by id. The name is reserved, so it hides no file. */
   private static final String ID_PREFIX = "/" + HIDDEN_PREFIX + "id-";
 

@@ -240,9 +240,10 @@ final class DirectoryEntries {
   private Operations.Created openExisting(
       Inode directory, FileStatus file, Operations.OpenFlags flags) {
     Inode inode = reference(directory, file);
-    try {
+    try (FileHandle untilOpened = fs.handles().open(file)) {
       lookups.checkAccess(inode, accessOf(flags));
       if (flags.truncate()) {
+        untilOpened.willWrite();
         openFiles.withHandle(inode, file, handle -> handle.data.truncate(0));
       }
       Stat stat = attributes.found(inode, lookups.status(inode));

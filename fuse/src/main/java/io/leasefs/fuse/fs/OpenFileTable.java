@@ -103,6 +103,9 @@ final class OpenFileTable implements AutoCloseable {
       file.handles++;
       file.openedForWriting |= flags.write();
     }
+    if (flags.write()) {
+      data.willWrite();
+    }
     data.readWith(() -> lookups.reader(inode));
     data.writeOnlyAfter(file::whenLocksAreCertain);
     data.writeOnlyWhile(() -> !file.locks.areLost());

@@ -76,7 +76,7 @@ final class SmallFileService {
           var files = new NewFiles(leader.settings.replication(), leader.settings.chunkBytes());
           return new Operation.WriteFiles(
               call,
-              new Batch(prepare(batch.changes(), files), batch.released(), batch.endSession()),
+              batch.with(prepare(batch.changes(), files)),
               /* noSpace= */ "",
               leader.clock.wallMillis(),
               leader.term.number());

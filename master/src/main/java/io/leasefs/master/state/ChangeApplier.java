@@ -7,6 +7,7 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Touch;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
@@ -92,12 +93,19 @@ final class ChangeApplier {
     var in =
         new ChangeContext(
             write.call(), session, ordinal, term, write.wallMillis(), newOrdinal, write.noSpace());
+    namespace.changes.proposedAt(write.wallMillis());
     List<OperationResult> results = new ArrayList<>();
     for (SmallFiles.Change change : write.batch().changes()) {
       results.addAll(
           change instanceof Delegating.Changes held
               ? namespace.quotas.spendAllowance(() -> applyInOrder(held, access, in))
               : applyAtomically(change.members(), access, in));
+    }
+    for (SmallFiles.WriterMark mark : write.batch().marks()) {
+      if (namespace.has(Feature.CHANGE_RECORDS)
+          && (mark.ended() || access.mayOpenForWrite(mark.file()))) {
+        namespace.changes.unfinished.mark(mark, session);
+      }
     }
     smallFiles.finish(write.batch(), in);
     return new FilesWritten(session, ordinal, results);

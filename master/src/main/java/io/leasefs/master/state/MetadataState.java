@@ -155,7 +155,7 @@ public final class MetadataState extends StateView {
     } catch (LeaseFsException e) {
       return new Rejected(e);
     } finally {
-      namespace.changes.commit();
+      namespace.changes.commit(entryTerm);
       effects = chunks.effects().take(namespace.quotas.endEntry(), tablesOf(operation));
     }
   }

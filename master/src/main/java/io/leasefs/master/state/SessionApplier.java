@@ -263,6 +263,7 @@ final class SessionApplier {
       evicted.sessionEnding(ClientKey.of(entry.client().get()), session, ordinal);
       List<FileId> open = List.copyOf(namespace.writers.openFiles(session));
       namespace.holds.endSession(session);
+      namespace.changes.unfinished.endSession(session);
       open.forEach(file -> namespace.objectLocks.closed(file, wallMillis));
       history.end(entry.client().get(), ordinal, wallMillis);
     }

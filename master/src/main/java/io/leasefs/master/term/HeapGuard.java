@@ -140,7 +140,7 @@ public final class HeapGuard {
         changes.addAll(Collections.nCopies(change.members().size(), REFUSED));
       }
     }
-    return new SmallFiles.Batch(changes, batch.released(), batch.endSession());
+    return batch.with(changes);
   }
 
   private SmallFiles.Change fitted(SmallFiles.Change change) {

@@ -211,6 +211,30 @@ class ChangeLogTest {
   }
 
   @Test
+  void theTimesThatANewLeaderRepeatsAreIncompleteHoweverFewTheyAre() {
+    admin.wallMillis = 100_000;
+    ok(admin.put("/before", 0644, 1));
+    admin.term = 2;
+    for (long time : List.of(60_000L, 101_000L)) {
+      admin.wallMillis = time;
+      ok(admin.put("/after", 0644, 1));
+    }
+    assertThat(
+            Stream.of(59_999, 60_000, 80_000, 101_000)
+                .map(time -> read(admin, query(time, id("/"))).incomplete().size()))
+        .containsExactly(0, 1, 1, 0);
+  }
+
+  @Test
+  void aRequestThatHasWaitedAtItsLeaderLeavesNoGap() {
+    for (long time : List.of(100_000L, 90_000L, 101_000L)) {
+      admin.wallMillis = time;
+      ok(admin.put("/f", 0644, 1));
+    }
+    assertThat(read(admin, query(95_000, id("/"))).incomplete()).isEmpty();
+  }
+
+  @Test
   void namesStayHiddenIfTheirDirectoryWasOrIsClosed() {
     StateClient bob = admin.user("bob");
     ok(

@@ -38,7 +38,6 @@ import java.util.function.Function;
 /** Applies one user's operations to a state. Each returns "OK" or the name of its error code. */
 final class StateClient {
   static final int CHUNK = 1 << 20;
-  private static final long TERM = 1;
 
   final MetadataState state;
   final List<Placement> places;
@@ -49,6 +48,8 @@ final class StateClient {
 
   /** Whether the state's invariant is checked after each operation. */
   boolean checksEachStep = true;
+
+  long term = 1;
 
   private long sequence;
 
@@ -76,7 +77,7 @@ final class StateClient {
             1_000,
             List.of(disk),
             0);
-    var registered = (OperationResult.Registered) state.apply(1, TERM, register).valueOrThrow();
+    var registered = (OperationResult.Registered) state.apply(1, 1, register).valueOrThrow();
     return new StateClient(
         state,
         List.of(new Placement(server, disk, 1, registered.session())),
@@ -131,7 +132,7 @@ final class StateClient {
             Optional.empty(),
             withChunk ? places : List.of(),
             0,
-            TERM));
+            term));
   }
 
   String put(String path, int mode, int length) {
@@ -199,7 +200,7 @@ final class StateClient {
     ok(
         run(call ->
             new Operation.ChangePath(
-                new ClientCall(call.id(), 1_000, TERM, identity, true, true),
+                new ClientCall(call.id(), 1_000, term, identity, true, true),
                 FilePath.ROOT,
                 new PathChange.Mkdir(true, 0755),
                 0)));
@@ -246,10 +247,13 @@ final class StateClient {
 
   /** Returns the outcome of each change, and of each member of a group. */
   List<String> batch(SmallFiles.Change... changes) {
-    var batch = new SmallFiles.Batch(List.of(changes), List.of(), false);
+    return batch(SmallFiles.Batch.of(List.of(changes)));
+  }
+
+  List<String> batch(SmallFiles.Batch batch) {
     var written =
         (OperationResult.FilesWritten)
-            apply(call -> new Operation.WriteFiles(call, batch, "", wallMillis, TERM))
+            apply(call -> new Operation.WriteFiles(call, batch, "", wallMillis, term))
                 .valueOrThrow();
     return written.results().stream().map(StateClient::code).toList();
   }
@@ -262,8 +266,8 @@ final class StateClient {
     OperationResult result =
         state.apply(
             state.nextOrdinal(1),
-            TERM,
-            operation.apply(new ClientCall(id, 1_000, TERM, identity, false, false)));
+            term,
+            operation.apply(new ClientCall(id, 1_000, term, identity, false, false)));
     if (checksEachStep) {
       state.invariant();
     }

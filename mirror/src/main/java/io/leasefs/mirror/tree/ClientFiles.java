@@ -5,6 +5,7 @@ import static io.leasefs.client.edge.Futures.tolerate;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
@@ -12,6 +13,7 @@ import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.client.write.overwrite.AsyncEditor;
+import io.leasefs.client.write.small.WriterMarks;
 import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.DirectoryComparison;
 import io.leasefs.common.api.PathChange;
@@ -22,6 +24,7 @@ import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -185,6 +188,13 @@ public final class ClientFiles implements ClusterFiles {
   @Override
   public CompletableFuture<AsyncAppender> openAppender(FilePath file) {
     return client.openings().openForWrite(file, 0);
+  }
+
+  @Override
+  public CompletableFuture<Runnable> markWriting(FileId file) {
+    WriterMarks marks = client.smallFiles().marks();
+    marks.begin(file);
+    return marks.send(file).thenApply(_ -> () -> marks.end(file, Futures::done).run());
   }
 
   @Override

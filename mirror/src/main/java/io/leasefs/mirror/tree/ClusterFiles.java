@@ -13,6 +13,7 @@ import io.leasefs.common.api.SnapshotApi.MatchQuery;
 import io.leasefs.common.api.SnapshotApi.SharerPage;
 import io.leasefs.common.api.SnapshotApi.SharerQuery;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -73,4 +74,9 @@ public interface ClusterFiles {
   CompletableFuture<AsyncAppender> openAppender(FilePath file);
 
   CompletableFuture<AsyncEditor> openEditor(FilePath file);
+
+  /** Keeps followers from being told that a file is written, until the result is run. */
+  default CompletableFuture<Runnable> markWriting(FileId file) {
+    return CompletableFuture.completedFuture(() -> {});
+  }
 }

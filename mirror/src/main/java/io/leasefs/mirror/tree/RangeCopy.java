@@ -126,11 +126,22 @@ final class RangeCopy {
     if (wanted.status().isSparse()) {
       return edit(keptBytes, editor -> writeSparse(editor, inner, ranges));
     }
-    CompletableFuture<Void> edited =
-        inner.isEmpty() && endsAt(keptBytes)
-            ? done()
-            : edit(keptBytes, editor -> overwrite(editor, inner, TreeRangeSet.create()));
-    return tail == null ? edited : edited.thenCompose(_ -> append(ranges.subRangeSet(tail)));
+    if (inner.isEmpty() && endsAt(keptBytes)) {
+      return tail == null ? done() : append(ranges.subRangeSet(tail));
+    }
+    Supplier<CompletableFuture<Void>> edited =
+        () -> edit(keptBytes, editor -> overwrite(editor, inner, TreeRangeSet.create()));
+    if (tail == null) {
+      return edited.get();
+    }
+    // The copy has no opening between the two steps, but is not whole.
+    return target
+        .call(files -> files.markWriting(copy.id()))
+        .thenCompose(unmark ->
+            edited
+                .get()
+                .thenCompose(_ -> append(ranges.subRangeSet(tail)))
+                .whenComplete((_, _) -> unmark.run()));
   }
 
   private boolean endsAt(long offset) {

@@ -31,8 +31,6 @@ public final class TreeTransfer {
   /** A run fails if more paths than this cannot be copied. */
   public static final int MAX_SKIPPED = 64;
 
-  private static final String STAGING_PREFIX = ".leasefs-mirror-";
-
   /**
    * What to copy.
    *
@@ -233,7 +231,7 @@ public final class TreeTransfer {
 
   /** A snapshot may contain the staging directory of another job. */
   private CompletableFuture<String> unusedName(FileId root, int attempt) {
-    String name = STAGING_PREFIX + Long.toHexString(root.value()) + "-" + attempt;
+    String name = FilePath.MIRROR_STAGING_PREFIX + Long.toHexString(root.value()) + "-" + attempt;
     FilePath oldRoot = job.from().isPresent() ? job.oldRoot() : job.newRoot();
     return source
         .find(job.newRoot().child(name))

@@ -1,10 +1,10 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.FileChange;
+import io.leasefs.common.api.FileChange.Cause;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
-import io.leasefs.common.model.FileChange;
-import io.leasefs.common.model.FileChange.Cause;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;

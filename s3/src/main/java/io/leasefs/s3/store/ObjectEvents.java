@@ -1,11 +1,12 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.ChangeFeed;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.FileChange;
 import io.leasefs.common.api.Following;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
-import io.leasefs.common.model.FileChange;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.ObjectEvent;
 import java.time.Duration;
@@ -40,7 +41,7 @@ public final class ObjectEvents {
   public static ObjectEvents after(LeaseFs fs, FileStatus bucket, Optional<String> cursor) {
     return new ObjectEvents(
         fs,
-        at -> fs.changesOfVersions(bucket.path().text(), at),
+        at -> InternalAccess.changesOfVersions(fs, bucket.path().text(), at),
         cursor.orElse(ChangeFeed.SCAN_FIRST));
   }
 

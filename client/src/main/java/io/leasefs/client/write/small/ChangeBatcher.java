@@ -49,6 +49,7 @@ final class ChangeBatcher {
   private final Executor serial;
   private final Scheduler scheduler;
   private final MasterRouter router;
+  private final WriterMarks marks;
   private final BatchPacer pacer;
   private final Deque<Entry> queue = new ArrayDeque<>();
   private final Queue<ChunkHandle> released = new ArrayDeque<>();
@@ -59,7 +60,13 @@ final class ChangeBatcher {
   private boolean due;
   private boolean lingering;
 
-  ChangeBatcher(Executor serial, Scheduler scheduler, MasterRouter router, BatchPacer pacer) {
+  ChangeBatcher(
+      Executor serial,
+      Scheduler scheduler,
+      MasterRouter router,
+      WriterMarks marks,
+      BatchPacer pacer) {
+    this.marks = marks;
     this.pacer = pacer;
     this.serial = serial;
     this.scheduler = scheduler;
@@ -124,7 +131,7 @@ final class ChangeBatcher {
     Batch batch = new Batch(changes, reservations, endSession);
 
     Futures.onDone(
-        router.writeFiles("write", batch),
+        marks.carry(batch, marked -> router.writeFiles("write", marked)),
         result -> serial.execute(() -> answered(entries, result)),
         failure -> serial.execute(() -> failed(entries, failure)));
   }

@@ -33,6 +33,7 @@ final class OrderedCommit {
 
   private final Executor serial;
   private final MasterRouter router;
+  private final WriterMarks marks;
   private final ClientSession session;
   private final Function<Upload, CompletableFuture<Stored>> store;
   private final SessionId delegations;
@@ -42,12 +43,14 @@ final class OrderedCommit {
   OrderedCommit(
       Executor serial,
       MasterRouter router,
+      WriterMarks marks,
       ClientSession session,
       Function<Upload, CompletableFuture<Stored>> store,
       SessionId delegations,
       List<Draft> drafts) {
     this.serial = serial;
     this.router = router;
+    this.marks = marks;
     this.session = session;
     this.store = store;
     this.delegations = delegations;
@@ -94,7 +97,11 @@ final class OrderedCommit {
     }
     Batch batch = Batch.of(List.of(new Delegating.Changes(delegations, steps)));
     Futures.onDone(
-        router.urgentChange("write", new QueueTime(), (master, id) -> master.writeFiles(id, batch)),
+        marks.carry(
+            batch,
+            marked ->
+                router.urgentChange(
+                    "write", new QueueTime(), (master, id) -> master.writeFiles(id, marked))),
         answer -> serial.execute(() -> answered(answer, ranges, notStored)),
         failure -> serial.execute(() -> fail.accept(failure)));
   }

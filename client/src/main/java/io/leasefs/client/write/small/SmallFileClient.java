@@ -60,6 +60,7 @@ public final class SmallFileClient {
   private final MasterRouter router;
   private final OpenFiles openFiles;
   private final ClientSession session;
+  private final WriterMarks marks;
   private final ChangeBatcher batcher;
   private final BatchPacer pacer;
   private final DefaultsLookup defaults;
@@ -83,10 +84,16 @@ public final class SmallFileClient {
     this.session = session;
     this.defaults = new DefaultsLookup(router);
     this.pacer = new BatchPacer(serial, edges);
-    this.batcher = new ChangeBatcher(serial, edges.scheduler(), router, pacer);
+    this.marks = new WriterMarks(router, session, edges.scheduler());
+    this.batcher = new ChangeBatcher(serial, edges.scheduler(), router, marks, pacer);
     this.newUploader =
         replication ->
             new ChunkUploader(replication, serial, edges, router, session, batcher, pacer, limits);
+  }
+
+  /** The marks that travel with this client's batches. */
+  public WriterMarks marks() {
+    return marks;
   }
 
   /** Creates and opens a file without a chunk. The appender's first write adds one. */
@@ -326,7 +333,7 @@ public final class SmallFileClient {
    */
   public CompletableFuture<Void> commitInOrder(SessionId delegations, List<Draft> drafts) {
     OrderedCommit commit =
-        new OrderedCommit(serial, router, session, this::store, delegations, drafts);
+        new OrderedCommit(serial, router, marks, session, this::store, delegations, drafts);
     serial.execute(commit::attempt);
     return commit.result;
   }

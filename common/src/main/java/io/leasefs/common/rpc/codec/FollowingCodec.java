@@ -2,8 +2,8 @@ package io.leasefs.common.rpc.codec;
 
 import static io.leasefs.common.rpc.codec.ProtoCodec.optional;
 
+import io.leasefs.common.api.FileChange;
 import io.leasefs.common.api.Following;
-import io.leasefs.common.model.FileChange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Loops;

@@ -20,6 +20,7 @@ import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.api.SmallFiles.Target;
+import io.leasefs.common.api.SmallFiles.WriterMark;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
@@ -97,6 +98,15 @@ public final class SmallFilesCodec {
         .addAllChanges(each(value.changes(), SmallFilesCodec::changeToProto))
         .addAllReleased(each(value.released(), ChunkHandle::value))
         .setEndSession(value.endSession())
+        .addAllMarks(each(value.marks(), SmallFilesCodec::markToProto))
+        .build();
+  }
+
+  private static FileBatchProto.WriterMark markToProto(WriterMark value) {
+    return FileBatchProto.WriterMark.newBuilder()
+        .setFile(value.file().value())
+        .setNumber(value.number())
+        .setEnded(value.ended())
         .build();
   }
 
@@ -104,7 +114,10 @@ public final class SmallFilesCodec {
     return new Batch(
         each(from.getChangesList(), SmallFilesCodec::toModel),
         each(from.getReleasedList(), ChunkHandle::new),
-        from.getEndSession());
+        from.getEndSession(),
+        each(
+            from.getMarksList(),
+            mark -> new WriterMark(new FileId(mark.getFile()), mark.getNumber(), mark.getEnded())));
   }
 
   private static FileBatchProto.Change changeToProto(Change value) {

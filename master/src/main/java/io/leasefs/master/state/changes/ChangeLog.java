@@ -5,9 +5,9 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Multiset;
 import com.google.common.hash.Hashing;
 import io.leasefs.common.api.Changes.Kind;
+import io.leasefs.common.api.FileChange.Cause;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Feature;
-import io.leasefs.common.model.FileChange.Cause;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.master.state.changes.ChangeRecord.Place;
@@ -30,6 +30,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -117,6 +118,7 @@ public final class ChangeLog implements InodeTree.NameListener {
   private final List<Draft> drafts = new ArrayList<>();
   private ClientId client = NO_CLIENT;
   private long process;
+  private OptionalLong leaderMillis = OptionalLong.empty();
   private Cause reason = Cause.ORDINARY;
 
   /** The position that stands for all changes beyond {@link #MAX_DRAFTS}, once there is one. */
@@ -194,6 +196,11 @@ public final class ChangeLog implements InodeTree.NameListener {
   /** The rest of the log entry is this client's request. */
   public void begin(ClientId caller) {
     client = caller;
+  }
+
+  /** The leader's time for a batch, in which the holder of a delegation may date the changes. */
+  public void proposedAt(long wallMillis) {
+    leaderMillis = OptionalLong.of(wallMillis);
   }
 
   /** Makes a change on behalf of one of the client's processes. */
@@ -352,18 +359,19 @@ public final class ChangeLog implements InodeTree.NameListener {
   }
 
   /** Call at the end of each log entry. */
-  public void commit() {
+  public void commit(long term) {
     findWholeFiles();
     for (Draft draft : drafts) {
       ChangeRecord change = finish(draft, ++lastPosition);
       (change.onlyForFeeds() ? others : queueOf(change.kind())).add(change);
       if (!change.onlyForFeeds()) {
         count(change);
-        missing.dated(change.millis());
+        missing.dated(leaderMillis.orElse(change.millis()), term);
       }
     }
     drafts.clear();
     client = NO_CLIENT;
+    leaderMillis = OptionalLong.empty();
     lastPosition = Math.max(lastPosition, overflowPosition);
     losses.trim(limitBytes / 2, this::evicted);
     others.trim(limitBytes / 2, this::lose);
@@ -377,7 +385,7 @@ public final class ChangeLog implements InodeTree.NameListener {
     Set<Inode> told = new HashSet<>();
     for (Draft draft : drafts.reversed()) {
       boolean isLast =
-          draft.kind == Kind.CREATED || draft.kind == Kind.WRITTEN
+          (draft.kind == Kind.CREATED || draft.kind == Kind.WRITTEN)
               ? told.add(draft.entry)
               : draft.kind == Kind.MOVED && !told.contains(draft.entry);
       if (isLast) {

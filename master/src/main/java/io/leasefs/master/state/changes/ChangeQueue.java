@@ -6,7 +6,7 @@ import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.leasefs.common.api.Changes.Kind;
-import io.leasefs.common.model.FileChange.Cause;
+import io.leasefs.common.api.FileChange.Cause;
 import io.leasefs.master.state.changes.ChangeRecord.Place;
 import io.leasefs.master.state.changes.ChangeRecord.Shape;
 import io.leasefs.master.state.format.StateSink;

@@ -2,7 +2,7 @@ package io.leasefs.master.state.changes;
 
 import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Changes.Kind;
-import io.leasefs.common.model.FileChange.Cause;
+import io.leasefs.common.api.FileChange.Cause;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.LostPositions;

@@ -15,7 +15,7 @@ public final class MissingChanges {
 
   private static final int MAX_GAPS = 1_000;
 
-  /** The holders of two delegations may date their changes this far apart. */
+  /** A request may wait this long at its leader between getting its time and being logged. */
   private static final long MAX_SKEW_MILLIS = 120_000;
 
   /** The time of the last evicted record at or below each directory, least recently set first. */
@@ -29,6 +29,11 @@ public final class MissingChanges {
 
   /** The highest time of any record so far. */
   private long latestMillis;
+
+  /** The term of the last record, and the highest time of a record in the terms before it. */
+  private long lastTerm;
+
+  private long formerTermsMillis;
 
   /** If the clock has gone back and has not reached that time again, the lowest that it showed. */
   private long behindMillis = Long.MAX_VALUE;
@@ -70,17 +75,21 @@ public final class MissingChanges {
     }
   }
 
-  /** Call with the time of each new record. */
-  void dated(long millis) {
+  /** Call for each new record, with the time of the leader that has proposed it. */
+  void dated(long millis, long term) {
     if (latestMillis == 0) {
       // In old checkpoints, an inode's time can be one that a user has set in the future.
       everywhereMillis = Math.min(everywhereMillis, millis + MAX_SKEW_MILLIS);
+    }
+    if (term != lastTerm) {
+      lastTerm = term;
+      formerTermsMillis = latestMillis;
     }
     if (millis > latestMillis) {
       addGap(behindMillis, millis);
       behindMillis = Long.MAX_VALUE;
       latestMillis = millis;
-    } else if (millis < latestMillis - MAX_SKEW_MILLIS) {
+    } else if (millis < Math.max(formerTermsMillis, latestMillis - MAX_SKEW_MILLIS)) {
       behindMillis = Math.min(behindMillis, millis);
     }
   }
@@ -134,6 +143,8 @@ public final class MissingChanges {
       sink.number(anywhereMillis);
       sink.number(latestMillis);
       sink.number(behindMillis);
+      sink.number(lastTerm);
+      sink.number(formerTermsMillis);
       sink.list(
           gaps.asRanges(),
           gap -> {
@@ -150,6 +161,8 @@ public final class MissingChanges {
     anywhereMillis = source.number();
     latestMillis = source.number();
     behindMillis = source.number();
+    lastTerm = source.number();
+    formerTermsMillis = source.number();
     source.pairs(this::addGap);
     source.pairs(below::put);
     source.pairs(within::put);

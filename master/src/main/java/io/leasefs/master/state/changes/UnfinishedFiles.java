@@ -1,7 +1,13 @@
 package io.leasefs.master.state.changes;
 
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Table;
+import com.google.common.collect.TreeBasedTable;
+import com.google.common.collect.TreeMultimap;
+import io.leasefs.common.api.SmallFiles.WriterMark;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
@@ -10,13 +16,14 @@ import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTree;
 import io.leasefs.master.state.open.WriterTable;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
  * The files that have a new name or new content, and are not whole yet. A file is whole once it has
- * no opening, and each of its chunks is sealed at its final length.
+ * no opening and no {@link WriterMark}, and each of its chunks is sealed at its final length.
  */
 public final class UnfinishedFiles {
   private final NavigableSet<Long> files = new TreeSet<>();
@@ -24,6 +31,10 @@ public final class UnfinishedFiles {
   /** Those that the current log entry may have made whole. */
   private final NavigableSet<Long> candidates = new TreeSet<>();
 
+  /** The number of each mark, by file and session. */
+  private final Table<Long, SessionId, Long> marks = TreeBasedTable.create();
+
+  private final SetMultimap<SessionId, Long> markedBySession = TreeMultimap.create();
   private final InodeTree tree;
   private final ChunkTable chunks;
   private final WriterTable writers;
@@ -45,8 +56,40 @@ public final class UnfinishedFiles {
     }
   }
 
+  /** Adds or ends a mark. */
+  public void mark(WriterMark mark, SessionId session) {
+    long file = mark.file().value();
+    Long known = marks.get(file, session);
+    if (known != null && known > mark.number()) {
+      return;
+    }
+    if (mark.ended()) {
+      unmark(file, session);
+    } else if (tree.inodes.get(file) instanceof Inode.File) {
+      put(file, session, mark.number());
+    }
+  }
+
+  public void endSession(SessionId session) {
+    List.copyOf(markedBySession.get(session)).forEach(file -> unmark(file, session));
+  }
+
+  private void put(long file, SessionId session, long number) {
+    marks.put(file, session, number);
+    markedBySession.put(session, file);
+  }
+
+  private void unmark(long file, SessionId session) {
+    marks.remove(file, session);
+    markedBySession.remove(session, file);
+    mayBeWhole(new FileId(file));
+  }
+
   /** Call when an inode is purged. */
   public void forget(Inode inode) {
+    if (marks.containsRow(inode.id)) {
+      List.copyOf(marks.row(inode.id).keySet()).forEach(session -> unmark(inode.id, session));
+    }
     files.remove(inode.id);
     candidates.remove(inode.id);
   }
@@ -73,7 +116,7 @@ public final class UnfinishedFiles {
   }
 
   private boolean isWhole(FileId file) {
-    if (!writers.openings(file).isEmpty()) {
+    if (!writers.openings(file).isEmpty() || marks.containsRow(file.value())) {
       return false;
     }
     for (ChunkHandle handle : chunks.inUse(file)) {
@@ -86,9 +129,17 @@ public final class UnfinishedFiles {
 
   void capture(StateSnapshot snapshot) {
     snapshot.addList(new ArrayList<>(files), StateSink::number);
+    snapshot.addList(
+        List.copyOf(marks.cellSet()),
+        (sink, mark) -> {
+          sink.number(mark.getRowKey());
+          sink.number(mark.getColumnKey().value());
+          sink.number(mark.getValue());
+        });
   }
 
   void read(StateSource source) {
     source.numbers(files::add);
+    source.repeat(() -> put(source.number(), new SessionId(source.number()), source.number()));
   }
 }

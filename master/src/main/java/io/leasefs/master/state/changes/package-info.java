@@ -1,4 +1,4 @@
-/** The records of the changes to the namespace, from which a restore learns what has happened. */
+/** The records of the changes to the namespace, from which restores and followers learn. */
 @NullMarked
 package io.leasefs.master.state.changes;
 

@@ -1,8 +1,8 @@
 package io.leasefs.master.state.namespace;
 
+import io.leasefs.common.api.FileChange.Cause;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FileChange.Cause;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.inode.Inode;
 import io.leasefs.master.state.inode.InodeTree;

@@ -7,12 +7,12 @@ import static io.leasefs.master.state.changes.ChangeRecord.NO_LENGTH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.api.Changes;
+import io.leasefs.common.api.FileChange;
+import io.leasefs.common.api.FileChange.Cause;
+import io.leasefs.common.api.FileChange.Kind;
 import io.leasefs.common.api.Following;
 import io.leasefs.common.api.Following.Cursor;
 import io.leasefs.common.model.Feature;
-import io.leasefs.common.model.FileChange;
-import io.leasefs.common.model.FileChange.Cause;
-import io.leasefs.common.model.FileChange.Kind;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
@@ -308,12 +308,18 @@ public final class FeedReads {
     StringBuilder text = new StringBuilder(path.isRoot() ? "" : path.text());
     for (int i = top - 1; i >= -1; i--) {
       String name = new String(i < 0 ? place.name() : ancestors.name(i), UTF_8);
-      if (name.startsWith(FilePath.S3_STAGING_PREFIX)) {
+      if (isStaging(name)) {
         return null;
       }
       text.append('/').append(name);
     }
     return new FilePath(text.toString());
+  }
+
+  /** What is unfinished there counts as outside, so it is reported when it gets its real name. */
+  static boolean isStaging(String name) {
+    return name.startsWith(FilePath.S3_STAGING_PREFIX)
+        || name.startsWith(FilePath.MIRROR_STAGING_PREFIX);
   }
 
   // ---------------------------------------------------------------- the page and its cursor

@@ -1,7 +1,6 @@
 package io.leasefs.master.state.reads;
 
 import io.leasefs.master.state.access.FileAccess;
-import io.leasefs.master.state.bucket.BucketTable;
 import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.changes.ChangeRecord;
 import io.leasefs.master.state.inode.Inode;
@@ -84,7 +83,8 @@ final class Rescans {
       work.add(VISIT_WORK);
       if (child instanceof Inode.Directory below
           && lostIn(below).below() > position
-          && !BucketTable.isOutside(below)
+          && below.isListed()
+          && !FeedReads.isStaging(below.nameText())
           && access.permits(below, FileAccess.LIST)) {
         for (Inode at = below; at != null; at = at.parent) {
           work.add(1 + at.name.length);

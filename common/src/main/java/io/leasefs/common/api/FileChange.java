@@ -1,6 +1,8 @@
-package io.leasefs.common.model;
+package io.leasefs.common.api;
 
-import io.leasefs.common.api.Internal;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.VersionId;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
