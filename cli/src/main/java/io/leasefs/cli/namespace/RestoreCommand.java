@@ -163,7 +163,8 @@ class RestoreCommand extends BaseCommand {
   private LeaseFsException withHint(LeaseFsException failure, FilePath target) {
     if (failure.code() == ErrorCode.ALREADY_EXISTS) {
       return failure.hinting(
-          "restore to another path with --to, or replace it with --at TIME or --id ID");
+          "restore to another path with --to, or replace it with --at TIME or --id ID;"
+              + " 'leasefs history' lists the times and ids");
     }
     return failure.reason() == ErrorReason.NO_PARENT
         ? failure.hinting(

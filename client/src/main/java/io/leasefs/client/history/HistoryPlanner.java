@@ -77,10 +77,11 @@ public final class HistoryPlanner {
     PastReader.Top top = reader.find(path);
     List<FileId> tops = new ArrayList<>();
     Optional.ofNullable(top.file()).ifPresent(tops::add);
-    source.current(path).ifPresent(now -> tops.add(now.status().id()));
+    List<FilePath> trees = inPlace() ? Moves.treesOf(source, path, wallMillis) : List.of(path);
+    trees.forEach(tree -> source.current(tree).ifPresent(now -> tops.add(now.status().id())));
     Past past = reader.read(tops);
     Optional<Choice> chosen =
-        new PastTree(source, past, wallMillis, name -> inPlace() && name.isLiveIn(path))
+        new PastTree(source, past, wallMillis, name -> inPlace() && name.isLiveIn(trees))
             .choose(path, top);
     if (top.mayBeAnother(wallMillis)
         || (top.file() != null && !past.records.incomplete.isEmpty())) {
@@ -91,7 +92,7 @@ public final class HistoryPlanner {
         chosen
             .filter(one -> one.version != null || !one.children.isEmpty())
             .orElseThrow(() -> nothingKept(wallMillis));
-    Moves moves = inPlace() ? Moves.of(source, past, wallMillis, path, choice) : Moves.none();
+    Moves moves = inPlace() ? Moves.of(source, past, wallMillis, trees, choice) : Moves.none();
     return replaceWith(choice, moves, wallMillis);
   }
 

@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -49,6 +50,9 @@ final class LastRemoval {
       file = last.status().id();
       removed = List.of(last);
       choice = RecursiveRemoval.before(source, last);
+      lostAfter(wallMillis)
+          .filter(lost -> lost.entry() != 0)
+          .ifPresent(lost -> choice.doubting("is an earlier state; the last one " + loss(lost)));
     }
   }
 
@@ -100,7 +104,7 @@ final class LastRemoval {
     if (marked == null && !mayBeGone) {
       return Optional.empty();
     }
-    return recordAt(path)
+    return recordAt(path, 0)
         .filter(
             last -> last.directory() && last.millis() >= own.map(Version::untilMillis).orElse(0L))
         .filter(last ->
@@ -108,26 +112,38 @@ final class LastRemoval {
                 || (mayBeGone && source.namesOf(last.file()).isEmpty()));
   }
 
+  /** The last removal after a time, if the caller can find what it removed under no name. */
+  private Optional<Change> lostAfter(long sinceMillis) {
+    return recordAt(path, sinceMillis).filter(last -> source.namesOf(last.file()).isEmpty());
+  }
+
+  private static String loss(Change removal) {
+    return "was removed at " + Instant.ofEpochMilli(removal.millis()) + ", and " + Choice.NOT_KEPT;
+  }
+
   /** The last removal at a path, whose directory may have been removed too. */
-  private Optional<Change> recordAt(FilePath at) {
+  private Optional<Change> recordAt(FilePath at, long sinceMillis) {
     return source
         .current(at.parent())
         .map(directory -> directory.status().id())
-        .flatMap(directory -> removalIn(directory, at))
+        .flatMap(directory -> removalIn(directory, at, sinceMillis))
         .or(() ->
             at.parent().isRoot()
                 ? Optional.empty()
-                : recordAt(at.parent()).flatMap(parent -> removalIn(parent.file(), at)));
+                : recordAt(at.parent(), sinceMillis).flatMap(parent -> removalIn(parent.file(), at, sinceMillis)));
   }
 
-  private Optional<Change> removalIn(FileId directory, FilePath at) {
+  private Optional<Change> removalIn(FileId directory, FilePath at, long sinceMillis) {
     return at.isRoot()
         ? Optional.empty()
-        : source.changesAt(new Name(directory, at.name()), 0).lastRemoval(any -> true);
+        : source.changesAt(new Name(directory, at.name()), sinceMillis).lastRemoval(any -> true);
   }
 
   private LeaseFsException notInTrash() {
     String reason = "not in the trash" + (source.isVersioned(path) ? ", nor an old version" : "");
+    if (source.current(path).isEmpty()) {
+      reason += lostAfter(0).map(lost -> ": it " + loss(lost)).orElse("");
+    }
     LeaseFsException failure = LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, reason);
     Optional<Version> inSnapshot =
         source.versions(Listing.SNAPSHOTS, path).stream().max(Version.OLDEST_FIRST);

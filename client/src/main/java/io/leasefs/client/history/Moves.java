@@ -1,12 +1,15 @@
 package io.leasefs.client.history;
 
 import io.leasefs.client.history.Step.Kind;
+import io.leasefs.common.api.Changes.Change;
+import io.leasefs.common.api.Changes.Name;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  * restore.
  */
 final class Moves {
+  private static final String ASIDE = ".restoring-";
+
+  /** What an earlier restore has moved from the target's own name to one beside it. */
+  final List<Version> leftAside = new ArrayList<>();
+
   private final Set<FilePath> wanted = new HashSet<>();
   private final Set<FilePath> unplaced = new TreeSet<>();
   private final Set<FileId> wantedFiles = new HashSet<>();
@@ -31,23 +39,44 @@ final class Moves {
 
   private final Set<FilePath> ancestors = new HashSet<>();
   private final Map<FilePath, FilePath> moved = new HashMap<>();
-  private final FilePath target;
+  private final List<FilePath> trees;
   private final @Nullable Past past;
   private Predicate<Version> unexplained = entry -> false;
 
-  private Moves(FilePath target, @Nullable Past past) {
-    this.target = target;
+  private Moves(List<FilePath> trees, @Nullable Past past) {
+    this.trees = trees;
     this.past = past;
   }
 
   /** For a restore that only copies and removes. */
   static Moves none() {
-    return new Moves(FilePath.ROOT, null);
+    return new Moves(List.of(FilePath.ROOT), null);
   }
 
-  /** For a restore in place of the state at a time. */
-  static Moves of(VersionSource source, Past past, long atMillis, FilePath target, Choice top) {
-    Moves moves = new Moves(target, past);
+  /** The target, followed by the names beside it to which interrupted restores have moved it. */
+  static List<FilePath> treesOf(VersionSource source, FilePath target, long atMillis) {
+    Set<FilePath> trees = new LinkedHashSet<>(List.of(target));
+    Optional<Version> parent = target.isRoot() ? Optional.empty() : source.current(target.parent());
+    if (parent.isPresent()) {
+      Name name = new Name(parent.get().status().id(), target.name());
+      for (Change change : source.changesAt(name, atMillis).oldestFirst()) {
+        change
+            .to()
+            .filter(to -> to.name().startsWith(ASIDE + change.file() + "-"))
+            .flatMap(to -> source.current(target.parent().child(to.name())))
+            .filter(entry -> entry.status().id().equals(change.file()))
+            .ifPresent(entry -> trees.add(entry.path()));
+      }
+    }
+    return List.copyOf(trees);
+  }
+
+  /** For a restore in place of the state at a time, with the result of {@link #treesOf}. */
+  static Moves of(
+      VersionSource source, Past past, long atMillis, List<FilePath> trees, Choice top) {
+    FilePath target = trees.get(0);
+    Moves moves = new Moves(trees, past);
+    trees.stream().skip(1).forEach(tree -> source.current(tree).ifPresent(moves.leftAside::add));
     moves.collect(top);
     boolean incomplete = top.doubts.contains(UnrecordedChanges.INCOMPLETE);
     List<Version> arrivals = new ArrayList<>();
@@ -55,7 +84,7 @@ final class Moves {
     for (FileId file : past.arrived()) {
       source.namesOf(file).stream()
           .filter(
-              name -> name.isLiveIn(target) && name.place().filter(past::hasChanged).isPresent())
+              name -> name.isLiveIn(trees) && name.place().filter(past::hasChanged).isPresent())
           .forEach(arrivals::add);
     }
     LaterTrees later = new LaterTrees(source, atMillis);
@@ -87,7 +116,7 @@ final class Moves {
     if (version != null && choice.file != null) {
       wantedFiles.add(choice.file);
     }
-    if (version != null && version.isLiveIn(target) && !choice.needsLink) {
+    if (version != null && version.isLiveIn(trees) && !choice.needsLink) {
       wanted.add(version.path());
       unplaced.add(version.path());
       addAncestors(version.path());
@@ -97,15 +126,16 @@ final class Moves {
 
   private void addForeign(VersionSource source, Past past, Version entry) {
     FileId file = entry.status().id();
+    FilePath target = trees.get(0);
     Optional<FilePath> back =
         past.formerName(file)
             .flatMap(source::livePath)
-            .filter(path -> !path.isWithin(target) && source.current(path).isEmpty())
+            .filter(path -> trees.stream().noneMatch(path::isWithin) && source.current(path).isEmpty())
             .filter(path -> !source.isVersioned(target) || isSameBucket(path, target));
     boolean hasOtherName =
         entry.node().linked()
             && source.namesOf(file).stream()
-                .anyMatch(name -> name.store().isLive() && !name.path().isWithin(target));
+                .anyMatch(name -> name.store().isLive() && !name.isLiveIn(trees));
     if (back.isPresent() || !hasOtherName) {
       foreign.put(entry.path(), back);
       addAncestors(entry.path());
@@ -133,7 +163,7 @@ final class Moves {
   }
 
   private boolean keepsItsName(Version name) {
-    return past != null && name.isLiveIn(target) && name.place().filter(past::hasChanged).isEmpty();
+    return past != null && name.isLiveIn(trees) && name.place().filter(past::hasChanged).isEmpty();
   }
 
   boolean undoesRecords() {
@@ -184,7 +214,7 @@ final class Moves {
 
   /** Frees the name of an entry that later steps need. */
   Step putAside(Version entry) {
-    String name = ".restoring-" + entry.status().id() + "-" + moved.size();
+    String name = ASIDE + entry.status().id() + "-" + moved.size();
     return move(Kind.SUPPORT, entry, pathOf(entry.path()).parent().child(name));
   }
 

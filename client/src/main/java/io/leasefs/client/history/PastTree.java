@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class PastTree {
   static final String HIDDEN = "has changes that you may not see";
   static final String WRITTEN = "was written in place later, and its earlier content was not kept";
+  static final String REPLACED = "its earlier content " + Choice.NOT_KEPT;
   static final String OPEN = "is open for writing, and may have changed since that time";
   static final String ATTRIBUTES = "its owner, mode, times or other attributes were changed later";
 
@@ -199,7 +200,7 @@ final class PastTree {
     Version best = former.orElse(stored);
     String doubt = best == null ? Choice.NOT_KEPT : null;
     if (best != null && !edits.isEmpty()) {
-      doubt = former.isPresent() && edits.get(0).kind() == Kind.REPLACED ? null : reason(edits);
+      doubt = reason(edits, former);
     }
     if (doubt != null) {
       long sameUntil = edits.stream().mapToLong(Change::millis).reduce(untilMillis, Math::min);
@@ -218,9 +219,13 @@ final class PastTree {
     return doubt == null ? choice : choice.doubting(doubt);
   }
 
-  private static String reason(List<Change> edits) {
-    return switch (edits.get(0).kind()) {
-      case ATTRIBUTES -> edits.size() == 1 ? ATTRIBUTES : WRITTEN;
+  /** Null if the former content is exactly what the file was before these edits. */
+  private static @Nullable String reason(List<Change> edits, Optional<Version> former) {
+    Kind first = edits.get(0).kind();
+    boolean contentFollows = first == Kind.ATTRIBUTES && edits.size() > 1;
+    return switch (contentFollows ? edits.get(1).kind() : first) {
+      case REPLACED -> former.isEmpty() ? REPLACED : contentFollows ? ATTRIBUTES : null;
+      case ATTRIBUTES -> ATTRIBUTES;
       case OPEN -> OPEN;
       default -> WRITTEN;
     };

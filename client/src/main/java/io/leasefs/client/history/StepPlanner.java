@@ -92,6 +92,7 @@ final class StepPlanner {
         choice,
         existing,
         new Way(entries == TrashEntries.MOVE, /* link= */ true, /* keepTime= */ false));
+    moves.leftAside.forEach(this::dropUnlessWanted);
     emptiedLater.forEach(this::remove);
     for (FilePath left : moves.unplaced()) {
       doubts.add(new Doubt(moves.pathOf(left), "was elsewhere then, and cannot go back"));
@@ -281,10 +282,7 @@ final class StepPlanner {
     int start = steps.size();
     long laterBefore = linkedNames + emptiedLater.size();
     for (String name : new TreeSet<>(choice.absent)) {
-      Version entry = present.get(name);
-      if (entry != null && !moves.hasLeft(entry) && !moves.isWanted(entry)) {
-        drop(entry);
-      }
+      dropUnlessWanted(present.get(name));
     }
     Way below = new Way(way.move, way.link, onlyAdds);
     children.forEach((name, child) -> visit(path.child(name), child, present.get(name), below));
@@ -377,6 +375,12 @@ final class StepPlanner {
       steps.add(moves.putAside(entry));
     }
     return drop(entry);
+  }
+
+  private void dropUnlessWanted(@Nullable Version entry) {
+    if (entry != null && !moves.hasLeft(entry) && !moves.isWanted(entry)) {
+      drop(entry);
+    }
   }
 
   /** Takes an entry out of the target, now or after all moves. Returns false if it has to stay. */

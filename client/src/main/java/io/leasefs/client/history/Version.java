@@ -48,8 +48,8 @@ public record Version(Store store, Node node) {
         : Optional.of(new Name(new FileId(node.parent()), path().name()));
   }
 
-  boolean isLiveIn(FilePath tree) {
-    return store.isLive() && path().isWithin(tree);
+  boolean isLiveIn(List<FilePath> trees) {
+    return store.isLive() && trees.stream().anyMatch(path()::isWithin);
   }
 
   /** Whether it is a trash entry itself, and not a part of one. */

@@ -92,6 +92,7 @@ final class FakeMaster {
         case "rm" -> removeByName(first);
         case "rmtree" -> remove(first, /* expendable= */ false);
         case "purge" -> trash.removeIf(entry -> entry.store.root().equals(first));
+        case "expel" -> trash.remove(trash.size() - 1);
         case "overwrite" -> overwrite(first);
         case "edit" -> write(requireFile(first));
         case "chmod" -> edited(Kind.ATTRIBUTES, require(first), Optional.empty());

@@ -2,6 +2,7 @@ package io.leasefs.client.history;
 
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.Versions.Listing;
 import io.leasefs.common.error.ErrorCode;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A plan is written as its changes, followed by {@code ?} and each path that is not exact. */
 class HistoryPlannerTest {
@@ -99,6 +101,63 @@ class HistoryPlannerTest {
     assertThat(master.describe("/d")).containsKey("/junk/g");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "swap /d/e /d/f",
+        "mv /d/e /d/n; mkdir /d/e; mv /d/n /d/e/n",
+        "mv /d/e /d/n; mkdir /d/e; mv /d/n /d/e/n; mv /o/x /d/e/x",
+        "mv /d /n; mkdir /d; mv /n /d/n",
+        "mv /d /n; mkdir /d; mv /n /d/n; mv /o/x /d/x",
+        "mv /d/e /n; rm /d; mv /n /d",
+        "mv /d/f /n; rm /d; mv /n /d"
+      })
+  void aSecondRunFinishesAnInterruptedOne(String changes) {
+    for (int done = 0, steps = 1; done < steps; done++) {
+      master = new FakeMaster();
+      master.run(TREE);
+      SortedMap<String, String> before = master.describe("/");
+      long time = master.now();
+      master.run(changes);
+      Plan plan = planner(TOP).at(time);
+      steps = plan.steps().size();
+      interrupt(plan, done);
+      assertThat(carryOut(planner(TOP).at(time))).as("after %d", done).doesNotContain("?");
+      assertThat(master.describe("/")).as("after %d", done).isEqualTo(before);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          edit /d/f; overwrite /d/f  | was written in place
+          chmod /d/f; overwrite /d/f | attributes were changed
+          overwrite /d/f; purge /d/f | is no longer kept
+          """)
+  void saysWhyAFileIsNotExact(String changes, String reason) {
+    master.run(TREE);
+    long time = master.now();
+    master.run(changes);
+    assertThat(planner(TOP).at(time).doubts())
+        .singleElement()
+        .satisfies(doubt -> assertThat(doubt.reason()).contains(reason));
+  }
+
+  @Test
+  void saysThatARemovedFileIsNoLongerKept() {
+    master.run("put /d; rm /d; purge /d");
+    assertThatThrownBy(() -> planner(TOP).lastRemoval())
+        .hasMessageContaining("was removed at 1970-01-01T00:00:00.003Z, and is no longer kept");
+  }
+
+  @Test
+  void namesAnEarlierFileThatComesBackInPlaceOfAnEvictedOne() {
+    master.run("put /d; rm /d; put /d; rm /d; expel");
+    assertThat(carryOut(planner(TOP).lastRemoval())).isEqualTo("CREATE /d, ? /d");
+  }
+
   @Test
   void readsNothingOfWhatHasNotChanged() {
     master.run(TREE);
@@ -165,8 +224,17 @@ class HistoryPlannerTest {
           .as("%s", log)
           .doesNotContain("?");
       assertThat(master.describe("/copy")).as("%s", log).isEqualTo(before);
+      if (seed % 2 == 1) {
+        Plan first = planner(TOP).at(time);
+        int done = random.nextInt(first.steps().size() + 1);
+        log.add("interrupted after " + done);
+        interrupt(first, done);
+      }
       List<Plan.Doubt> doubts = new StepRunner(planner(TOP).at(time), master::apply).run();
       if (doubts.isEmpty()) {
+        assertThat(master.describe("/").keySet())
+            .as("%s", log)
+            .noneMatch(path -> path.contains(".restoring-"));
         assertThat(master.describe("/d")).as("%s", log).isEqualTo(before);
       } else {
         assertThat(doubts)
@@ -207,6 +275,11 @@ class HistoryPlannerTest {
     return path.equals("/") || random.nextInt(3) == 0
         ? new FilePath(path).child(List.of("d", "e", "f").get(random.nextInt(3))).text()
         : path;
+  }
+
+  private void interrupt(Plan plan, int done) {
+    Plan part = new Plan(plan.target(), plan.steps().subList(0, done), List.of(), 0);
+    new StepRunner(part, master::apply).run();
   }
 
   private String undo(String changes) {

@@ -357,7 +357,7 @@ final class RandomRestores {
     TreeCopy tree = moments.isEmpty() ? TreeCopy.of(fs, root) : now().refreshed(fs, root);
     if (!moments.isEmpty()) {
       loseOpenFile();
-      // A restore can change attributes too, and the S3 gateway marks a directory that it empties.
+      // A restore can change attributes too.
       for (Entry old : now().entries().values()) {
         if (!tree.paths(one -> one.state().equals(old.state()) && !one.hasAttributesOf(old))
             .isEmpty()) {

@@ -67,7 +67,8 @@ record TreeCopy(NavigableMap<String, Entry> entries) {
   }
 
   private Entry entry(LeaseFs fs, FileStatus status) throws IOException {
-    Xattrs xattrs = status.details().xattrs();
+    // The S3 gateway's mark on a directory is no change that a user has made.
+    Xattrs xattrs = status.details().xattrs().filter(name -> !name.equals("s3.implicit"));
     if (status.isDirectory()) {
       return new Entry(status.id(), Kind.DIRECTORY, "", status.mode(), xattrs, 0);
     }

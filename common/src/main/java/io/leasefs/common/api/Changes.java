@@ -14,6 +14,12 @@ public final class Changes {
   /** The extended attribute of a directory that is being restored. Its changes have no records. */
   public static final String RESTORE_MARK = "system.leasefs.restoring";
 
+  /**
+   * The extended attribute by which S3 gateways hide an empty directory. On a directory with
+   * entries it hides nothing, so its changes there have no records.
+   */
+  public static final String IMPLICIT_MARK = "s3.implicit";
+
   private Changes() {}
 
   /** What has happened. */

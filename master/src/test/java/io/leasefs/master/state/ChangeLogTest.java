@@ -100,7 +100,7 @@ class ChangeLogTest {
   }
 
   @Test
-  void onlyTheMarkOfARestoreIsAnAttributeWithoutARecord() {
+  void theMarkOfARestoreIsAnAttributeWithoutARecord() {
     ok(admin.mkdir("/d", 0755));
     for (String name : List.of(Changes.RESTORE_MARK, "user.colour")) {
       ok(
@@ -108,6 +108,17 @@ class ChangeLogTest {
               "/d", PathChange.SetXattr.createOrReplace(Xattrs.NONE.with(name, new byte[1]))));
     }
     assertThat(told(admin, EVER, id("/d"))).containsExactly("CREATED d", "ATTRIBUTES d");
+  }
+
+  @Test
+  void theMarkOfAGatewayHasARecordOnlyIfItHidesTheDirectory() {
+    Xattrs mark = Xattrs.NONE.with(Changes.IMPLICIT_MARK, new byte[1]);
+    ok(admin.mkdir("/d", 0755));
+    ok(admin.mkdir("/d/e", 0755));
+    ok(admin.change("/d", PathChange.SetXattr.createOrReplace(mark)));
+    ok(admin.change("/d/e", PathChange.SetXattr.createOrReplace(mark)));
+    assertThat(told(admin, EVER, id("/d")))
+        .containsExactly("CREATED d", "CREATED e", "ATTRIBUTES e");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.leasefs.s3.store;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -29,7 +30,7 @@ final class S3Attributes {
   private static final String UPLOAD = "s3.upload";
   private static final String POINTER = "s3.moved";
   private static final String BUCKET = "s3.bucket";
-  private static final String IMPLICIT = "s3.implicit";
+  private static final String IMPLICIT = Changes.IMPLICIT_MARK;
   private static final String CREATOR = "creator=";
   private static final String KEPT = "kept";
 
