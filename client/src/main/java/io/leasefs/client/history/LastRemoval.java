@@ -130,7 +130,8 @@ final class LastRemoval {
         .or(() ->
             at.parent().isRoot()
                 ? Optional.empty()
-                : recordAt(at.parent(), sinceMillis).flatMap(parent -> removalIn(parent.file(), at, sinceMillis)));
+                : recordAt(at.parent(), sinceMillis)
+                    .flatMap(parent -> removalIn(parent.file(), at, sinceMillis)));
   }
 
   private Optional<Change> removalIn(FileId directory, FilePath at, long sinceMillis) {

@@ -83,8 +83,7 @@ final class Moves {
     source.current(target).ifPresent(arrivals::add);
     for (FileId file : past.arrived()) {
       source.namesOf(file).stream()
-          .filter(
-              name -> name.isLiveIn(trees) && name.place().filter(past::hasChanged).isPresent())
+          .filter(name -> name.isLiveIn(trees) && name.place().filter(past::hasChanged).isPresent())
           .forEach(arrivals::add);
     }
     LaterTrees later = new LaterTrees(source, atMillis);
@@ -130,7 +129,8 @@ final class Moves {
     Optional<FilePath> back =
         past.formerName(file)
             .flatMap(source::livePath)
-            .filter(path -> trees.stream().noneMatch(path::isWithin) && source.current(path).isEmpty())
+            .filter(
+                path -> trees.stream().noneMatch(path::isWithin) && source.current(path).isEmpty())
             .filter(path -> !source.isVersioned(target) || isSameBucket(path, target));
     boolean hasOtherName =
         entry.node().linked()

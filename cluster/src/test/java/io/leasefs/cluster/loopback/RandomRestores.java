@@ -55,6 +55,8 @@ final class RandomRestores {
 
   private record Moment(Instant time, TreeCopy tree) {}
 
+  private record Name(FileId directory, String name, FileId file) {}
+
   private record OpenFile(FileId id, Opener opener, Appender appender) {}
 
   private final Interfaces interfaces;
@@ -71,6 +73,9 @@ final class RandomRestores {
 
   /** The last step that has made each state unrecoverable. */
   private final Map<State, Integer> lostAt = new HashMap<>();
+
+  /** The last step that has removed each name together with its directory, in one change. */
+  private final Map<Name, Integer> wentWithParentAt = new HashMap<>();
 
   private final List<String> snapshots = new ArrayList<>();
   private @Nullable OpenFile open;
@@ -168,6 +173,9 @@ final class RandomRestores {
     }
     int step = moments.size();
     endStep();
+    if (way.isOnMount()) {
+      wentWithParentAt.values().removeIf(at -> at == step); // A mount removes name by name.
+    }
     for (Entry entry : affected.entries().values()) {
       if (permanent && !now().has(entry.id())) {
         lostAt.put(entry.state(), step);
@@ -336,6 +344,8 @@ final class RandomRestores {
             before,
             TreeCopy.of(fs, source.equals(target) ? root : target),
             state -> lostBefore.getOrDefault(state, 0) > step,
+            path ->
+                nameOf(moments.get(step).tree, path).map(wentWithParentAt::get).orElse(0) > step,
             named);
     assertThat(outcome.faults()).as("faults of the last restore").isEmpty();
     assertThat(run.exit() == 0).as("exit code %d", run.exit()).isEqualTo(named.isEmpty());
@@ -364,6 +374,10 @@ final class RandomRestores {
           lose(old);
         }
       }
+      now().entries().keySet().stream()
+          .flatMap(path -> nameOf(now(), path).stream())
+          .filter(name -> !tree.has(name.directory))
+          .forEach(name -> wentWithParentAt.put(name, moments.size()));
     }
     moments.add(new Moment(time, tree));
   }
@@ -379,6 +393,15 @@ final class RandomRestores {
 
   private boolean isOpen(Entry entry) {
     return open != null && open.id.equals(entry.id());
+  }
+
+  private static Optional<Name> nameOf(TreeCopy tree, String path) {
+    int slash = path.lastIndexOf('/');
+    Entry directory = tree.entries().get(path.substring(0, slash));
+    Entry entry = tree.entries().get(path);
+    return directory == null || entry == null
+        ? Optional.empty()
+        : Optional.of(new Name(directory.id(), path.substring(slash), entry.id()));
   }
 
   private static boolean isFile(Entry entry) {

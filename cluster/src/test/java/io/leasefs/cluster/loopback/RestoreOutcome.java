@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param before the whole tree just before the command
  * @param after the same just after it, or the target if that lies outside
  * @param lost the states of {@code then} that the cluster need not have kept
+ * @param wentWithParent the paths of {@code then} that were removed only as part of a whole tree
  * @param named the paths that the command has reported as not exact
  */
 record RestoreOutcome(
@@ -31,6 +32,7 @@ record RestoreOutcome(
     TreeCopy before,
     TreeCopy after,
     Predicate<State> lost,
+    Predicate<String> wentWithParent,
     Set<String> named) {
 
   /** Empty if the command did right. */
@@ -107,8 +109,14 @@ record RestoreOutcome(
     return former != null && lost.test(former.state());
   }
 
-  /** A lost directory takes the names of its lost subdirectories with it. */
+  /**
+   * A lost directory takes with it the names that it still had, even if another hard link keeps the
+   * file, and the names of its lost subdirectories.
+   */
   private boolean isForgotten(String original) {
+    if (wentWithParent.test(original) && isLost(original.substring(0, original.lastIndexOf('/')))) {
+      return true;
+    }
     return then.entries().keySet().stream()
         .filter(above -> original.startsWith(above + "/"))
         .anyMatch(above -> isLost(above) && isLost(above.substring(0, above.lastIndexOf('/'))));

@@ -317,7 +317,8 @@ final class PathChangeApplier {
   private Inode store(Inode entry, Xattrs xattrs, long now) {
     boolean filled = entry instanceof Inode.Directory directory && directory.children.size() > 0;
     Predicate<String> recorded =
-        name -> !name.equals(Changes.RESTORE_MARK) && !(filled && name.equals(Changes.IMPLICIT_MARK));
+        name ->
+            !name.equals(Changes.RESTORE_MARK) && !(filled && name.equals(Changes.IMPLICIT_MARK));
     if (!xattrs.filter(recorded).equals(entry.named().xattrs().filter(recorded))) {
       namespace.changes.attributesSet(entry.named(), now);
     }
