@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -225,6 +226,7 @@ final class Node {
             false,
             acl,
             fetched.details().versions(),
-            0));
+            0,
+            Optional.empty()));
   }
 }

@@ -154,7 +154,8 @@ final class TreeChanges {
                 /* timeSetSinceWrite= */ false,
                 Acl.NONE,
                 VersionDetails.NONE,
-                0)
+                0,
+                Optional.empty())
             .withAcl(inherited.acl()));
   }
 

@@ -15,7 +15,10 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
 import io.leasefs.common.model.FileId;
+import io.leasefs.fuse.fs.LocalOwner;
+import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.Operations.Route;
+import io.leasefs.fuse.kernel.Stat;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -25,6 +28,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -153,6 +157,44 @@ class MountLookupsTest {
 
       assertLookups(1, () -> read(file, 0, DIRECT));
     }
+  }
+
+  @Test
+  void mountOfOneSnapshotShowsTheOriginalNumbersAndNeverReachesItsSuccessor() {
+    long sub = mount.fs.makeDirectory(ME, dir, "sub", 0755).inode();
+    long file = mount.put(sub, "g", "old");
+    other.snapshots().create(directory, "s");
+    try (KernelStandIn first = mountAt("/.snapshot/s");
+        KernelStandIn all = mountAt("/.snapshot")) {
+      long shownSub = first.fs.lookUp(ROOT, "sub").inode();
+      Stat copy = first.fs.lookUp(shownSub, "g");
+      assertThat(copy.shownInode()).isEqualTo(file);
+      assertThat(first.fs.lookUp(copy.inode(), ".").shownInode()).isEqualTo(file);
+      assertThat(listing(first, shownSub)).isEqualTo(Map.of(".", sub, "..", dir, "g", file));
+      long amongOthers = all.fs.lookUp(all.fs.lookUp(ROOT, "s").inode(), "sub").inode();
+      assertThat(listing(all, amongOthers)).containsEntry("g", copy.inode());
+      assertThat(copy.inode()).isNotEqualTo(file);
+
+      other.snapshots().delete(directory, "s");
+      other.snapshots().create(directory, "s");
+      assertThat(first.errno(() -> first.fs.lookUp(ROOT, "f"))).isEqualTo(Errno.ESTALE);
+      assertThat(first.errno(() -> first.get(shownSub, "g"))).isEqualTo(Errno.ESTALE);
+      try (KernelStandIn second = mountAt("/.snapshot/s")) {
+        assertThat(second.errno(() -> second.fs.lookUp(copy.inode(), "."))).isEqualTo(Errno.ESTALE);
+      }
+    }
+  }
+
+  private KernelStandIn mountAt(String below) {
+    return new KernelStandIn(
+        cluster, /* writeBack= */ false, directory + below, LocalOwner.DEFAULT);
+  }
+
+  private static Map<String, Long> listing(KernelStandIn kernel, long inode) {
+    Map<String, Long> numbers = new HashMap<>();
+    long handle = kernel.fs.openDirectory(inode);
+    kernel.fs.readDirectory(handle, 0, (name, number, _, _) -> numbers.put(name, number) == null);
+    return numbers;
   }
 
   private OpenFile openIn(State state, FileHandle writer) {

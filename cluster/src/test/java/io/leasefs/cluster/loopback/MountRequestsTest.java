@@ -7,6 +7,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.meta.LentNames;
 import io.leasefs.fuse.Mount;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -126,6 +127,38 @@ class MountRequestsTest {
   void findingAMissingNameUnderADelegation() throws Exception {
     assertAtMost(
         Map.of(), "touch f g; sleep 0.1", "for i in $(seq $N); do test ! -e a/b/c/missing; done");
+  }
+
+  @Test
+  void incrementalBackupFromAMountOfOneSnapshotOpensOnlyChangedFiles() throws Exception {
+    shell("echo same >a/same; ln a/same a/b/link; echo old >a/edited; touch -d @5 a/edited");
+    // tar compares the change times with its own start, by a clock that can lag by some ticks.
+    shell("sleep 0.1");
+    assertThat(opensOfBackup()).isEqualTo(3);
+    shell("echo new 1<>a/edited; touch -d @5 a/edited");
+    assertThat(opensOfBackup()).isEqualTo(1);
+    shell("test $(tar -xOf $LOCAL/backup.tar ./a/edited) = new");
+  }
+
+  private long opensOfBackup() throws Exception {
+    LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress()));
+    String root = mount.root().text();
+    Path point = Files.createDirectories(local.resolve("snapshot"));
+    try (LeaseFs client = LeaseFs.connect(config)) {
+      client.snapshots().create(root, "s");
+      try (Mount snapshot = Mount.open(config, point, TestMountOptions.of(root + "/.snapshot/s"))) {
+        shell(
+            """
+            list() { find $1/a -printf '%P %i %n %T@ %C@\\n' | sort; }
+            test "$(list .)" = "$(list $LOCAL/snapshot)"
+            test ! a/same -ef .snapshot/s/a/same
+            tar -g $LOCAL/state --no-check-device -cf $LOCAL/backup.tar -C $LOCAL/snapshot .
+            """);
+        return snapshot.requestCounts().getOrDefault("OPEN", 0L);
+      } finally {
+        client.snapshots().delete(root, "s");
+      }
+    }
   }
 
   /** The bounds are for each operation, after rounding. Other kinds of request have the bound 0. */

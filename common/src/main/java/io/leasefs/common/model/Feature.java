@@ -13,6 +13,7 @@ public enum Feature {
   HOLDS_AFTER_RESTORE(5, "holding the buckets with object lock after a restore"),
   WITHHELD_CHECKSUMS(5, "withholding checksums from users who may only write"),
   CHANGE_RECORDS(5, "recording the changes of the namespace"),
+  CHANGE_TIMES(5, "change times that tell restored and open files from their earlier copies"),
   KEPT_CONTENT(5, "keeping the former content of a file that is changed in place"),
   LOCK_FENCING(5, "fencing a mount that has lost its locks");
 

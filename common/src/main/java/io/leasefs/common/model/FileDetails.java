@@ -27,6 +27,8 @@ import java.util.OptionalLong;
  * @param arrivedMillis when it, or a directory above it, was last moved or restored to its path; 0
  *     if that was no later than the second in which it was written, in the reply to a change, and
  *     below feature level 5
+ * @param originalId in a snapshot, the id of the file or directory that this one copies; empty in
+ *     the reply to a change, and if the snapshot was taken below feature level 3
  */
 public record FileDetails(
     long changedMillis,
@@ -40,7 +42,8 @@ public record FileDetails(
     boolean timeSetSinceWrite,
     Acl acl,
     VersionDetails versions,
-    long arrivedMillis) {
+    long arrivedMillis,
+    Optional<FileId> originalId) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -58,38 +61,58 @@ public record FileDetails(
           /* timeSetSinceWrite= */ false,
           Acl.NONE,
           VersionDetails.NONE,
-          0);
+          0,
+          Optional.empty());
 
   public FileDetails withArrivedMillis(long millis) {
-    return copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, versions, millis);
+    return copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, versions, millis, originalId);
   }
 
   public FileDetails withVersions(VersionDetails other) {
     return other.equals(versions)
         ? this
-        : copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, other, arrivedMillis);
+        : copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, other, arrivedMillis, originalId);
   }
 
   public FileDetails withAcl(Acl other) {
     return other.equals(acl)
         ? this
-        : copy(xattrs, xattrsHidden, timeSetSinceWrite, other, versions, arrivedMillis);
+        : copy(xattrs, xattrsHidden, timeSetSinceWrite, other, versions, arrivedMillis, originalId);
   }
 
   /** These details for a caller who may not read the extended attributes. */
   public FileDetails withHiddenXattrs() {
     return copy(
-        Xattrs.NONE, /* xattrsHidden= */ true, timeSetSinceWrite, acl, versions, arrivedMillis);
+        Xattrs.NONE,
+        /* xattrsHidden= */ true,
+        timeSetSinceWrite,
+        acl,
+        versions,
+        arrivedMillis,
+        originalId);
   }
 
   public FileDetails withXattrs(Xattrs all) {
-    return copy(all, /* xattrsHidden= */ false, timeSetSinceWrite, acl, versions, arrivedMillis);
+    return copy(
+        all,
+        /* xattrsHidden= */ false,
+        timeSetSinceWrite,
+        acl,
+        versions,
+        arrivedMillis,
+        originalId);
   }
 
   /** These details as the master stores them in the reply to a change. */
   public FileDetails forReplyToChange() {
     return copy(
-        Xattrs.NONE, /* xattrsHidden= */ false, /* timeSetSinceWrite= */ false, acl, versions, 0);
+        Xattrs.NONE,
+        /* xattrsHidden= */ false,
+        /* timeSetSinceWrite= */ false,
+        acl,
+        versions,
+        0,
+        Optional.empty());
   }
 
   private FileDetails copy(
@@ -98,7 +121,8 @@ public record FileDetails(
       boolean timeSetSinceWrite,
       Acl acl,
       VersionDetails versions,
-      long arrivedMillis) {
+      long arrivedMillis,
+      Optional<FileId> originalId) {
     return new FileDetails(
         changedMillis,
         contentVersion,
@@ -111,6 +135,7 @@ public record FileDetails(
         timeSetSinceWrite,
         acl,
         versions,
-        arrivedMillis);
+        arrivedMillis,
+        originalId);
   }
 }

@@ -218,7 +218,8 @@ class AclTest {
                     /* timeSetSinceWrite= */ false,
                     Acl.NONE,
                     VersionDetails.NONE,
-                    0)
+                    0,
+                    Optional.empty())
                 .withAcl(acl));
   }
 }

@@ -385,8 +385,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
         number,
         new DirectoryHandle(
             (after, limit) -> entries.list(directory, after, limit),
-            inode,
-            () -> directory.parentNumber,
+            directory.shownNumber,
+            () -> inodes.shownNumberOfParent(directory),
             LIST_PAGE_ENTRIES,
             directoryOffsets));
     return number;

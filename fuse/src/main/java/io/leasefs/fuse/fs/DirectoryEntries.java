@@ -97,7 +97,7 @@ final class DirectoryEntries {
     return orNoEntry(() -> lookups.names(directory, after, limit)).stream()
         .map(file ->
             new DirectoryHandle.Entry(
-                file.path().name(), inodes.numberOf(file.id()), FileTypes.of(file)))
+                file.path().name(), inodes.shownNumberOf(file), FileTypes.of(file)))
         .toList();
   }
 

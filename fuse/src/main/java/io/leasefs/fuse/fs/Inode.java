@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
 /** A file or directory that the kernel knows by number. */
 final class Inode {
   final long number;
+
+  /** See {@link InodeTable#shownNumberOf}. */
+  final long shownNumber;
+
   final FileId id;
   final boolean isDirectory;
   final KernelAcl acl;
@@ -65,8 +69,9 @@ final class Inode {
   /** For a sparse file, the last estimate of its space. */
   volatile SparseSizes.@Nullable Measured measured;
 
-  Inode(long number, FileStatus status) {
+  Inode(long number, long shownNumber, FileStatus status) {
     this.number = number;
+    this.shownNumber = shownNumber;
     this.id = status.id();
     this.isDirectory = status.isDirectory();
     this.acl = new KernelAcl(status.acl());

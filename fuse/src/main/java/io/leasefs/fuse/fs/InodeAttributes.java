@@ -138,6 +138,7 @@ final class InodeAttributes {
     int mode = owners.seesAcls ? status.mode() : status.acl().narrow(status.mode());
     return new Stat(
         inode.number,
+        inode.shownNumber,
         FileTypes.of(status) | (mode & Stat.PERMISSION_MASK),
         inode.isUnlinked() ? 0 : status.details().links(),
         owners.users.idOf(status.owner()),

@@ -29,17 +29,41 @@ final class InodeTable {
   private final SequencedSet<Inode> byAge = new LinkedHashSet<>();
 
   private final FileId root;
+  private final boolean withinSnapshot;
   private final Consumer<Inode> onForgotten;
 
   InodeTable(FileStatus root, Consumer<Inode> onForgotten) {
     this.onForgotten = onForgotten;
     this.root = root.id();
+    this.withinSnapshot = root.details().originalId().isPresent();
     reference(root);
   }
 
   /** An inode's number follows from its id, so it is the same in every mount. */
   long numberOf(FileId id) {
-    return id.equals(root) ? Operations.ROOT : id.value() + Operations.ROOT + 1;
+    return id.equals(root) ? Operations.ROOT : ordinaryNumberOf(id);
+  }
+
+  /**
+   * The number that programs see. A mount within one snapshot shows the numbers of the originals,
+   * by which backup programs recognize unchanged files. Any other mount can reach several copies of
+   * one file, which programs must not take for hard links. The kernel always uses {@link
+   * #numberOf}, so a file handle never leads into another snapshot.
+   */
+  long shownNumberOf(FileStatus status) {
+    Optional<FileId> original = status.details().originalId();
+    return withinSnapshot && original.isPresent()
+        ? ordinaryNumberOf(original.get())
+        : numberOf(status.id());
+  }
+
+  long shownNumberOfParent(Inode directory) {
+    long parent = directory.parentNumber;
+    return find(parent).map(inode -> inode.shownNumber).orElse(parent);
+  }
+
+  private static long ordinaryNumberOf(FileId id) {
+    return id.value() + Operations.ROOT + 1;
   }
 
   /** The inverse of {@link #numberOf}. A file handle can contain any number. */
@@ -86,7 +110,9 @@ final class InodeTable {
 
   /** Adds a reference to the inode with this status. */
   synchronized Inode reference(FileStatus status) {
-    Inode inode = inodes.computeIfAbsent(numberOf(status.id()), n -> new Inode(n, status));
+    Inode inode =
+        inodes.computeIfAbsent(
+            numberOf(status.id()), n -> new Inode(n, shownNumberOf(status), status));
     inode.references++;
     byAge.addLast(inode);
     return inode;

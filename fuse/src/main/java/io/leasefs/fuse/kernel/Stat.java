@@ -6,6 +6,8 @@ import java.time.Instant;
 /**
  * The attributes of an inode.
  *
+ * @param inode the number by which the kernel names it in requests and file handles
+ * @param shownInode the number that programs see
  * @param mode the file type and the permission bits
  * @param device the number of a device file; otherwise 0
  * @param dataBytes the bytes that are in no hole
@@ -14,6 +16,7 @@ import java.time.Instant;
  */
 public record Stat(
     long inode,
+    long shownInode,
     int mode,
     int links,
     int uid,
@@ -44,6 +47,7 @@ public record Stat(
   private Stat cachedFor(Duration attributes, Duration name) {
     return new Stat(
         inode,
+        shownInode,
         mode,
         links,
         uid,

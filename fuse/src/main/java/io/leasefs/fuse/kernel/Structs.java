@@ -89,7 +89,7 @@ final class Structs {
 
   /** Writes a {@code struct stat}. */
   static void putStat(long at, Stat stat) {
-    putType(at, stat.inode(), stat.mode());
+    putType(at, stat.shownInode(), stat.mode());
     putInt(at + STAT_LINKS, stat.links());
     putInt(at + STAT_UID, stat.uid());
     putInt(at + STAT_GID, stat.gid());

@@ -8,8 +8,8 @@ class RemovingProcessesTest {
   /** The threads 10 to 19 are process 1, and so on. */
   private final RemovingProcesses processes = new RemovingProcesses(thread -> thread / 10);
 
-  private final Inode directory = new Inode(2, InodeEvictorTest.status(1, true));
-  private final Inode file = new Inode(3, InodeEvictorTest.status(2, false));
+  private final Inode directory = new Inode(2, 2, InodeEvictorTest.status(1, true));
+  private final Inode file = new Inode(3, 3, InodeEvictorTest.status(2, false));
 
   @Test
   void theThreadsOfAProcessRemoveTogether() {

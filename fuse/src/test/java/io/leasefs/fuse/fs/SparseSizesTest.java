@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class SparseSizesTest {
   private long measurements;
   private final SparseSizes sizes = new SparseSizes(_ -> ++measurements, () -> 0);
-  private final Inode inode = new Inode(2, file(0));
+  private final Inode inode = new Inode(2, 2, file(0));
 
   @Test
   void onlyWriterMeasuresAgainOnlyAfterItHasWritten() {

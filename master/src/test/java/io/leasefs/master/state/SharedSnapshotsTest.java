@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.DirectoryComparison;
+import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.ClientId;
@@ -17,11 +18,14 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.OperationResult;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Repeats the tests of snapshots at the level at which they share inodes, and adds its own. */
 class SharedSnapshotsTest extends SnapshotStateTest {
@@ -45,6 +49,77 @@ class SharedSnapshotsTest extends SnapshotStateTest {
     assertThat(state.paths(state.references().storedId(first)))
         .containsExactly(path("/a/.snapshot/2/new/g"), path("/a/.snapshot/1/sub/g"));
     assertThat(compare(alice, "new").pairs()).isEmpty();
+  }
+
+  @Test
+  void entriesOfASnapshotNameTheirOriginals() throws IOException {
+    ok(alice.snapshot("/a", "1"), alice.copy(CopyTree.Kind.CLONE, "/a/.snapshot/1", "/clone"));
+    MetadataState loaded = admin.reloaded();
+    for (String below : List.of("", "/f", "/sub", "/sub/g")) {
+      assertThat(loaded.stat(path("/a/.snapshot/1" + below)).details().originalId())
+          .contains(admin.stat("/a" + below).id());
+      assertThat(admin.stat("/a" + below).details().originalId()).isEmpty();
+      assertThat(admin.stat("/clone" + below).details().originalId()).isEmpty();
+    }
+    assertThat(admin.stat("/a/.snapshot").details().originalId()).isEmpty();
+  }
+
+  @Test
+  void snapshotFromBelowLevel3NamesNoOriginals() {
+    StateClient old = StateClient.adminAt(2);
+    ok(old.put("/a/f", 0644, 1), old.snapshot("/a", "old"));
+    old.raiseLevel(5);
+    ok(old.snapshot("/a", "new"));
+    assertThat(old.stat("/a/.snapshot/old").details().originalId()).isEmpty();
+    assertThat(old.stat("/a/.snapshot/old/f").details().originalId()).isEmpty();
+    assertThat(old.stat("/a/.snapshot/new/f").details().originalId()).isPresent();
+  }
+
+  /** Tools such as tar find the files that are new at their paths by the change time alone. */
+  @ParameterizedTest
+  @CsvSource({"4, 0", "5, 7"})
+  void restoredAndClonedFilesGetANewChangeTime(int level, long changedMillis) {
+    StateClient user = StateClient.adminAt(level);
+    ok(user.put("/a/f", 0644, 1), user.put("/g", 0644, 1), user.snapshot("/a", "1"));
+    FileStatus before = user.stat("/a/f");
+    ok(
+        user.run(call ->
+            new CopyTree(call, CopyTree.Kind.RESTORE, path("/a/.snapshot/1"), path("/a"), 9, 7)),
+        user.run(call ->
+            new CopyTree(call, CopyTree.Kind.CLONE_PRESERVING, path("/g"), path("/h"), 9, 7)),
+        user.delete("/g"),
+        user.run(call -> new Operation.ChangePath(call, path("/g"), new PathChange.Restore(), 7)));
+    for (String file : List.of("/a/f", "/g", "/h")) {
+      assertThat(user.stat(file).details().changedMillis()).as(file).isEqualTo(changedMillis);
+      assertThat(user.stat(file).modifiedMillis()).as(file).isEqualTo(before.modifiedMillis());
+    }
+  }
+
+  @Test
+  void openFileHasOtherTimesInASnapshotThanAfterAWriteInTheSameMillisecond() {
+    ok(alice.put("/a/open", 0644, 0));
+    var opened =
+        (OperationResult.Opened)
+            alice
+                .apply(call ->
+                    new Operation.OpenForWrite(call, path("/a/open"), 0, 0, Optional.empty()))
+                .valueOrThrow();
+    ok(
+        alice.run(call -> new Operation.MakeHole(call, opened.file(), new HoleChange.Extend(5), 7)),
+        alice.snapshot("/a", "1"),
+        alice.run(call ->
+            new Operation.CloseFile(
+                call,
+                opened.file(),
+                opened.openNumber(),
+                Optional.empty(),
+                Optional.empty(),
+                /* endSession= */ false,
+                9,
+                Optional.of(7L))),
+        alice.snapshot("/a", "2"));
+    assertThat(admin.stat("/a/.snapshot/1/open").details().changedMillis()).isEqualTo(6);
+    assertThat(admin.stat("/a/.snapshot/2/open").details().changedMillis()).isEqualTo(7);
   }
 
   @Test

@@ -40,8 +40,8 @@ class SnapshotModelTest {
   private static final int MAX_ENTRIES = 50;
   private static final int MAX_SNAPSHOTS = 7;
 
-  /** What a copy must keep of one entry, and the id that the entry has itself. */
-  private record Entry(String content, long id, boolean directory) {}
+  /** What a copy must keep of one entry, its change time, and the id that it has itself. */
+  private record Entry(String content, long changedMillis, long id, boolean directory) {}
 
   /** By relative path, the entries of the source at the time and those of the snapshot. */
   private record Taken(FileId directory, Map<String, Entry> source, Map<String, Entry> copy) {}
@@ -137,6 +137,8 @@ class SnapshotModelTest {
       FileId root = state.lookUp(target);
       Taken one = new Taken(state.lookUp(directory), read(state, directory), read(state, target));
       assertThat(contents(one.copy)).isEqualTo(contents(one.source));
+      one.copy.forEach((name, entry) ->
+          assertThat(entry.changedMillis).isEqualTo(one.source.get(name).changedMillis));
       for (Entry entry : one.copy.values()) {
         assertThat(snapshotOfId.computeIfAbsent(entry.id, _ -> root)).isEqualTo(root);
       }
@@ -153,9 +155,11 @@ class SnapshotModelTest {
     boolean restore = entries.isEmpty() || random.nextBoolean();
     FilePath source = path(pathOf(root) + (restore ? "" : pick(entries)));
     FilePath target = restore ? directoryOf(root) : fresh;
+    long now = admin.wallMillis;
     if (copy(restore ? Kind.RESTORE : Kind.CLONE_PRESERVING, source, target)
         && state.stat(source).isDirectory()) {
       assertThat(contents(read(state, target))).isEqualTo(contents(read(state, source)));
+      assertThat(read(state, target).values()).allMatch(entry -> entry.changedMillis == now);
     }
   }
 
@@ -274,9 +278,9 @@ class SnapshotModelTest {
             status.lengthBytes(),
             status.chunkCount(),
             status.modifiedMillis(),
-            status.details().changedMillis(),
             in.file(status.id()).map(FileEntry::chunks));
-    return new Entry(content.toString(), id, status.isDirectory());
+    return new Entry(
+        content.toString(), status.details().changedMillis(), id, status.isDirectory());
   }
 
   /** Replaces each id by the first name that has it, which shows the hard links. */

@@ -1,8 +1,10 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -79,6 +81,9 @@ public final class SnapshotRules implements Checks.LogObserver {
 
   private record Origin(Copy copy, FileStatus source) {}
 
+  /** What a backup program compares to find out whether a file has changed. */
+  private record Stamp(FileId original, long changedMillis, long modifiedMillis, long length) {}
+
   final CellVersions cells;
   private final EventLoop loop;
   private final List<FileModel> models = new ArrayList<>();
@@ -90,6 +95,11 @@ public final class SnapshotRules implements Checks.LogObserver {
 
   /** What each file of a copy returned when it was first read. */
   private final Map<FileId, ByteBuffer> contents = new HashMap<>();
+
+  private final Map<Stamp, ByteBuffer> backedUp = new HashMap<>();
+
+  /** Whether equal stamps promise equal contents. A restored backup may have lost writes. */
+  private boolean stampsHold;
 
   /**
    * @param edited the file of the {@link EditWorkload}, if the run has one
@@ -121,6 +131,7 @@ public final class SnapshotRules implements Checks.LogObserver {
         && loop.exempts(Exemption.I17_RESTORED, !copies.isEmpty())) {
       copies.clear(); // A restore may lose chunks, so only reads are checked from here on.
     }
+    stampsHold = view.featureLevel().has(Feature.CHANGE_TIMES) && !view.restores().hasResumed();
     if (operation instanceof Operation.ReplaceChunk replace && result.isApplied()) {
       originals.put(replace.copy(), original(replace.source()));
     }
@@ -182,6 +193,11 @@ public final class SnapshotRules implements Checks.LogObserver {
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
       origins.put(entry.status.id(), new Origin(copy, sources.get(i).status));
+      boolean isSnapshot = copy.target.parent().name().equals(SnapshotApi.DIRECTORY_NAME);
+      Optional<FileId> original = Optional.of(sources.get(i).status.id()).filter(_ -> isSnapshot);
+      if (!entry.status.details().originalId().equals(original)) {
+        violated(entry.status + " should name the original " + original);
+      }
       if (entry.chunks.stream().anyMatch(chunk -> chunk.seal.isEmpty())) {
         violated(entry.status.path() + " has an open chunk: " + entry.chunks);
       }
@@ -197,6 +213,7 @@ public final class SnapshotRules implements Checks.LogObserver {
     ByteBuffer first = contents.putIfAbsent(file.id(), content);
     if (first == null) {
       checkInstant(origin, file, content);
+      file.details().originalId().ifPresent(original -> checkStamp(original, file, content));
     } else if (!first.equals(content)) {
       violated(file.path() + " has changed at byte " + first.mismatch(content));
     }
@@ -205,6 +222,15 @@ public final class SnapshotRules implements Checks.LogObserver {
   /** The content of a file that has been {@link #read}. */
   ByteBuffer contentOf(FileStatus file) {
     return Objects.requireNonNull(contents.get(file.id()));
+  }
+
+  private void checkStamp(FileId original, FileStatus file, ByteBuffer content) {
+    var stamp =
+        new Stamp(
+            original, file.details().changedMillis(), file.modifiedMillis(), file.lengthBytes());
+    if (stampsHold && !backedUp.computeIfAbsent(stamp, _ -> content).equals(content)) {
+      violated(file.path() + " has changed since another snapshot, but has the same " + stamp);
+    }
   }
 
   private void checkInstant(Origin origin, FileStatus file, ByteBuffer content) {

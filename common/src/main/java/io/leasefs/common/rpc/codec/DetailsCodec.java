@@ -39,6 +39,7 @@ public final class DetailsCodec {
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
     value.holeBytes().ifPresent(to::setHoleBytes);
+    value.originalId().ifPresent(id -> to.setOriginalId(id.value()));
     if (!value.acl().access().isEmpty()) {
       to.setAccessAcl(AclCodec.toProto(value.acl().access()));
     }
@@ -79,7 +80,8 @@ public final class DetailsCodec {
             ? new Acl(AclCodec.toModel(from.getAccessAcl()), AclCodec.toModel(from.getDefaultAcl()))
             : Acl.NONE,
         versionsOf(from),
-        from.getArrivedMillis());
+        from.getArrivedMillis(),
+        from.hasOriginalId() ? Optional.of(new FileId(from.getOriginalId())) : Optional.empty());
   }
 
   private static VersionDetails versionsOf(FileDetailsProto from) {

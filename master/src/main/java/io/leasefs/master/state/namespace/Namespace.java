@@ -125,7 +125,9 @@ public final class Namespace extends CoreTables {
     quotas = new Quotas(this, buckets);
     evicted = new EvictionTable(this);
     purges = new Purges(this, snapshots, references, this::forget);
-    histories = new SnapshotHistories(tree, shared, deleted, holdTable, purges::purge);
+    histories =
+        new SnapshotHistories(
+            tree, shared, deleted, holdTable, purges::purge, this::hasProvisionalTime);
     moves = new TrashMoves(this, buckets, lockGuard, quotas, purges);
     holds = new Holds(this, buckets, quotas, purges, moves);
     versions =
@@ -203,6 +205,10 @@ public final class Namespace extends CoreTables {
 
   public FeatureLevel featureLevel() {
     return level.get();
+  }
+
+  private boolean hasProvisionalTime(Inode inode) {
+    return has(Feature.CHANGE_TIMES) && writers.provisionalTime(new FileId(inode.id)).isPresent();
   }
 
   public boolean has(RuleChange change) {

@@ -102,7 +102,8 @@ public final class FileReads {
                   /* timeSetSinceWrite= */ false,
                   inode.attributes.acl(),
                   versions(directory),
-                  0));
+                  0,
+                  namespace.shared.originalId(directory)));
       case Inode.File file -> {
         FileIndex index = namespace.tree.index(file);
         long length = index.lengthBytes();
@@ -140,7 +141,8 @@ public final class FileReads {
                 namespace.writers.isTimeSetSinceWrite(id),
                 inode.attributes.acl(),
                 versions(file),
-                0));
+                0,
+                namespace.shared.originalId(file)));
       }
     };
   }

@@ -133,6 +133,7 @@ final class KeyVersionPageBuilder {
             /* timeSetSinceWrite= */ false,
             Acl.NONE,
             new VersionDetails(marker.id(), ObjectLock.NONE, Versioning.OFF),
-            0));
+            0,
+            Optional.empty()));
   }
 }

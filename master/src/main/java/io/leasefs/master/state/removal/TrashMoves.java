@@ -2,6 +2,7 @@ package io.leasefs.master.state.removal;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.master.state.bucket.BucketTable;
 import io.leasefs.master.state.bucket.ObjectLockGuard;
 import io.leasefs.master.state.inode.Inode;
@@ -87,6 +88,9 @@ public final class TrashMoves {
     core.deleted.formerAncestors.remove(inode);
     core.tree.retained.remove(inode);
     core.tree.attach(parent, inode, wallMillis);
+    if (core.level.has(Feature.CHANGE_TIMES)) {
+      core.inodes.edit(named).changedMillis = wallMillis;
+    }
     if (exposed) {
       core.inodes.setMode(named, named.attributes.mode() & ~FormerAncestors.GROUP_AND_OTHERS);
       core.inodes.edit(named).changedMillis = wallMillis;

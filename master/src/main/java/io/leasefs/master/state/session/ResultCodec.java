@@ -253,7 +253,8 @@ final class ResultCodec {
         /* timeSetSinceWrite= */ false,
         Acl.NONE,
         versions,
-        0);
+        0,
+        Optional.empty());
   }
 
   private static void writeVersions(StateSink sink, VersionDetails versions) {

@@ -269,6 +269,9 @@ public final class SnapshotApplier {
       namespace.tree.shareChunks(file);
     }
     if (!operation.kind().isSnapshot()) {
+      if (namespace.has(Feature.CHANGE_TIMES)) {
+        copy.changedMillis = now;
+      }
       namespace.privileged.afterCopy(copy, operation.call().caller());
     }
     return copy;

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,8 +45,10 @@ final class ChangedInodes {
 
   private final SnapshotHistory history;
   private final InodeTree tree;
+  private final Predicate<Inode> hasProvisionalTime;
 
-  ChangedInodes(InodeTree tree, SnapshotHistory history) {
+  ChangedInodes(InodeTree tree, SnapshotHistory history, Predicate<Inode> hasProvisionalTime) {
+    this.hasProvisionalTime = hasProvisionalTime;
     this.tree = tree;
     this.history = history;
   }
@@ -221,6 +224,11 @@ final class ChangedInodes {
     Inode live = names.getFirst().named();
     Inode copy = live.duplicate(tree.inodes.reserveIds(1, ordinal), live.createdMillis);
     copy.name = names.getFirst().name;
+    if (hasProvisionalTime.test(live)) {
+      // The close sets the time of the last write, which this copy may lack although it came in the
+      // same millisecond. No close leaves this pair of times, so a backup reads the file again.
+      copy.changedMillis--;
+    }
     tree.inodes.add(copy);
     List<InodeVersion> versions = new ArrayList<>();
     if (live instanceof Inode.Directory directory && copy instanceof Inode.Directory totals) {

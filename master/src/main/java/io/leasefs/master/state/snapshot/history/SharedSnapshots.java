@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -205,6 +206,11 @@ public final class SharedSnapshots implements SharedEntries {
   public long origin(Inode inode) {
     InodeVersion version = shownAs(inode);
     return version == null ? inode.named().id : version.origin;
+  }
+
+  /** Like {@link #origin}, but empty for an inode that is in none of these snapshots. */
+  public Optional<FileId> originalId(Inode inode) {
+    return Optional.ofNullable(shownAs(inode)).map(version -> new FileId(version.origin));
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Takes and deletes {@link SharedSnapshots}, and removes the versions that they no longer use. */
 public final class SnapshotHistories {
@@ -19,18 +20,21 @@ public final class SnapshotHistories {
   private final DeletedInodes deleted;
   private final HoldTable holdTable;
   private final Consumer<Inode> purge;
+  private final Predicate<Inode> hasProvisionalTime;
 
   public SnapshotHistories(
       InodeTree tree,
       SharedSnapshots shared,
       DeletedInodes deleted,
       HoldTable holdTable,
-      Consumer<Inode> purge) {
+      Consumer<Inode> purge,
+      Predicate<Inode> hasProvisionalTime) {
     this.tree = tree;
     this.shared = shared;
     this.deleted = deleted;
     this.holdTable = holdTable;
     this.purge = purge;
+    this.hasProvisionalTime = hasProvisionalTime;
   }
 
   /** Whether the directory's next snapshot may have to copy more inodes and chunks than this. */
@@ -149,6 +153,6 @@ public final class SnapshotHistories {
   }
 
   SnapshotHistory newHistory(long id, long directory) {
-    return new SnapshotHistory(tree, shared, deleted, purge, id, directory);
+    return new SnapshotHistory(tree, shared, deleted, purge, hasProvisionalTime, id, directory);
   }
 }

@@ -14,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,6 +92,7 @@ public final class SnapshotHistory {
       SharedSnapshots shared,
       DeletedInodes deleted,
       Consumer<Inode> purge,
+      Predicate<Inode> hasProvisionalTime,
       long id,
       long directory) {
     this.tree = tree;
@@ -99,7 +101,7 @@ public final class SnapshotHistory {
     this.purge = purge;
     this.id = id;
     this.directory = directory;
-    this.changes = new ChangedInodes(tree, this);
+    this.changes = new ChangedInodes(tree, this, hasProvisionalTime);
   }
 
   // ---------------------------------------------------------------- reads
