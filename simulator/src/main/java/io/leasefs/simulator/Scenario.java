@@ -38,6 +38,7 @@ import io.leasefs.simulator.workload.ErasureWorkload;
 import io.leasefs.simulator.workload.EvictionWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
 import io.leasefs.simulator.workload.FileDefaultsWorkload;
+import io.leasefs.simulator.workload.FollowerWorkload;
 import io.leasefs.simulator.workload.LinkWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
 import io.leasefs.simulator.workload.MaintenanceWorkload;
@@ -115,6 +116,7 @@ final class Scenario {
   private static final long CONTENTS = 0x636f6e74656e7473L;
   private static final long OBJECT_LOCKS = 0x6f626a6c6f636b73L;
 
+  private static final long FOLLOWERS = 0x666f6c6c6f770000L;
   private static final long MIRROR = 0x6d6972726f720000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
@@ -162,6 +164,7 @@ final class Scenario {
   final SliceTime sliceTime;
   final Optional<MirrorScenario> mirror;
   final Optional<EvictionWorkload> eviction;
+  final Optional<FollowerWorkload> follower;
   final @Nullable Buckets buckets;
   private int writers;
   boolean finishing;
@@ -258,6 +261,10 @@ final class Scenario {
     this.eviction =
         runs(Workload.EVICTION)
             ? Optional.of(new EvictionWorkload(loop, world, streamOf(EVICTION)))
+            : Optional.empty();
+    this.follower =
+        runs(Workload.FOLLOWERS)
+            ? Optional.of(new FollowerWorkload(world, FilePath.ROOT, streamOf(FOLLOWERS)))
             : Optional.empty();
     this.mirror =
         runs(Workload.MIRROR)

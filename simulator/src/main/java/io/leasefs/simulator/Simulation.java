@@ -2,11 +2,13 @@ package io.leasefs.simulator;
 
 import io.leasefs.simulator.fault.Chaos;
 import io.leasefs.simulator.mirror.MirrorScenario;
+import io.leasefs.simulator.rules.FollowerRules;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Exemption;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.EvictionWorkload;
+import io.leasefs.simulator.workload.FollowerWorkload;
 import io.leasefs.simulator.workload.RestoreWorkload;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
@@ -132,6 +134,7 @@ public final class Simulation {
       loop.violated("I19", "the cluster has not started within 10 s: " + world.liveServers());
     }
     scenario.mirror.ifPresent(mirror -> mirror.start(checked::pass));
+    scenario.follower.ifPresent(FollowerWorkload::start);
     for (Host host : world.clientHosts()) {
       scenario.startClient(host);
     }
@@ -165,7 +168,14 @@ public final class Simulation {
       restore.restore();
       checked.check();
     }
+    scenario.follower.ifPresent(this::awaitComparison);
     return outcome(chaos);
+  }
+
+  private void awaitComparison(FollowerWorkload follower) {
+    if (!follower.awaitComparison(checked::pass) && !loop.isOver()) {
+      loop.violated(FollowerRules.NAME, "the follower does not catch up");
+    }
   }
 
   private Outcome outcome(Chaos chaos) {

@@ -81,6 +81,7 @@ record PlantedBug(
           Workload.EVICTION,
           Workload.BUCKETS,
           Workload.CONTENTS,
+          Workload.FOLLOWERS,
           Workload.OVERLOAD,
           Workload.BLACKOUT,
           Workload.SHORTAGE);

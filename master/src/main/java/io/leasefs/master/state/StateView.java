@@ -565,6 +565,11 @@ public abstract sealed class StateView permits MetadataState {
     return new FeedReads(namespace, namespace.accessByName(caller), clusterId, query).page();
   }
 
+  /** Whether a program has the file open for writing, although its client may have no opening. */
+  public boolean hasWriterMark(FileId file) {
+    return namespace.changes.unfinished.hasMark(file);
+  }
+
   public FeedKeys feeds() {
     return new FeedKeys(namespace);
   }

@@ -1,4 +1,4 @@
-/** Linearizability checks of file histories, for both the simulator and real servers. No I/O. */
+/** Checks of the histories of files and trees, for both the simulator and real servers. No I/O. */
 @NullMarked
 package io.leasefs.simulator.history;
 

@@ -14,6 +14,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.changes.ChangeLog;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.ArrayList;
@@ -45,7 +46,6 @@ final class RecordRules implements Checks.LogObserver {
   private static final class Tree {
     final Map<FileId, Map<String, FileStatus>> directories = new LinkedHashMap<>();
 
-    /** The length and checksum of each part of the files that nobody can be writing. */
     final Map<FileId, List<Long>> contents = new HashMap<>();
 
     void add(StateView view, FileStatus directory) {
@@ -60,29 +60,9 @@ final class RecordRules implements Checks.LogObserver {
         if (entry.isDirectory()) {
           add(view, entry);
         } else {
-          addContent(view, entry.id());
+          contentOf(view, entry.id()).ifPresent(content -> contents.put(entry.id(), content));
         }
       }
-    }
-
-    private void addContent(StateView view, FileId file) {
-      List<Long> content = new ArrayList<>();
-      for (ChunkHandle handle : view.file(file).orElseThrow().chunks()) {
-        if (handle.isHole()) {
-          // Zeros that are written into a hole change nothing.
-          content.addAll(List.of(handle.holeBytes(), (long) Crc32c.ofZeros(handle.holeBytes())));
-          continue;
-        }
-        ChunkEntry chunk = view.chunk(handle).orElseThrow();
-        if (!chunk.isSealed() || chunk.hasFixedLength()) {
-          return;
-        }
-        chunk
-            .seal()
-            .filter(seal -> seal.lengthBytes() > 0)
-            .ifPresent(seal -> content.addAll(List.of(seal.lengthBytes(), (long) seal.checksum())));
-      }
-      contents.put(file, content);
     }
   }
 
@@ -93,6 +73,32 @@ final class RecordRules implements Checks.LogObserver {
 
   RecordRules(EventLoop loop) {
     this.loop = loop;
+  }
+
+  /** The length and checksum of each part of a file; empty if a chunk may still change. */
+  static Optional<List<Long>> contentOf(StateView view, FileId file) {
+    List<Long> content = new ArrayList<>();
+    for (ChunkHandle handle : view.file(file).orElseThrow().chunks()) {
+      if (handle.isHole()) {
+        // Zeros that are written into a hole change nothing.
+        content.addAll(List.of(handle.holeBytes(), (long) Crc32c.ofZeros(handle.holeBytes())));
+        continue;
+      }
+      ChunkEntry chunk = view.chunk(handle).orElseThrow();
+      if (!chunk.isSealed() || chunk.hasFixedLength()) {
+        return Optional.empty();
+      }
+      chunk
+          .seal()
+          .filter(seal -> seal.lengthBytes() > 0)
+          .ifPresent(seal -> content.addAll(List.of(seal.lengthBytes(), (long) seal.checksum())));
+    }
+    return Optional.of(content);
+  }
+
+  /** A run makes too few records for any to be evicted, unless it lowers their limit. */
+  static boolean keepsFew(StateView view) {
+    return view.changeLogSize().limitBytes() < ChangeLog.FIRST_LIMIT_BYTES;
   }
 
   void logReplaced() {
@@ -112,7 +118,7 @@ final class RecordRules implements Checks.LogObserver {
     FileStatus root = view.stat(FilePath.ROOT);
     present.add(view, root);
     List<Change> changes = newRecords(view, root.id());
-    if (previous != null) {
+    if (previous != null && !keepsFew(view)) {
       loop.evaluated(NAME);
       compare(previous, changes, present);
     }

@@ -79,7 +79,9 @@ public enum Workload {
    */
   SHORTAGE(30),
   /** Files are changed in place, and keep their content. It runs with {@link #BUCKETS}. */
-  CONTENTS(1);
+  CONTENTS(1),
+  /** A client follows all changes, falls behind and restarts, while the masters keep few. */
+  FOLLOWERS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -5,6 +5,7 @@ import io.leasefs.common.api.Acknowledgement;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Erasure;
+import io.leasefs.common.api.Following;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.Registration;
@@ -78,7 +79,10 @@ final class MasterStub implements ClusterApi {
             watch.layouts.asks(from.host());
           }
           boolean waits = method.getName().equals("chunkLayout");
-          long extra = waits ? (Long) given[given.length - 1] : 0;
+          long extra =
+              given.length > 0 && given[0] instanceof Following.Query query
+                  ? query.waitNanos()
+                  : waits ? (Long) given[given.length - 1] : 0;
           SimulatedNetwork.Served<Services, Object> served =
               services -> {
                 Object target =

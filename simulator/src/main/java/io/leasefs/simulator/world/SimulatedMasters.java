@@ -36,6 +36,7 @@ import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +61,8 @@ public final class SimulatedMasters {
   private final Machines machines;
   private final EventRecorder events;
   private final Map<ServerId, Host> hosts = new TreeMap<>();
+
+  private final Map<Host, OperationLog> logs = new HashMap<>();
 
   /** Receives each operation that a master proposes. */
   private BiConsumer<Host, Operation> proposed = (master, operation) -> {};
@@ -267,6 +270,7 @@ public final class SimulatedMasters {
             : null;
     OperationLog newLog =
         alone == null ? requireNonNull(group).start(process, fresh, watcher) : alone;
+    logs.put(host, newLog);
     ControlSettings settings =
         new ControlSettings(
             self,
@@ -405,6 +409,16 @@ public final class SimulatedMasters {
   /** Sends the request to the leader if it is running, and ignores the result. */
   public void drain(ChunkNode node, boolean undo) {
     leaderAdmin().ifPresent(admin -> Futures.ignore(admin.drain(node.id(), undo)));
+  }
+
+  /** Has the leader, if it is running, limit the records of changes as a small heap would. */
+  public void limitChanges(long bytes) {
+    SimulatedProcess process = leader().process();
+    if (process != null) {
+      OperationLog leading = requireNonNull(logs.get(leader()));
+      var _ =
+          process.after(0, () -> Futures.ignore(leading.append(new Operation.LimitChanges(bytes))));
+    }
   }
 
   /** What the leader's status calls tolerable; empty if it does not say. */

@@ -70,6 +70,10 @@ public final class UnfinishedFiles {
     }
   }
 
+  public boolean hasMark(FileId file) {
+    return marks.containsRow(file.value());
+  }
+
   public void endSession(SessionId session) {
     List.copyOf(markedBySession.get(session)).forEach(file -> unmark(file, session));
   }
