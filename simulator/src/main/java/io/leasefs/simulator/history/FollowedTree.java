@@ -75,17 +75,20 @@ public final class FollowedTree {
       case DELETED -> remove(change, path);
       case MOVED -> remove(change, change.from().orElseThrow()).ifPresent(it -> put(change, it));
       case WRITTEN ->
-          subject(change, path).ifPresent(file -> {
-            file.length = change.lengthBytes().orElseThrow();
-            file.content = null;
-          });
+          subject(change, path)
+              .ifPresent(file -> {
+                file.length = change.lengthBytes().orElseThrow();
+                file.content = null;
+              });
       case ATTRIBUTES -> subject(change, path).ifPresent(node -> node.attributes = null);
       case RESCAN -> {
         ahead = true;
-        find(path).filter(node -> node.directory).ifPresent(directory -> {
-          directory.id = path.equals(root) ? change.file() : directory.id;
-          scan(source, path, directory, change.subtree());
-        });
+        find(path)
+            .filter(node -> node.directory)
+            .ifPresent(directory -> {
+              directory.id = path.equals(root) ? change.file() : directory.id;
+              scan(source, path, directory, change.subtree());
+            });
       }
     }
   }
@@ -182,7 +185,8 @@ public final class FollowedTree {
       Optional<String> difference =
           unreported(source, node, entry)
               .map(what -> "the reader has missed a change of " + below + ": " + what)
-              .or(() -> node.directory ? difference(source, below, node.entries) : Optional.empty());
+              .or(() ->
+                  node.directory ? difference(source, below, node.entries) : Optional.empty());
       if (difference.isPresent()) {
         return difference;
       }

@@ -1,11 +1,11 @@
 package io.leasefs.simulator.rules;
 
-import io.leasefs.common.api.Following;
-import io.leasefs.common.error.Tolerated;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.api.FileChange;
 import io.leasefs.common.api.FileChange.Kind;
+import io.leasefs.common.api.Following;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
@@ -43,7 +43,9 @@ public final class FollowerRules implements Checks.LogObserver {
 
     @Override
     public Optional<?> content(FileStatus file) {
-      return file.openWriters() > 0 || view.hasWriterMark(file.id()) ? Optional.empty() : RecordRules.contentOf(view, file.id());
+      return file.openWriters() > 0 || view.hasWriterMark(file.id())
+          ? Optional.empty()
+          : RecordRules.contentOf(view, file.id());
     }
 
     boolean isDirectory(FilePath path) {
@@ -51,8 +53,7 @@ public final class FollowerRules implements Checks.LogObserver {
     }
 
     boolean mayList(FilePath directory) {
-      return Tolerated.run(
-          () -> view.access(reader).checkList(directory), ErrorCode.PERMISSION);
+      return Tolerated.run(() -> view.access(reader).checkList(directory), ErrorCode.PERMISSION);
     }
   }
 

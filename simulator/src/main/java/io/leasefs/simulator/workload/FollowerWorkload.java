@@ -5,12 +5,12 @@ import static io.leasefs.simulator.workload.Driver.SECOND;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ChangeReader;
+import io.leasefs.common.api.FileChange;
 import io.leasefs.common.api.Following;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
-import io.leasefs.common.api.FileChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -107,7 +107,7 @@ public final class FollowerWorkload {
   private void failed(LeaseFsException failure) {
     if (failure.code().reaction() == ErrorCode.Reaction.TELL
         && failure.reason() != ErrorReason.UNSUPPORTED
- && failure.code() != ErrorCode.LOG_SHORT) {
+        && failure.code() != ErrorCode.LOG_SHORT) {
       world.loop().violated(FollowerRules.NAME, "following fails: " + failure);
     }
     var _ = client.process.after(200 * MILLI, this::resume);

@@ -81,14 +81,14 @@ public final class SnapshotBench {
 
   /** Takes a snapshot of a growing tree at each of these ascending numbers of files. */
   public void trees(List<Integer> sizes) {
-    fill("/warm-up", 0, Math.min(WARM_UP_FILES, sizes.getFirst()));
+    fill(client, "/warm-up", 0, Math.min(WARM_UP_FILES, sizes.getFirst()));
     for (int i = 0; i < WARM_UP_SNAPSHOTS; i++) {
       var _ = client.snapshots().create("/warm-up", "s" + i);
       client.snapshots().delete("/warm-up", "s" + i);
     }
     double first = 0;
     for (int size : sizes) {
-      fill("/tree", treeFiles, size);
+      fill(client, "/tree", treeFiles, size);
       double millis = measureTree(size);
       if (treeFiles == 0) {
         first = millis;
@@ -127,7 +127,7 @@ public final class SnapshotBench {
    * it has its usual heap, and the times include its start.
    */
   public void restores(int files, List<String> launcher) throws IOException, InterruptedException {
-    fill("/tree", treeFiles, files);
+    fill(client, "/tree", treeFiles, files);
     treeFiles = files;
     String directory = "/tree/dir-0";
     String file = directory + "/file-0";
@@ -162,21 +162,25 @@ public final class SnapshotBench {
     return result.chunk() + " " + result.version();
   }
 
-  private void fill(String directory, int from, int to) {
+  /** Creates the small files with these numbers, in subdirectories. */
+  static void fill(LeaseFs client, String directory, int from, int to) {
     CreateOptions options = CreateOptions.DEFAULT.withParents(true).withReplication(1);
     CompletableFuture<Boolean> failure = new CompletableFuture<>();
     try (BulkWriter writer = client.bulkWriter()) {
       for (int file = from; file < to && !failure.isDone(); file++) {
-        String path = directory + "/dir-" + file / FILES_PER_DIRECTORY + "/file-" + file;
         var _ =
             writer
-                .put(path, ByteBuffer.allocate(SMALL_FILE_BYTES), options)
+                .put(pathOf(directory, file), ByteBuffer.allocate(SMALL_FILE_BYTES), options)
                 .handle((_, error) -> error != null && failure.completeExceptionally(error));
       }
     }
     if (failure.isDone()) {
       var _ = LeaseFs.join(failure);
     }
+  }
+
+  static String pathOf(String directory, int file) {
+    return directory + "/dir-" + file / FILES_PER_DIRECTORY + "/file-" + file;
   }
 
   /** Measures the longest append during each of several snapshots of the appender's directory. */
@@ -208,7 +212,7 @@ public final class SnapshotBench {
     return (System.nanoTime() - nanos) / 1e6;
   }
 
-  private static void require(boolean holds, String failure) {
+  static void require(boolean holds, String failure) {
     if (!holds) {
       throw new LeaseFsException(ErrorCode.INTERNAL, failure);
     }

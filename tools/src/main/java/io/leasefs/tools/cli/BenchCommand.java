@@ -39,6 +39,7 @@ import picocli.CommandLine.Parameters;
       LockBenchCommand.class,
       CacheBenchCommand.class,
       SnapshotBenchCommand.class,
+      ChangesBenchCommand.class,
       MountBenchCommand.class,
       S3BenchCommand.class
     },

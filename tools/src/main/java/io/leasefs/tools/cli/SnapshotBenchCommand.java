@@ -67,10 +67,7 @@ final class SnapshotBenchCommand extends BaseCommand {
     if (bytes < 1 || sizes.isEmpty() || sizes.getFirst() < 1) {
       throw invalid("--size and --files must be at least 1");
     }
-    MiniConfig config =
-        MiniConfig.inNewFolder("leasefs-bench-", false, 3, List.of(), List.of("--scrub-rate", "0"))
-            .withJvmFlags("-Xmx" + (512 + sizes.getLast() / 500) + "m");
-    try (MiniCluster cluster = MiniCluster.start(config);
+    try (MiniCluster cluster = startCluster(sizes.getLast());
         LeaseFs client = cluster.connect()) {
       SnapshotBench bench = new SnapshotBench(cluster, client, out()::event);
       for (Part part : Part.values()) {
@@ -85,5 +82,12 @@ final class SnapshotBenchCommand extends BaseCommand {
       }
     }
     return ExitCode.DONE;
+  }
+
+  /** Starts a temporary cluster with the heap for so many files. */
+  static MiniCluster startCluster(int files) throws IOException {
+    return MiniCluster.start(
+        MiniConfig.inNewFolder("leasefs-bench-", false, 3, List.of(), List.of("--scrub-rate", "0"))
+            .withJvmFlags("-Xmx" + (512 + files / 500) + "m"));
   }
 }

@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
         Beside record appends it runs streams, small files, overwrites, truncates, concats, renames,
         the trash, versioning, object lock, quotas, snapshots, locks, range locks, evictions,
         extended attributes, symbolic links, paths by id, held files, growing files, conditional
-        puts, cached stat, replication changes, disk replacements, a mirror that is killed at
+        puts, cached stat, a follower of changes, replication changes, disk replacements, a mirror that is killed at
         random, drains and rebalancing, and with --secure permission checks. The mounts, NIO, S3 and
         the client change and read the same files. A short run is extended until every fault and
         operation has run. At the end the master is restored from a backup, and the files are

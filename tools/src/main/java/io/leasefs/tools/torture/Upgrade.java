@@ -22,6 +22,10 @@ final class Upgrade {
     Waiting.require(LIMIT, this::tryToFinalize, "the upgrade waits for a server");
   }
 
+  boolean isFinished() {
+    return !finalized.isBelow(FeatureLevel.NEWEST);
+  }
+
   private boolean tryToFinalize() {
     FeatureLevel least = finalized;
     FeatureLevel level = LeaseFs.join(admin.admin().status()).featureLevel().orElseThrow();

@@ -49,6 +49,7 @@ public final class WorkloadMix implements AutoCloseable {
   private final MetricsClient metrics;
   private final Upgrade upgrade;
   private final MirrorWorkload mirror;
+  private final Follower follower;
   private final List<WorkloadLoop> loops = new ArrayList<>();
   private final CountDownLatch stopping = new CountDownLatch(1);
   private final List<Thread> threads = new ArrayList<>();
@@ -75,6 +76,7 @@ public final class WorkloadMix implements AutoCloseable {
     this.metrics = new MetricsClient(cluster.clientConfig().credentials(), METRICS_TIMEOUT);
     this.upgrade = new Upgrade(clients);
     this.mirror = new MirrorWorkload(clients, upgrade, frontends, root);
+    this.follower = new Follower(clients.admin(), root, tally);
   }
 
   /** Starts the S3 gateway and the mounts. It must precede {@link #start}. */
@@ -164,6 +166,11 @@ public final class WorkloadMix implements AutoCloseable {
         new ServerCounters(cluster.chunkServers(), directPort, metrics, tally);
     threads.add(
         Thread.ofPlatform().name("server counters").daemon().unstarted(() -> poll(counters)));
+    threads.add(
+        Thread.ofPlatform()
+            .name(Follower.NAME)
+            .daemon()
+            .unstarted(() -> follower.follow(upgrade, () -> stopping.getCount() == 0)));
     threads.forEach(Thread::start);
   }
 
@@ -239,6 +246,11 @@ public final class WorkloadMix implements AutoCloseable {
     }
     frontends.close();
     finishMirror();
+    try {
+      follower.verifyWith(clients.admin());
+    } catch (Violation violation) {
+      tally.fail(String.valueOf(violation.getMessage()));
+    }
     clients.close();
   }
 
@@ -326,6 +338,8 @@ public final class WorkloadMix implements AutoCloseable {
             directory.verifyWith(client);
           }
         }
+        activity = "following after the " + name;
+        follower.verifyWith(client);
       }
       tally.add(name, 1);
     } catch (LeaseFsException | Violation e) {
