@@ -62,6 +62,9 @@ public final class DelegationClient {
     this.content = new DelegatedContent(holder, sessions, files.openings());
     openFiles.use(content);
     files.router().reserveIdsForUrgentChanges();
+    if (settings.writeBack()) {
+      files.smallFiles().marks().lingerLongerBy(2 * Journal.DELAY_NANOS);
+    }
   }
 
   /** The listener learns of inodes that are no longer delegated, before anyone can change them. */

@@ -27,7 +27,7 @@ final class Journal {
   private static final int BATCH_BYTES = 4 << 20;
 
   /** How long a change waits for others to share its batch, unless a caller waits for it. */
-  private static final long DELAY_NANOS = 200_000_000L;
+  static final long DELAY_NANOS = 200_000_000L;
 
   /**
    * One change.

@@ -57,12 +57,18 @@ public final class WriterMarks {
   private final Queue<WriterMark> ended = new ArrayDeque<>();
   private CompletableFuture<Void> lastEnds = Futures.done();
   private long lastNumber;
+  private long lingerNanos = LINGER_NANOS;
   private boolean lingering;
 
   WriterMarks(MasterRouter router, ClientSession session, Scheduler scheduler) {
     this.router = router;
     this.session = session;
     this.scheduler = scheduler;
+  }
+
+  /** For a client that delays its batches by this much: the ends of marks wait for those. */
+  public synchronized void lingerLongerBy(long nanos) {
+    lingerNanos = LINGER_NANOS + nanos;
   }
 
   /** A program may write the file from now on. This sends nothing. */
@@ -180,7 +186,7 @@ public final class WriterMarks {
   private synchronized void linger() {
     if (!lingering && !ended.isEmpty()) {
       lingering = true;
-      scheduler.after(LINGER_NANOS, () -> Futures.ignore(flush().thenRun(this::lingered)));
+      scheduler.after(lingerNanos, () -> Futures.ignore(flush().thenRun(this::lingered)));
     }
   }
 
