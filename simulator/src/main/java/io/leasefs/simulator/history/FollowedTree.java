@@ -101,7 +101,7 @@ public final class FollowedTree {
   private static void scan(Source source, FilePath path, Node directory, boolean subtree) {
     Map<String, Node> former = directory.entries;
     directory.entries = new TreeMap<>();
-    for (FileStatus entry : source.list(path).orElse(List.of())) {
+    for (FileStatus entry : list(source, path).orElse(List.of())) {
       String name = entry.path().name();
       Node node = new Node(entry.id(), entry.isDirectory());
       Node old = former.get(name);
@@ -112,6 +112,17 @@ public final class FollowedTree {
       }
       directory.entries.put(name, node);
     }
+  }
+
+  /** Feeds leave out the names under which gateways and mirrors assemble their files. */
+  private static Optional<List<FileStatus>> list(Source source, FilePath directory) {
+    return source
+        .list(directory)
+        .map(entries ->
+            entries.stream()
+                .filter(entry -> !entry.path().name().startsWith(FilePath.S3_STAGING_PREFIX))
+                .filter(entry -> !entry.path().name().startsWith(FilePath.MIRROR_STAGING_PREFIX))
+                .toList());
   }
 
   /** In an exchange of names, the entries arrive without leaving first. */
@@ -167,7 +178,7 @@ public final class FollowedTree {
   }
 
   private static Optional<String> difference(Source source, FilePath path, Map<String, Node> copy) {
-    Optional<List<FileStatus>> listing = source.list(path);
+    Optional<List<FileStatus>> listing = list(source, path);
     if (listing.isEmpty()) {
       return Optional.empty();
     }
