@@ -257,11 +257,12 @@ class Clients(unittest.TestCase):
     def test_mc_configures_and_watches_events(self):
         arn = "arn:minio:sqs::ingest:webhook"
         run("mc", "mb", "https/events")
-        run("mc", "event", "add", "https/events", arn, "--event", "put,delete", "--suffix", ".csv")
+        rule = [arn, "--event", "put,delete", "--suffix", ".csv"]
+        run("mc", "event", "add", "https/events", *rule)
         self.assertEqual(json.loads(run("mc", "--json", "event", "ls", "https/events"))["arn"], arn)
         plain.put_object(Bucket="events", Key="a b.csv", Body=b"1,2")
         self.assertEqual(posted.get(timeout=60)["Records"][0]["s3"]["object"]["key"], "a+b.csv")
-        run("mc", "event", "rm", "https/events", arn)
+        run("mc", "event", "rm", "https/events", *rule)
         self.assertEqual(run("mc", "--json", "event", "ls", "https/events"), b"")
 
         with subprocess.Popen(["mc", "--json", "watch", "leasefs/events"], stdout=subprocess.PIPE) as watch:
