@@ -334,9 +334,9 @@ class NotificationsTest {
       try (var lines =
           new BufferedReader(new InputStreamReader(listen(http, limited, "own/").body(), UTF_8))) {
         put(bucket, "other", new byte[1]);
-        put(bucket, "own/a", new byte[1]);
+        put(bucket, "own/a b", new byte[1]);
         accepted.add(JsonParser.parseString(lines.readLine()).getAsJsonObject());
-        expect("Put own/a");
+        expect("Put own/a b");
 
         Files.writeString(keys, first);
         gateway.reload();

@@ -47,7 +47,7 @@ final class EventStream implements S3Response.Stream {
     keepAlive(out);
     if (filter.selects(event)) {
       ObjectEvent shown = withVersions ? event : event.withoutVersion();
-      out.accept(shown.toJson(ObjectEvents.sourceOf(bucket), "") + "\n");
+      out.accept(shown.toListenerJson(ObjectEvents.sourceOf(bucket)) + "\n");
     }
   }
 

@@ -75,6 +75,15 @@ public record ObjectEvent(
 
   /** Returns Amazon's message with this one record, on one line. */
   public String toJson(Source source, String configurationId) {
+    return toJson(source, configurationId, type.text, KEY.escape(key));
+  }
+
+  /** Likewise for MinIO's clients that listen, which expect another name and a plain key. */
+  public String toListenerJson(Source source) {
+    return toJson(source, "", type.label(), key);
+  }
+
+  private String toJson(Source source, String configurationId, String name, String shownKey) {
     String when = Timestamps.exactXml(time);
     if (type.isNotice()) {
       return JSON.toJson(
@@ -88,7 +97,7 @@ public record ObjectEvent(
               "Bucket",
               source.bucket,
               "Prefix",
-              KEY.escape(key),
+              shownKey,
               "Records",
               List.of()));
     }
@@ -110,7 +119,7 @@ public record ObjectEvent(
             "bucket",
             bucket,
             "object",
-            new Item(KEY.escape(key), size, etag, versionId, sequencer));
+            new Item(shownKey, size, etag, versionId, sequencer));
     // Amazon's parsers need the three objects about the request, of which a change knows nothing.
     Map<String, Object> record =
         Map.of(
@@ -123,7 +132,7 @@ public record ObjectEvent(
             "eventTime",
             when,
             "eventName",
-            type.text,
+            name,
             "userIdentity",
             Map.of("principalId", ""),
             "requestParameters",
