@@ -14,9 +14,9 @@ import java.util.random.RandomGenerator;
  * followers refuse its pre-vote. Thread-safe.
  *
  * <p>A leader sends a heartbeat at least every 200 ms. A follower starts an election after 300 to
- * 600 ms of silence if it knows no leader, or if its connection to the leader was closed or
- * refused. Otherwise it waits for the election timeout in addition, as it does after it has
- * supported a candidate or has been the leader itself.
+ * 600 ms of silence if it knows no leader, if the leader has stepped down, or if its connection to
+ * the leader was closed or refused. Otherwise it waits for the election timeout in addition, as it
+ * does after it has supported a candidate or has been the leader itself.
  */
 final class ElectionTimer {
   static final Duration TICK = Duration.ofMillis(50);
@@ -58,7 +58,8 @@ final class ElectionTimer {
   /**
    * Returns whether to start an election.
    *
-   * @param leaderMayRun false if no leader is known, or if it has closed its connection
+   * @param leaderMayRun false if no leader is known, or if it has stepped down or closed its
+   *     connection
    */
   synchronized boolean isDue(boolean leaderMayRun) {
     return silentTicks >= delayTicks + (leaderMayRun || yieldsToOthers ? timeoutTicks : 0);

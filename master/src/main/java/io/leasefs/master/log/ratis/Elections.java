@@ -74,7 +74,8 @@ final class Elections implements AutoCloseable {
   private boolean isDue() {
     DivisionInfo info = self.division.getInfo();
     return info.isFollower()
-        && timer.isDue(self.leader().filter(id -> !peers.isGone(id)).isPresent())
+        && timer.isDue(
+            self.leader().filter(id -> !peers.isGone(id) && !peers.hasSteppedDown(id)).isPresent())
         && self.status(/* withAddresses= */ false).phase() == PeerStatus.Phase.VOTING
         // A master whose disk has not finished an append would not be able to lead.
         && info.getRoleInfoProto().getFollowerInfo().getOutstandingOp() == 0;

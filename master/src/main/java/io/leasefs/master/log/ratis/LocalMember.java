@@ -144,6 +144,7 @@ final class LocalMember {
         cluster(),
         voting ? PeerStatus.Phase.VOTING : waiting,
         term(),
+        division.getInfo().isFollower(),
         applied >= 0 || division.getRaftLog().getNextIndex() > 0,
         applied,
         withAddresses

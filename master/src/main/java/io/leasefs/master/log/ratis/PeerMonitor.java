@@ -79,6 +79,12 @@ final class PeerMonitor implements AutoCloseable {
     return peer != null && peer.link.isClosedByPeer();
   }
 
+  /** Whether the leader of this master's term has said that it is a follower now. */
+  boolean hasSteppedDown(ServerId leader) {
+    Peer peer = peers.get(leader);
+    return peer != null && peer.status.follows() && peer.status.term() >= self.term();
+  }
+
   private Peer peer(ServerId id) {
     return peers.computeIfAbsent(id, _ -> new Peer(id, new PeerLink(id, address(id), self.tls)));
   }

@@ -13,6 +13,7 @@ import java.util.Optional;
  * What a master tells its peers.
  *
  * @param cluster empty until the master knows its cluster
+ * @param follows whether it is a follower in this term
  * @param receivedBytes how much of the leader's checkpoint has arrived
  * @param wallMillis its wall clock; 0 if it reports none
  */
@@ -21,6 +22,7 @@ record PeerStatus(
     String cluster,
     Phase phase,
     long term,
+    boolean follows,
     boolean hasLog,
     long appliedIndex,
     Addresses addresses,
@@ -57,6 +59,7 @@ record PeerStatus(
         "",
         phase,
         0,
+        /* follows= */ false,
         hasLog,
         -1,
         Addresses.NONE,

@@ -23,6 +23,7 @@ final class PeerStatusCodec {
             .setTerm(status.term())
             .setHasLog(status.hasLog())
             .setVitals(ProtoCodec.toProto(status.vitals()))
+            .setFollows(status.follows())
             .setWallMillis(status.wallMillis())
             .setReceivedBytes(status.receivedBytes())
             .setBackups(ProtoCodec.toProto(status.backups()))
@@ -58,6 +59,7 @@ final class PeerStatusCodec {
         from.getClusterId(),
         PeerStatus.Phase.valueOf(from.getPhase()),
         from.getTerm(),
+        from.getFollows(),
         from.getHasLog(),
         from.getAppliedIndex(),
         new PeerStatus.Addresses(

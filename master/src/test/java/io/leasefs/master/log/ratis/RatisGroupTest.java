@@ -368,7 +368,8 @@ class RatisGroupTest {
   }
 
   @Test
-  void leaderThatIsStillApplyingItsLogStepsDown() throws Exception {
+  void leaderThatIsStillApplyingItsLogIsReplacedWithoutWaitingForTheTimeout() throws Exception {
+    electionTimeout = Duration.ofHours(1);
     openAll();
     mkdir(1);
     awaitThreeVoters();
@@ -387,6 +388,7 @@ class RatisGroupTest {
       while (last - state.lastApplied() < 200) {
         last = mkdir(++made);
       }
+      close("b");
       AtomicBoolean elected = new AtomicBoolean();
       slow.onRole(role -> elected.compareAndSet(false, role.leading()));
       while (!elected.get()) {
@@ -397,7 +399,6 @@ class RatisGroupTest {
     } finally {
       done.countDown();
     }
-    awaitThreeVoters();
     assertThat(fatal).isEmpty();
   }
 
