@@ -1,6 +1,7 @@
 package io.leasefs.cli.admin;
 
 import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ClosedPipe;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Quantities;
@@ -48,6 +49,9 @@ final class EventsCommand extends BaseCommand {
         since == null
             ? Long.MIN_VALUE
             : System.currentTimeMillis() - Quantities.parseDuration(since) / 1_000_000;
+    if (follow) {
+      ClosedPipe.endsProcess(streams());
+    }
     long after = 0;
     while (true) {
       List<ClusterEvent> page =

@@ -1,5 +1,6 @@
 package io.leasefs.cli.command;
 
+import com.google.common.base.Ascii;
 import com.google.common.base.Throwables;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * none of the masters' host names can be resolved. Thread-safe.
  */
 final class MasterWait implements Patience {
+  private static final Pattern CAPITALIZED = Pattern.compile("^[A-Z](?=[a-z])");
   private static final long SILENCE_NANOS = 1_000_000_000L;
 
   private final Set<ServerAddress> unknown = new HashSet<>();
@@ -92,6 +95,6 @@ final class MasterWait implements Patience {
     String reason = end > 0 ? text.substring(0, end) : text;
     return reason.isEmpty()
         ? "silence"
-        : Character.toLowerCase(reason.charAt(0)) + reason.substring(1);
+        : CAPITALIZED.matcher(reason).replaceFirst(first -> Ascii.toLowerCase(first.group()));
   }
 }

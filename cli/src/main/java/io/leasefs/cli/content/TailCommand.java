@@ -1,5 +1,6 @@
 package io.leasefs.cli.content;
 
+import io.leasefs.cli.command.ClosedPipe;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -58,6 +59,9 @@ final class TailCommand extends ExcerptCommand {
   @Override
   protected int run() throws Exception {
     int exit = super.run();
+    if (follow) {
+      ClosedPipe.endsProcess(streams());
+    }
     while (follow && !positions.isEmpty()) {
       out().flush();
       Thread.sleep(LOOK_MILLIS);
