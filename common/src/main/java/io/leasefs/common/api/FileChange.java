@@ -4,6 +4,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -17,7 +18,7 @@ import java.util.OptionalLong;
  *     had entries.
  * @param file the same for all hard links
  * @param lengthBytes present for {@link Kind#WRITTEN}, and if a closed regular file was moved
- * @param time by the clock of the master or of a mount, so it can go back
+ * @param time in whole milliseconds, by the clock of the master or of a mount, so it can go back
  * @param cursor continues directly after this change
  */
 public record FileChange(
@@ -31,6 +32,9 @@ public record FileChange(
     Instant time,
     String cursor,
     @Internal Details details) {
+  public FileChange {
+    time = time.truncatedTo(ChronoUnit.MILLIS);
+  }
 
   /** What has happened. */
   public enum Kind {
