@@ -677,10 +677,17 @@ public final class RandomOperations {
         random.nextInt(5) == 0 ? List.of(new ChunkHandle(firstReserved)) : List.of();
     return new Operation.WriteFiles(
         random.nextInt(5) == 0 ? call() : call(reserver),
-        new SmallFiles.Batch(changes, released, random.nextInt(10) == 0),
+        new SmallFiles.Batch(changes, released, random.nextInt(10) == 0, marks()),
         random.nextInt(20) == 0 ? "full" : "",
         wall,
         term());
+  }
+
+  /** Takes nothing from {@link #random}, so the other operations of a seed do not depend on it. */
+  private List<SmallFiles.WriterMark> marks() {
+    return state.chunksAfter(new ChunkHandle(0), (int) (wall % 4)).stream()
+        .map(chunk -> new SmallFiles.WriterMark(chunk.spec().file(), wall % 5, wall % 3 == 0))
+        .toList();
   }
 
   /** A group whose changes are mostly at one path, so that they depend on each other. */
