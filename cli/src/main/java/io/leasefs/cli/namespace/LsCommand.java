@@ -143,7 +143,9 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
         FileRows.isRegular(status) ? Integer.toString(status.replication()) : "-",
         FileStatus.displayName(status.owner()),
         FileStatus.displayName(status.group()),
-        status.openWriters() > 0 || status.lengthIncomplete() ? "open" : "",
+        status.openWriters() > 0 || status.lengthIncomplete() || status.details().beingWritten()
+            ? "open"
+            : "",
         FileRows.size(status, sizes),
         Quantities.minute(status.modifiedMillis()),
         status.folder()

@@ -17,6 +17,9 @@ public final class FileRows {
     if (!status.details().xattrs().isEmpty()) {
       object.put("xattrs", List.copyOf(status.details().xattrs().names()));
     }
+    if (status.details().beingWritten()) {
+      object.put("beingWritten", true);
+    }
     if (!status.acl().isEmpty()) {
       object.put("acl", List.of(status.acl().toString().split(",", -1)));
     }

@@ -227,6 +227,7 @@ final class Node {
             acl,
             fetched.details().versions(),
             0,
-            Optional.empty()));
+            Optional.empty(),
+            /* beingWritten= */ false));
   }
 }

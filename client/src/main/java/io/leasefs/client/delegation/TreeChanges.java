@@ -155,7 +155,8 @@ final class TreeChanges {
                 Acl.NONE,
                 VersionDetails.NONE,
                 0,
-                Optional.empty())
+                Optional.empty(),
+                /* beingWritten= */ false)
             .withAcl(inherited.acl()));
   }
 

@@ -29,6 +29,8 @@ import java.util.OptionalLong;
  *     below feature level 5
  * @param originalId in a snapshot, the id of the file or directory that this one copies; empty in
  *     the reply to a change, and if the snapshot was taken below feature level 3
+ * @param beingWritten whether a writer has begun to change the file, and it is not whole again yet;
+ *     false in the reply to a change
  */
 public record FileDetails(
     long changedMillis,
@@ -43,7 +45,8 @@ public record FileDetails(
     Acl acl,
     VersionDetails versions,
     long arrivedMillis,
-    Optional<FileId> originalId) {
+    Optional<FileId> originalId,
+    boolean beingWritten) {
   /** A content version that matches nothing. */
   public static final long UNSETTLED = -1;
 
@@ -62,22 +65,40 @@ public record FileDetails(
           Acl.NONE,
           VersionDetails.NONE,
           0,
-          Optional.empty());
+          Optional.empty(),
+          /* beingWritten= */ false);
 
   public FileDetails withArrivedMillis(long millis) {
-    return copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, versions, millis, originalId);
+    return copy(
+        xattrs, xattrsHidden, timeSetSinceWrite, acl, versions, millis, originalId, beingWritten);
   }
 
   public FileDetails withVersions(VersionDetails other) {
     return other.equals(versions)
         ? this
-        : copy(xattrs, xattrsHidden, timeSetSinceWrite, acl, other, arrivedMillis, originalId);
+        : copy(
+            xattrs,
+            xattrsHidden,
+            timeSetSinceWrite,
+            acl,
+            other,
+            arrivedMillis,
+            originalId,
+            beingWritten);
   }
 
   public FileDetails withAcl(Acl other) {
     return other.equals(acl)
         ? this
-        : copy(xattrs, xattrsHidden, timeSetSinceWrite, other, versions, arrivedMillis, originalId);
+        : copy(
+            xattrs,
+            xattrsHidden,
+            timeSetSinceWrite,
+            other,
+            versions,
+            arrivedMillis,
+            originalId,
+            beingWritten);
   }
 
   /** These details for a caller who may not read the extended attributes. */
@@ -89,7 +110,8 @@ public record FileDetails(
         acl,
         versions,
         arrivedMillis,
-        originalId);
+        originalId,
+        beingWritten);
   }
 
   public FileDetails withXattrs(Xattrs all) {
@@ -100,7 +122,8 @@ public record FileDetails(
         acl,
         versions,
         arrivedMillis,
-        originalId);
+        originalId,
+        beingWritten);
   }
 
   /** These details as the master stores them in the reply to a change. */
@@ -112,7 +135,8 @@ public record FileDetails(
         acl,
         versions,
         0,
-        Optional.empty());
+        Optional.empty(),
+        /* beingWritten= */ false);
   }
 
   private FileDetails copy(
@@ -122,7 +146,8 @@ public record FileDetails(
       Acl acl,
       VersionDetails versions,
       long arrivedMillis,
-      Optional<FileId> originalId) {
+      Optional<FileId> originalId,
+      boolean beingWritten) {
     return new FileDetails(
         changedMillis,
         contentVersion,
@@ -136,6 +161,7 @@ public record FileDetails(
         acl,
         versions,
         arrivedMillis,
-        originalId);
+        originalId,
+        beingWritten);
   }
 }

@@ -219,7 +219,8 @@ class AclTest {
                     Acl.NONE,
                     VersionDetails.NONE,
                     0,
-                    Optional.empty())
+                    Optional.empty(),
+                    /* beingWritten= */ false)
                 .withAcl(acl));
   }
 }

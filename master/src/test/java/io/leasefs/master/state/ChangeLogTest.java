@@ -9,6 +9,7 @@ import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Changes.Change;
 import io.leasefs.common.api.Changes.Kind;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.Versions;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -79,6 +80,16 @@ class ChangeLogTest {
     String hidden = "/" + FilePath.HIDDEN_PREFIX + "1";
     ok(admin.create(hidden, 0644, false), admin.chmod(hidden, 0600), admin.rename(hidden, "/f"));
     assertThat(told(admin, EVER, id("/"))).containsExactly("CREATED f", "OPEN f");
+  }
+
+  @Test
+  void aFileThatOnlyHasAMarkIsOpen() {
+    ok(admin.put("/f", 0644, 1));
+    for (boolean ended : List.of(false, true)) {
+      var mark = new SmallFiles.WriterMark(id("/f"), 1, ended);
+      admin.batch(new SmallFiles.Batch(List.of(), List.of(), false, List.of(mark)));
+      assertThat(told(admin, 1_000_000, id("/"))).isEqualTo(ended ? List.of() : List.of("OPEN f"));
+    }
   }
 
   @Test
@@ -243,6 +254,18 @@ class ChangeLogTest {
       ok(admin.put("/f", 0644, 1));
     }
     assertThat(read(admin, query(95_000, id("/"))).incomplete()).isEmpty();
+  }
+
+  @Test
+  void aClockThatStepsBackALittleDatesNoChangeBeforeAnEarlierOne() {
+    admin.wallMillis = 100_000;
+    ok(admin.put("/d/e", 0644, 1));
+    admin.wallMillis = 70_000;
+    ok(admin.put("/d/f", 0644, 1));
+    assertThat(told(admin, 85_000, id("/"))).containsExactly("CREATED d", "CREATED e", "CREATED f");
+    assertThat(told(admin, 100_000, id("/"))).isEmpty();
+    ok(admin.snapshot("/d", "s"));
+    assertThat(admin.stat("/d/.snapshot/s").createdMillis()).isEqualTo(100_000);
   }
 
   @Test

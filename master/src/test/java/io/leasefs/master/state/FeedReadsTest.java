@@ -192,6 +192,21 @@ class FeedReadsTest {
   }
 
   @Test
+  void aScanSeesWhichFilesAreYetToBeReportedAsWritten() {
+    ok(admin.put("/d/f", 0644, 0), admin.put("/d/untouched", 0644, 0));
+    mark(admin, "/d/f", 1, false);
+    mark(admin, "/d/untouched", 2, false);
+    ok(admin.closeLate(id("/d/f"), 1));
+    assertThat(admin.stat("/d/f").openWriters()).isZero();
+    assertThat(admin.stat("/d/f").details().beingWritten()).isTrue();
+    assertThat(admin.state.isCacheable(path("/d/f"))).isFalse();
+    assertThat(admin.stat("/d/untouched").details().beingWritten()).isFalse();
+    mark(admin, "/d/f", 1, true);
+    assertThat(admin.stat("/d/f").details().beingWritten()).isFalse();
+    assertThat(admin.state.isCacheable(path("/d/f"))).isTrue();
+  }
+
+  @Test
   void markersAndDeletedVersionsAreToldApart() {
     Reader tree = follow("/b");
     Reader versions = follow("/b");

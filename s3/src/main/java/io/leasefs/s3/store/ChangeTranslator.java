@@ -127,7 +127,7 @@ record ChangeTranslator(
         prefix,
         change,
         (key, file) -> {
-          if (file.openWriters() == 0) {
+          if (!file.details().beingWritten()) {
             put(key, change, file.lengthBytes(), file.versionId(), Optional.of(file));
           }
         });
@@ -139,7 +139,7 @@ record ChangeTranslator(
       VersionId version = change.details().version();
       Optional<FileStatus> same =
           stat(FilePath.ofId(change.file()))
-              .filter(now -> now.openWriters() == 0 && now.lengthBytes() == length)
+              .filter(now -> !now.details().beingWritten() && now.lengthBytes() == length)
               .filter(now -> now.versionId().equals(version));
       put(key, change, length, version, same);
     }

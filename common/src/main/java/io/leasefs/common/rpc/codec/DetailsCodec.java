@@ -36,6 +36,7 @@ public final class DetailsCodec {
             .setArrivedMillis(value.arrivedMillis())
             .setXattrsHidden(value.xattrsHidden())
             .setTimeSetSinceWrite(value.timeSetSinceWrite())
+            .setBeingWritten(value.beingWritten())
             .addAllXattrs(toProto(value.xattrs()));
     value.linkTarget().ifPresent(to::setLinkTarget);
     value.holeBytes().ifPresent(to::setHoleBytes);
@@ -81,7 +82,8 @@ public final class DetailsCodec {
             : Acl.NONE,
         versionsOf(from),
         from.getArrivedMillis(),
-        from.hasOriginalId() ? Optional.of(new FileId(from.getOriginalId())) : Optional.empty());
+        from.hasOriginalId() ? Optional.of(new FileId(from.getOriginalId())) : Optional.empty(),
+        from.getBeingWritten());
   }
 
   private static VersionDetails versionsOf(FileDetailsProto from) {

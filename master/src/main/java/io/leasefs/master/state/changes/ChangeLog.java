@@ -366,7 +366,7 @@ public final class ChangeLog implements InodeTree.NameListener {
       (change.onlyForFeeds() ? others : queueOf(change.kind())).add(change);
       if (!change.onlyForFeeds()) {
         count(change);
-        missing.dated(leaderMillis.orElse(change.millis()), term);
+        missing.dated(leaderMillis.orElse(draft.millis), term);
       }
     }
     drafts.clear();
@@ -423,7 +423,9 @@ public final class ChangeLog implements InodeTree.NameListener {
     }
     return new ChangeRecord(
         position,
-        draft.millis,
+        draft.onlyForFeeds
+            ? draft.millis
+            : missing.inOrder(draft.millis, leaderMillis.orElse(draft.millis)),
         draft.kind,
         draft.cause,
         draft.onlyForFeeds,

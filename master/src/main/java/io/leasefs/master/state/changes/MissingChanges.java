@@ -38,6 +38,9 @@ public final class MissingChanges {
   /** If the clock has gone back and has not reached that time again, the lowest that it showed. */
   private long behindMillis = Long.MAX_VALUE;
 
+  /** The last time to which the changes of a delegation's holder were moved forward. */
+  private long holdersFloorMillis;
+
   private long everywhereMillis = Long.MIN_VALUE;
   private long anywhereMillis = Long.MIN_VALUE;
 
@@ -73,6 +76,22 @@ public final class MissingChanges {
     if (wallMillis > 0) {
       everywhereMillis = Math.max(everywhereMillis, wallMillis);
     }
+  }
+
+  /**
+   * Returns the time for a new record or snapshot. If its leader's time is a little behind an
+   * earlier record, it gets that record's time, so that a restore never keeps it and undoes the
+   * earlier one.
+   */
+  public long inOrder(long millis, long leaderMillis) {
+    if (leaderMillis < latestMillis - MAX_SKEW_MILLIS) {
+      return millis;
+    }
+    boolean behind = leaderMillis < latestMillis;
+    if (behind && millis != leaderMillis) {
+      holdersFloorMillis = latestMillis;
+    }
+    return Math.max(millis, behind ? latestMillis : holdersFloorMillis);
   }
 
   /** Call for each new record, with the time of the leader that has proposed it. */
@@ -145,6 +164,7 @@ public final class MissingChanges {
       sink.number(behindMillis);
       sink.number(lastTerm);
       sink.number(formerTermsMillis);
+      sink.number(holdersFloorMillis);
       sink.list(
           gaps.asRanges(),
           gap -> {
@@ -163,6 +183,7 @@ public final class MissingChanges {
     behindMillis = source.number();
     lastTerm = source.number();
     formerTermsMillis = source.number();
+    holdersFloorMillis = source.number();
     source.pairs(this::addGap);
     source.pairs(below::put);
     source.pairs(within::put);

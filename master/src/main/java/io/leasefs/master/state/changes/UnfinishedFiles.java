@@ -1,7 +1,6 @@
 package io.leasefs.master.state.changes;
 
 import com.google.common.collect.SetMultimap;
-import com.google.common.collect.Table;
 import com.google.common.collect.TreeBasedTable;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.api.SmallFiles.WriterMark;
@@ -32,7 +31,7 @@ public final class UnfinishedFiles {
   private final NavigableSet<Long> candidates = new TreeSet<>();
 
   /** The number of each mark, by file and session. */
-  private final Table<Long, SessionId, Long> marks = TreeBasedTable.create();
+  private final TreeBasedTable<Long, SessionId, Long> marks = TreeBasedTable.create();
 
   private final SetMultimap<SessionId, Long> markedBySession = TreeMultimap.create();
   private final InodeTree tree;
@@ -72,6 +71,16 @@ public final class UnfinishedFiles {
 
   public boolean hasMark(FileId file) {
     return marks.containsRow(file.value());
+  }
+
+  /** A view of the ids of the files with a mark above this one, in order. */
+  public Iterable<Long> markedAfter(long file) {
+    return marks.rowKeySet().tailSet(file + 1);
+  }
+
+  /** Whether the file will be reported as written when it becomes whole. */
+  public boolean contains(Inode file) {
+    return files.contains(file.id);
   }
 
   public void endSession(SessionId session) {

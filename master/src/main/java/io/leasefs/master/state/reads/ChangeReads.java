@@ -3,6 +3,7 @@ package io.leasefs.master.state.reads;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Changes.Kind;
 import io.leasefs.common.model.ChunkHandle;
@@ -97,8 +98,16 @@ public final class ChangeReads {
   }
 
   private Optional<String> openFiles(long after) {
-    for (long file : namespace.writers.openFilesAfter(after)) {
-      offerOpen(namespace.lookup.known(file));
+    var files =
+        List.of(
+            namespace.writers.openFilesAfter(after),
+            namespace.changes.unfinished.markedAfter(after));
+    long last = after;
+    for (long file : Iterables.mergeSorted(files, Long::compare)) {
+      if (file != last) {
+        offerOpen(namespace.lookup.known(file));
+      }
+      last = file;
       if (work.isUsedUp()) {
         return Optional.of(OPEN_FILES + file);
       }
@@ -112,6 +121,7 @@ public final class ChangeReads {
       work.add(PageWork.ITEM);
       FileId id = namespace.chunks.get(chunk).spec().file();
       if (namespace.writers.openings(id).isEmpty()
+          && !namespace.changes.unfinished.hasMark(id)
           && !namespace.writers.hasFinalTime(id)
           && namespace.inodes.get(id.value()) instanceof Inode.File file) {
         offerOpen(file);

@@ -103,7 +103,8 @@ public final class FileReads {
                   inode.attributes.acl(),
                   versions(directory),
                   0,
-                  namespace.shared.originalId(directory)));
+                  namespace.shared.originalId(directory),
+                  /* beingWritten= */ false));
       case Inode.File file -> {
         FileIndex index = namespace.tree.index(file);
         long length = index.lengthBytes();
@@ -142,7 +143,8 @@ public final class FileReads {
                 inode.attributes.acl(),
                 versions(file),
                 0,
-                namespace.shared.originalId(file)));
+                namespace.shared.originalId(file),
+                isBeingWritten(file)));
       }
     };
   }
@@ -180,7 +182,22 @@ public final class FileReads {
     return ((file.modifiedMillis * VERSION_MULTIPLIER + length) & Long.MAX_VALUE) | DERIVED_VERSION;
   }
 
+  /** Only a seal reports the writes to an open chunk, unless that is open for a trim or repair. */
+  private boolean isBeingWritten(Inode.File file) {
+    FileId id = new FileId(file.id);
+    return namespace.changes.unfinished.contains(file)
+        || (chunks.inUse(id).stream().anyMatch(chunks.unsealed()::contains)
+            && !(namespace.writers.hasFinalTime(id) && namespace.writers.openings(id).isEmpty()));
+  }
+
+  /** The end of a writer's mark revokes no lease, so an unfinished file gets no shared one. */
   public boolean isCacheable(FilePath path) {
+    return isSettled(path)
+        && !(namespace.lookup.tryFind(path) instanceof Inode.File file
+            && namespace.changes.unfinished.contains(file));
+  }
+
+  private boolean isSettled(FilePath path) {
     return path.anchor().isEmpty()
         && switch (namespace.lookup.tryFind(path)) {
           case null -> true;
@@ -203,7 +220,7 @@ public final class FileReads {
    */
   public boolean isPlain(FilePath path, FilePath delegation) {
     Inode inode = namespace.lookup.tryFind(path);
-    if (inode == null || !isCacheable(path) || namespace.buckets.overlaps(path)) {
+    if (inode == null || !isSettled(path) || namespace.buckets.overlaps(path)) {
       return false;
     }
     Inode root = namespace.lookup.tryFind(delegation);

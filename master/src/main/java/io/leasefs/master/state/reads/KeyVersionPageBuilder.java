@@ -134,6 +134,7 @@ final class KeyVersionPageBuilder {
             Acl.NONE,
             new VersionDetails(marker.id(), ObjectLock.NONE, Versioning.OFF),
             0,
-            Optional.empty()));
+            Optional.empty(),
+            /* beingWritten= */ false));
   }
 }

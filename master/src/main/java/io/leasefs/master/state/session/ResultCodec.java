@@ -254,7 +254,8 @@ final class ResultCodec {
         Acl.NONE,
         versions,
         0,
-        Optional.empty());
+        Optional.empty(),
+        /* beingWritten= */ false);
   }
 
   private static void writeVersions(StateSink sink, VersionDetails versions) {

@@ -244,7 +244,8 @@ public final class SnapshotApplier {
       long ordinal) {
     boolean clone = CopyRules.isClone(operation);
     boolean asNew = clone && operation.kind() != CopyTree.Kind.CLONE_PRESERVING;
-    long now = operation.wallMillis();
+    long wall = operation.wallMillis();
+    long now = clone ? wall : namespace.changes.missing.inOrder(wall, wall);
     Inode copy =
         inode.duplicate(
             namespace.inodes.reserveIds(1, ordinal), asNew || isRoot ? now : inode.createdMillis);
