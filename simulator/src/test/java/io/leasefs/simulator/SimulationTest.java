@@ -165,7 +165,7 @@ class SimulationTest {
   @Test
   @Tag("slow")
   void learnerThatIsDroppedAfterARestoreIsNotTakenForAMember() {
-    assertPassed(outcomeOf(2_003_000_496));
+    assertPassed(Simulation.runWithout(2_003_000_496, Set.of("FOLLOWERS")));
   }
 
   private static void assertReached(long seed, String situation) {
