@@ -68,6 +68,9 @@ final class Follower implements FollowedTree.Source {
 
   /** Resumes from the cursor, and compares the copy with the tree. The load must have ended. */
   void verifyWith(LeaseFs other) throws InterruptedException {
+    if (cursor.equals(ChangeFeed.SCAN_FIRST)) {
+      return; // It has not begun, so the run fails for an operation that never ran.
+    }
     client = other;
     ChangeFeed feed = Waiting.retry(() -> other.changes(root, cursor));
     while (true) {
