@@ -54,6 +54,14 @@ public final class RestorePlan {
     return changes().stream().filter(one -> one.action == action).mapToLong(Change::entries).sum();
   }
 
+  /** The part of {@link #count} that {@link #apply} has carried out. */
+  public long countDone(Action action) {
+    return plan.steps().stream()
+        .filter(step -> step.hasSucceeded() && step.kind.name().equals(action.name()))
+        .mapToLong(Step::entries)
+        .sum();
+  }
+
   /** The problems that are known before any change is tried. */
   public List<Problem> problems() {
     return problems(plan.doubts());

@@ -13,6 +13,7 @@ import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.common.api.FileChange;
 import io.leasefs.common.api.FileChange.Kind;
 import io.leasefs.common.api.Following;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.text.Printable;
@@ -88,10 +89,11 @@ final class ChangesCommand extends BaseCommand {
           "--since: the cursor is empty",
           "check the file that holds it; to start afresh, give '--since scan'");
     }
+    String start =
+        since != null ? checked(since.strip()) : follow ? Following.NOW : ChangeFeed.SCAN_FIRST;
     Path saved = cursorFile == null ? null : cursorTarget(cursorFile);
     String directory = clusterOrMountedPath(typed).text();
-    String start = follow ? Following.NOW : ChangeFeed.SCAN_FIRST;
-    ChangeFeed feed = client().changes(directory, since == null ? start : since.strip());
+    ChangeFeed feed = client().changes(directory, start);
     if (follow) {
       return follow(feed);
     }
@@ -104,6 +106,17 @@ final class ChangesCommand extends BaseCommand {
     return ExitCode.DONE;
   }
 
+  private static String checked(String start) {
+    try {
+      return start.equals(Following.NOW) || start.equals(ChangeFeed.SCAN_FIRST)
+          ? start
+          : Following.Cursor.parse(start).text();
+    } catch (LeaseFsException damaged) {
+      throw damaged.hinting(
+          "--since takes a cursor, as in \"$(cat FILE)\", or 'now' or 'scan', but not a time");
+    }
+  }
+
   private Path cursorTarget(String name) {
     if (follow) {
       throw invalid(
@@ -114,6 +127,11 @@ final class ChangesCommand extends BaseCommand {
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)
         && !Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       throw usageError("--save-cursor: " + name + " is not a regular file");
+    }
+    Path directory = file.toAbsolutePath().getParent();
+    if (directory != null && Files.notExists(directory)) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, directory + ": no such local directory", "create it first");
     }
     return file;
   }

@@ -118,13 +118,16 @@ class RestoreCommand extends BaseCommand {
     List<RestorePlan.Problem> problems = plan.apply();
     report(problems);
     long restored =
-        plan.count(Action.CREATE) + plan.count(Action.REPLACE) + plan.count(Action.MOVE);
-    String replaced = at == null && id == null ? "" : ", and moved " + trashed + " to " + place;
-    note(
+        plan.countDone(Action.CREATE)
+            + plan.countDone(Action.REPLACE)
+            + plan.countDone(Action.MOVE);
+    long moved = plan.countDone(Action.REPLACE) + plan.countDone(Action.REMOVE);
+    String replaced = at == null && id == null ? "" : ", and moved " + moved + " to " + place;
+    String failed =
         problems.isEmpty()
-            ? "%s: restored %s%s".formatted(target, entries(restored), replaced)
-            : "%s: restored with %s"
-                .formatted(target, Quantities.count(problems.size(), "problem", "problems")));
+            ? ""
+            : ", with " + Quantities.count(problems.size(), "problem", "problems");
+    note("%s: restored %s%s%s".formatted(target, entries(restored), replaced, failed));
     if (plan.newDirectories() > 0) {
       note(
           "%s: created %s with mode 0755, because no earlier owner and mode were kept"

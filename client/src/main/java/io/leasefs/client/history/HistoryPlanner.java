@@ -46,9 +46,11 @@ public final class HistoryPlanner {
       throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
     List<Step> ancestors = recreateAncestors(removal.wallMillis());
-    // Below recreated ancestors, a move would take the entry out of their own removal.
+    // Below copied ancestors, a move would take the entry out of their own removal.
     boolean moves =
-        inPlace() && ancestors.isEmpty() && (marked == null || removal.isBackAs(marked));
+        inPlace()
+            && ancestors.stream().allMatch(Step::makesNewDirectory)
+            && (marked == null || removal.isBackAs(marked));
     StepPlanner planner = stepPlanner(Moves.none(), Existing.KEEP);
     List<Step> steps =
         planner.plan(target, removal.choice, marked, moves ? TrashEntries.MOVE : TrashEntries.COPY);
@@ -140,10 +142,10 @@ public final class HistoryPlanner {
         source.all(ancestor).stream()
             .filter(one -> one.isDirectory() && one.untilMillis() >= wallMillis)
             .min(Version.OLDEST_FIRST);
-    if (former.isEmpty() && source.isVersioned(ancestor)) {
-      return StepPlanner.mkdir(ancestor); // A versioned bucket keeps only files.
+    if (former.isEmpty()) {
+      return StepPlanner.mkdir(ancestor); // The master keeps private what was private.
     }
-    Version directory = former.orElseThrow(() -> ErrorReason.NO_PARENT.at(target.text()));
+    Version directory = former.get();
     PathChange copy = PathChange.CopyVersion.toNewPath(directory.entry(), directory.path());
     return new Step(Kind.CREATE, ancestor, copy).of(directory);
   }

@@ -72,14 +72,17 @@ final class PastReader {
               Math.min(directory.untilMillis, departure.millis()),
               certain);
     }
-    Version stored =
+    Optional<Version> parent =
         Optional.ofNullable(directory.stored)
-            .or(() -> source.namesOf(name.directory()).stream().findFirst())
-            .flatMap(parent -> source.child(parent, name.name()))
+            .or(() -> source.namesOf(name.directory()).stream().findFirst());
+    Version stored =
+        parent
+            .flatMap(kept -> source.child(kept, name.name()))
             .filter(child -> certain || child.createdMillis() <= atMillis)
             .orElse(null);
     FileId file = stored == null ? null : stored.status().id();
-    return new Top(file, null, stored, directory.untilMillis, certain);
+    // The entries of a directory that is gone have gone with it, without records of their own.
+    return new Top(file, null, stored, directory.untilMillis, certain && parent.isPresent());
   }
 
   /**

@@ -57,6 +57,10 @@ public final class Step {
     return entries;
   }
 
+  public boolean hasSucceeded() {
+    return result != null;
+  }
+
   /** Whether it creates a directory of which no version is kept. */
   public boolean makesNewDirectory() {
     return change instanceof PathChange.Mkdir;

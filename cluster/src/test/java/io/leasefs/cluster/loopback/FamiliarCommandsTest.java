@@ -122,8 +122,8 @@ class FamiliarCommandsTest {
 
     run("rm /removed/e/f").mustBe(0);
     run("rm -r --yes --skip-trash /removed/e").mustBe(0);
-    assertThat(run("restore /removed/e/f").mustBe(3).err()).contains("mkdir -p /removed/e");
-    run("mkdir -p /removed/e").mustBe(0);
+    assertThat(run("restore /removed/e/f --to /removed/e/g").mustBe(3).err())
+        .contains("mkdir -p /removed/e");
     run("restore /removed/e/f").mustBe(0);
   }
 

@@ -15,6 +15,7 @@ import io.leasefs.client.History;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ExactTimes;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -111,6 +112,10 @@ class HistoryCommandsTest {
 
     run("changes /refused --follow --save-cursor " + saved).mustFail(2, "--follow");
     run("changes /refused --save-cursor " + local).mustFail(2, "not a regular file");
+    run("changes /refused --save-cursor " + local.resolve("none/c"))
+        .mustFail(3, local.resolve("none") + ": no such local directory");
+    assertThat(run("changes /refused --since 10m").mustBe(2).err())
+        .contains("\"$(cat FILE)\"", "'now'", "'scan'", "a time");
     run("changes /refused/file").mustFail(4, "/refused/file");
     run("changes /refused/none").mustFail(3, "/refused/none");
   }
@@ -333,6 +338,53 @@ class HistoryCommandsTest {
     run("rm /symlink").mustBe(0);
     assertThat(run("trash ls").out()).containsPattern("symlink +/symlink");
     assertThat(run("restore /symlink").mustBe(0).err()).contains("/symlink: restored 1 entry");
+  }
+
+  @Test
+  void createsAncestorsOfWhichNothingIsKept() {
+    for (String way : List.of("last", "id", "at")) {
+      String top = "/pruned-" + way;
+      String path = top + "/x/f";
+      put(path, way);
+      FileId id = fs.stat(path).id();
+      Instant then = tick();
+      fs.delete(path);
+      fs.delete(top + "/x", false, true);
+      fs.delete(top, false, true);
+      String option =
+          switch (way) {
+            case "id" -> " --id " + run("history -o name " + path).outLines().getFirst();
+            case "at" -> " --at " + then;
+            default -> "";
+          };
+      assertThat(run("restore " + path + option).mustBe(0).err())
+          .contains("created 2 directories with mode 0755");
+      assertThat(cat(path)).isEqualTo(way);
+      assertThat(fs.stat(path).id().equals(id)).as("moved back").isEqualTo(option.isEmpty());
+    }
+    Instant then = tick();
+    fs.delete("/pruned-at/x/f");
+    fs.delete("/pruned-at", true, true);
+    assertThat(run("restore /pruned-at/x/f --at " + then).mustBe(1).err()).contains("incomplete");
+    assertThat(cat("/pruned-at/x/f")).isEqualTo("at");
+
+    put("/pruned-private/f", "secret");
+    run("chmod 700 /pruned-private").mustBe(0);
+    fs.delete("/pruned-private/f");
+    fs.delete("/pruned-private", false, true);
+    assertThat(run("restore /pruned-private/f").mustBe(1).err()).contains("kept other users");
+    assertThat(fs.stat("/pruned-private/f").mode()).isEqualTo(0600);
+  }
+
+  @Test
+  void countsWhatAPartlyFailedRestoreHasDone() {
+    List.of("a", "b", "c").forEach(name -> put("/partly/" + name, name));
+    Instant then = tick();
+    List.of("a", "b", "c").forEach(name -> fs.delete("/partly/" + name));
+    put("/partly/later", "");
+    fs.setQuota("/partly", new Quota(2, Quota.UNLIMITED));
+    assertThat(run("restore /partly --at " + then).mustBe(1).err())
+        .contains("/partly: restored 2 entries, and moved 1 to the trash, with 1 problem");
   }
 
   @Test

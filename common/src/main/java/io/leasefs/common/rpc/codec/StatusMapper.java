@@ -19,6 +19,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.StreamEnd;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Objects;
@@ -302,7 +303,11 @@ public final class StatusMapper {
     Throwable cause = status.getCause();
     String text = first.isEmpty() || first.equals("io exception") ? "" : first;
     if (cause != null) {
-      String message = SYSTEM_CALL.matcher(text(Throwables.getRootCause(cause))).replaceFirst("");
+      Throwable root = Throwables.getRootCause(cause);
+      String message =
+          root instanceof ClosedChannelException
+              ? "connection closed"
+              : SYSTEM_CALL.matcher(text(root)).replaceFirst("");
       message = message.lines().findFirst().orElse("");
       text = text.isEmpty() ? message : text.contains(message) ? text : text + ": " + message;
     }

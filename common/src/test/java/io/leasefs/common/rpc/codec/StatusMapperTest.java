@@ -2,11 +2,13 @@ package io.leasefs.common.rpc.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import java.nio.channels.ClosedChannelException;
 import org.junit.jupiter.api.Test;
 
 class StatusMapperTest {
@@ -43,6 +45,13 @@ class StatusMapperTest {
         StatusMapper.toModel(
             sent.status(), sent.trailers(), ServerAddress.parse("m1:9000"), "Stat", 1);
     assertThat(failure.code()).isEqualTo(ErrorCode.PERMISSION);
+  }
+
+  @Test
+  void closedConnectionIsNotNamedByItsClass() {
+    Status cut = Status.UNKNOWN.withCause(new ClosedChannelException());
+    assertThat(StatusMapper.toModel(cut, null, ServerAddress.parse("m1:9000"), "Stat", 1))
+        .hasMessage("cannot reach m1:9000: connection closed");
   }
 
   @Test
