@@ -264,7 +264,7 @@ class NotificationsTest {
   }
 
   @Test
-  void aSavedCursorPostponesNoExpiryAndCallsForNoFurtherSave() throws Exception {
+  void aSavedCursorPostponesNoExpiryAndIsNoChange() throws Exception {
     put(bucket, "old", new byte[1]);
     ObjectStore store = new ObjectStore(fs, "", /* skipTrash= */ false);
     FileStatus directory = fs.stat("/" + bucket);
@@ -274,9 +274,7 @@ class NotificationsTest {
     List<String> seen = new ArrayList<>();
 
     store.cursors(directory).save("hook", events.cursor());
-    assertThat(events.await(Duration.ofSeconds(60))).isTrue();
-    events.drain(directory, _ -> true, event -> seen.add(event.type() + " " + event.key()));
-    assertThat(events.changes()).isZero();
+    assertThat(events.await(Duration.ZERO)).isFalse();
 
     assertThat(expirations.delete(expirations.objects("", "", 1).objects().getFirst())).isTrue();
     assertThat(events.await(Duration.ofSeconds(60))).isTrue();

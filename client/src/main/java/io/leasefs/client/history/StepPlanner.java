@@ -2,6 +2,7 @@ package io.leasefs.client.history;
 
 import io.leasefs.client.history.Plan.Doubt;
 import io.leasefs.client.history.Step.Kind;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
@@ -321,8 +322,9 @@ final class StepPlanner {
     if (!wanted.fileDefaults().equals(existing.fileDefaults())) {
       steps.add(new Step(Kind.ADJUST, path, new PathChange.SetFileDefaults(wanted.fileDefaults())));
     }
-    Xattrs then = wanted.details().xattrs();
-    Xattrs now = existing.details().xattrs();
+    Xattrs then = wanted.details().xattrs().filter(name -> !name.startsWith(Changes.CURSOR_PREFIX));
+    Xattrs now =
+        existing.details().xattrs().filter(name -> !name.startsWith(Changes.CURSOR_PREFIX));
     if (!wanted.details().xattrsHidden() && !then.equals(now)) {
       for (String name : now.names()) {
         if (!then.names().contains(name)) {

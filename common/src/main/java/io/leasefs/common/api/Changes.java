@@ -20,6 +20,12 @@ public final class Changes {
    */
   public static final String IMPLICIT_MARK = "s3.implicit";
 
+  /**
+   * Begins the names of a directory's extended attributes in which S3 gateways save their cursors.
+   * Their changes have no records, and a restore to a time leaves them as they are.
+   */
+  public static final String CURSOR_PREFIX = "s3.cursor.";
+
   private Changes() {}
 
   /** What has happened. */

@@ -318,7 +318,9 @@ final class PathChangeApplier {
     boolean filled = entry instanceof Inode.Directory directory && directory.children.size() > 0;
     Predicate<String> recorded =
         name ->
-            !name.equals(Changes.RESTORE_MARK) && !(filled && name.equals(Changes.IMPLICIT_MARK));
+            !name.equals(Changes.RESTORE_MARK)
+                && !(entry instanceof Inode.Directory && name.startsWith(Changes.CURSOR_PREFIX))
+                && !(filled && name.equals(Changes.IMPLICIT_MARK));
     if (!xattrs.filter(recorded).equals(entry.named().xattrs().filter(recorded))) {
       namespace.changes.attributesSet(entry.named(), now);
     }

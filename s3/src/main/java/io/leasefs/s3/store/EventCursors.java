@@ -3,6 +3,7 @@ package io.leasefs.s3.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -15,7 +16,7 @@ import java.util.function.Function;
 
 /** Stores how far each webhook has got in a bucket's changes, as attributes of its directory. */
 public final class EventCursors {
-  private static final String PREFIX = "s3.cursor.";
+  private static final String PREFIX = Changes.CURSOR_PREFIX;
 
   private final LeaseFs fs;
   private final FileStatus bucket;

@@ -76,13 +76,9 @@ public final class ObjectEvents {
   public void drain(FileStatus now, Predicate<String> wanted, Consumer<ObjectEvent> receiver) {
     ChangeTranslator translator = new ChangeTranslator(fs, now, wanted, receiver);
     for (int i = 0; i < batch.size(); i++) {
-      FileChange change = batch.get(i);
       translator.translate(batch, i);
-      cursor = change.cursor();
-      // Saving a cursor changes the bucket's directory, which must not call for another save.
-      if (change.kind() != FileChange.Kind.ATTRIBUTES || !change.file().equals(now.id())) {
-        changes++;
-      }
+      cursor = batch.get(i).cursor();
+      changes++;
     }
     batch = List.of();
     cursor = feed.cursor();

@@ -1,6 +1,7 @@
 package io.leasefs.simulator.history;
 
 import com.google.common.collect.Sets;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.FileChange;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -208,7 +209,12 @@ public final class FollowedTree {
   /** Fetches what is due, and names what else differs. */
   private static Optional<String> unreported(Source source, Node node, FileStatus real) {
     List<?> attributes =
-        List.of(real.mode(), real.owner(), real.group(), real.acl(), real.details().xattrs());
+        List.of(
+            real.mode(),
+            real.owner(),
+            real.group(),
+            real.acl(),
+            real.details().xattrs().filter(name -> !name.startsWith(Changes.CURSOR_PREFIX)));
     if (node.directory != real.isDirectory()) {
       return Optional.of("its kind");
     }
