@@ -213,6 +213,30 @@ class NotificationsTest {
   }
 
   @Test
+  void aRenameReportsWhatHappensToTheVersionsOfTheOldKey() throws Exception {
+    s3.putBucketVersioning(
+        it -> it.bucket(bucket).versioningConfiguration(to -> to.status("Enabled")));
+    List.of("a", "a", "d/f", "d/f", "d/g").forEach(key -> put(bucket, key, new byte[1]));
+    configure(owner, queue("hook", REMOVED));
+    fs.rename(path("a"), path("b"), false);
+    expect("DeleteMarkerCreated a");
+    assertThat(field("versionId")).isEqualTo(latestVersion("a"));
+    fs.rename(path("b"), path("c"), false);
+    expect("Delete b");
+    assertThat(field("versionId")).isEqualTo(latestVersion("c"));
+
+    fs.rename(path("d"), path("e"), false);
+    expect("RemovalsMissing d/", "DeleteMarkerCreated d/f");
+    assertThat(field("versionId")).isEqualTo(latestVersion("d/f"));
+    expect("Delete d/g");
+    assertThat(field("versionId")).isEqualTo(latestVersion("e/g"));
+  }
+
+  private String latestVersion(String key) {
+    return fs.versions().find(path(key), Optional.empty()).orElseThrow().id().text();
+  }
+
+  @Test
   void aFailingWebhookDelaysNoOtherAndIsNotFollowedElsewhere() throws Exception {
     Files.writeString(scratch.resolve("hook"), "secret\n");
     configure(owner, queue("moved", CREATED), queue("hook", CREATED));

@@ -8,6 +8,7 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.ObjectEvent;
 import io.leasefs.s3.protocol.ObjectEvent.EventType;
@@ -33,7 +34,9 @@ record ChangeTranslator(
     switch (change.kind()) {
       case WRITTEN -> written(key, change);
       case MOVED -> {
-        left(keyOf(change.from().orElseThrow()), change);
+        if (!markerFollows(batch, index)) {
+          left(keyOf(change.from().orElseThrow()), change);
+        }
         if (change.subtree()) {
           scan(key + "/", change);
         } else {
@@ -41,7 +44,7 @@ record ChangeTranslator(
         }
       }
       case DELETED -> {
-        if (!isOverwritten(batch, index)) {
+        if (!isOverwritten(batch, index) && !markerFollows(batch, index)) {
           left(key, change);
         }
       }
@@ -74,6 +77,19 @@ record ChangeTranslator(
             .orElse(false);
   }
 
+  /** Whether a rename has left a marker, whose own change then reports the removal. */
+  private static boolean markerFollows(List<FileChange> batch, int index) {
+    FileChange change = batch.get(index);
+    return change.details().cause() == Cause.ORDINARY
+        && !change.directory()
+        && batch.subList(index + 1, Math.min(index + 4, batch.size())).stream()
+            .anyMatch(next ->
+                next.details().cause() == Cause.MARKER
+                    && next.details().position() == change.details().position() + 1
+                    && !next.time().isAfter(change.time())
+                    && next.path().equals(change.from().orElse(change.path())));
+  }
+
   /** Whether a directory must be scanned only because it has come from elsewhere. */
   private static boolean isArrival(FileChange before, FileChange rescan) {
     return before.kind() == FileChange.Kind.CREATED && before.path().equals(rescan.path());
@@ -83,7 +99,7 @@ record ChangeTranslator(
   private void exchanged(String key, FileChange change) {
     notice(EventType.REMOVALS_MISSING, key + "/", change);
     if (change.directory() || change.details().symlink()) {
-      removed(key, change);
+      removed(key, change, null);
     }
   }
 
@@ -97,27 +113,42 @@ record ChangeTranslator(
           (name, file) -> {
             // A later name was never in the old place, and the receiver may have no right to it.
             if (file.details().changedMillis() <= change.time().toEpochMilli()) {
-              removed(name, change);
+              removed(name, change, file.versionId());
             }
           });
     } else if (!change.directory() && !change.details().symlink()) {
-      removed(key, change);
+      // Without a length, the null id may only mean that the version is not on record.
+      VersionId version = change.details().version();
+      removed(key, change, version.isNull() && change.lengthBytes().isEmpty() ? null : version);
     }
   }
 
-  private void removed(String key, FileChange change) {
-    if (!key.isEmpty() && isWanted(key)) {
-      Cause cause = change.details().cause();
-      boolean ofVersion = cause == Cause.MARKER || cause == Cause.VERSION;
-      String version = ofVersion ? change.details().version().text() : null;
-      emit(
-          cause == Cause.MARKER ? EventType.MARKER : EventType.DELETE,
-          key,
-          change,
-          null,
-          null,
-          version);
+  /** Takes the version that a rename has taken from the key, if that is known. */
+  private void removed(String key, FileChange change, @Nullable VersionId moved) {
+    if (key.isEmpty() || !isWanted(key)) {
+      return;
     }
+    Cause cause = change.details().cause();
+    boolean marker = cause == Cause.MARKER;
+    String version = null;
+    if (marker || cause == Cause.VERSION) {
+      version = change.details().version().text();
+    } else if (moved != null && Buckets.isVersioned(bucket)) {
+      Optional<VersionId> left = markerAt(key, change);
+      marker = left.isPresent();
+      version = left.orElse(moved).text();
+    }
+    emit(marker ? EventType.MARKER : EventType.DELETE, key, change, null, null, version);
+  }
+
+  /** The marker that hides a key's old versions, unless a later change has added it. */
+  private Optional<VersionId> markerAt(String key, FileChange change) {
+    return ifVisible(() -> fs.versions().find(bucket.path().text() + "/" + key, Optional.empty()))
+        .flatMap(latest -> latest)
+        .filter(ObjectVersion::marker)
+        .filter(it ->
+            it.id().isImplied() || it.status().modifiedMillis() <= change.time().toEpochMilli())
+        .map(ObjectVersion::id);
   }
 
   /** A file that is being written gets its event when it is closed. */
