@@ -155,6 +155,21 @@ class HistoryCommandsTest {
     cluster.shell().run("restore", "/list/d/f", "--at", "2 days ago").mustFail(3, "no state");
   }
 
+  @Test
+  void aRestoreNeitherNamesNorResetsTheCursorOfAGateway() {
+    put("/hooked/f", "old");
+    fs.setXattr("/hooked", "s3.cursor.hook", new byte[] {1});
+    fs.snapshots().create("/hooked", "early");
+    Instant then = tick();
+    fs.setXattr("/hooked", "s3.cursor.hook", new byte[] {2});
+    run("rm /hooked/f").mustBe(0);
+    for (String source : List.of("--at " + then, "--id early")) {
+      assertThat(run("restore /hooked " + source).mustBe(0).err()).doesNotContain("attributes");
+      assertThat(fs.stat("/hooked").details().xattrs().get("s3.cursor.hook").orElseThrow())
+          .containsExactly(2);
+    }
+  }
+
   /** A directory that has snapshots survives rm -r on a mount, and the trash has newer files. */
   @Test
   void pointsToTheTrashBeforeASnapshotOfAnEmptiedDirectory() {
