@@ -3,7 +3,6 @@ package io.leasefs.client.write.small;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.MasterRouter;
-import io.leasefs.client.meta.QueueTime;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;
@@ -167,15 +166,15 @@ public final class WriterMarks {
     return marks;
   }
 
-  /** The return of a delegation may be waiting for this, so it counts as urgent. */
+  /**
+   * Not urgent, like the close that follows: many marks would use up the ids of delayed changes.
+   */
   private CompletableFuture<Void> sendAlone(List<FileId> files) {
     return Futures.whenOver(
         carry(
             Batch.of(List.of()),
             files,
-            batch ->
-                router.urgentChange(
-                    "mark writers", new QueueTime(), (to, id) -> to.writeFiles(id, batch))));
+            batch -> router.change("mark writers", (to, id) -> to.writeFiles(id, batch))));
   }
 
   private synchronized void queue(WriterMark end) {
