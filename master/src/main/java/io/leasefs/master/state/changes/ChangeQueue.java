@@ -92,7 +92,7 @@ final class ChangeQueue {
     }
     Block block = blocks.getLast();
     block.note(change.file());
-    long added = RECORD_BYTES + (change.former() == null ? 0 : change.former().acl().sizeBytes());
+    long added = RECORD_BYTES + (change.former() == null ? 0L : change.former().acl().sizeBytes());
     for (Place place : change.places()) {
       added += PLACE_BYTES + place.name().length;
       if (!place.ancestors().isSame(block.last)) {
