@@ -58,7 +58,7 @@ final class Rescans {
         }
       }
     }
-    return found;
+    return List.copyOf(found);
   }
 
   private boolean skipKeptRecords() {
