@@ -51,7 +51,8 @@ final class NotificationWorkload implements Workload {
   private void putAndAwait(CheckedDirectory directory) throws InterruptedException {
     upgrade.finish();
     String home = directory.path("");
-    s3.configure(home.substring(0, home.indexOf('/', 1)), "notification", CONFIGURATION);
+    String bucket = home.substring(0, home.indexOf('/', 1));
+    s3.configure(bucket, "notification", CONFIGURATION);
     webhook.refusing = true;
     try {
       for (int i = 0; i < PUTS; i++) {
@@ -61,7 +62,7 @@ final class NotificationWorkload implements Workload {
             new Operation.Put(name, content, IfExists.DELETE),
             () -> {
               s3.put(directory.path(name), content, /* replace= */ true);
-              awaited.add(NAME + "/" + name);
+              awaited.add(directory.path(name).substring(bucket.length() + 1));
             });
       }
       Thread.sleep(REFUSAL);
