@@ -30,6 +30,7 @@ nav:
       - S3 keys: docs/using/s3-keys.md
       - Follow changes: docs/using/changes.md
       - Get a file back: docs/using/recover-files.md
+      - Back up files with restic: docs/using/backup-files.md
       - Snapshots: docs/using/snapshots.md
       - Versioning and object lock: docs/using/versioning.md
       - Java: docs/using/client-api.md
