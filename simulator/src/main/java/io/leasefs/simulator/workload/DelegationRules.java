@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import com.google.common.collect.Maps;
 import io.leasefs.common.api.Delegating;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -103,7 +104,7 @@ public final class DelegationRules implements Checks.LogObserver {
       return;
     }
     model.logged = state;
-    if (model.missed != null && isDelegated(operation)) {
+    if (model.missed != null && isDelegated(operation) && !facts(now).equals(facts(before))) {
       violated(model + " is changed by a batch, but " + model.missed);
     }
     Set<FilePath> paths = new TreeSet<>(now.keySet());
@@ -114,6 +115,20 @@ public final class DelegationRules implements Checks.LogObserver {
             .forEach(holder -> violated(model.writer + " changes " + path + " under " + holder));
       }
     }
+  }
+
+  /** Leaves out whether a file is being written: even a refused batch can end a writer's mark. */
+  private static Map<FilePath, List<?>> facts(Map<FilePath, Logged> entries) {
+    return Maps.transformValues(
+        entries,
+        entry ->
+            List.of(
+                entry.status.id(),
+                entry.status.mode(),
+                entry.status.lengthBytes(),
+                entry.status.modifiedMillis(),
+                entry.status.details().changedMillis(),
+                entry.status.details().contentVersion()));
   }
 
   /** What a writer that is already open cannot change. */
