@@ -539,7 +539,7 @@ class ErasureScenariosTest {
     script.pass(20 * SECOND);
     leaveFree(8 << 10);
     assertThatThrownBy(() -> overwrite(path(0), whole.length, new byte[1]))
-        .hasMessageContaining("have room");
+        .hasMessageContaining("enough free disk space");
     ChunkNode lost = holder(1);
     kill(lost);
     long degraded = chunksOn(lost);

@@ -60,11 +60,16 @@ public final class Lookups {
     }
     FileStatus cached = cache.cachedStatus(path);
     if (cached != null) {
-      return cached;
+      return mayBeStale(cached) ? uncachedStatus(path) : cached;
     }
     masters.beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return masters.counted(parsed, () -> Waits.join(cache.stat(parsed)));
+  }
+
+  /** The end of a writer's mark revokes no lease. A file with an opening is never cached. */
+  private static boolean mayBeStale(FileStatus cached) {
+    return cached.details().beingWritten() && cached.openWriters() == 0;
   }
 
   public FileStatus uncachedStatus(String path) {
@@ -99,11 +104,14 @@ public final class Lookups {
   }
 
   private List<FileStatus> loggedEntries(FilePath path, String after, int limit) {
-    if (cache == null) {
-      return masters.ask("list " + path, master -> master.list(path, after, limit));
+    if (cache != null) {
+      masters.beforeRequest();
+      List<FileStatus> page = Waits.join(cache.list(path, after, limit));
+      if (page.stream().noneMatch(Lookups::mayBeStale)) {
+        return page;
+      }
     }
-    masters.beforeRequest();
-    return Waits.join(cache.list(path, after, limit));
+    return masters.ask("list " + path, master -> master.list(path, after, limit));
   }
 
   public Iterator<FileStatus> list(String path) {

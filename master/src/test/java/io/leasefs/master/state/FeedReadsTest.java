@@ -199,11 +199,10 @@ class FeedReadsTest {
     ok(admin.closeLate(id("/d/f"), 1));
     assertThat(admin.stat("/d/f").openWriters()).isZero();
     assertThat(admin.stat("/d/f").details().beingWritten()).isTrue();
-    assertThat(admin.state.isCacheable(path("/d/f"))).isFalse();
+    assertThat(admin.state.isCacheable(path("/d/f"))).isTrue();
     assertThat(admin.stat("/d/untouched").details().beingWritten()).isFalse();
     mark(admin, "/d/f", 1, true);
     assertThat(admin.stat("/d/f").details().beingWritten()).isFalse();
-    assertThat(admin.state.isCacheable(path("/d/f"))).isTrue();
   }
 
   @Test

@@ -190,14 +190,7 @@ public final class FileReads {
             && !(namespace.writers.hasFinalTime(id) && namespace.writers.openings(id).isEmpty()));
   }
 
-  /** The end of a writer's mark revokes no lease, so an unfinished file gets no shared one. */
   public boolean isCacheable(FilePath path) {
-    return isSettled(path)
-        && !(namespace.lookup.tryFind(path) instanceof Inode.File file
-            && namespace.changes.unfinished.contains(file));
-  }
-
-  private boolean isSettled(FilePath path) {
     return path.anchor().isEmpty()
         && switch (namespace.lookup.tryFind(path)) {
           case null -> true;
@@ -220,7 +213,7 @@ public final class FileReads {
    */
   public boolean isPlain(FilePath path, FilePath delegation) {
     Inode inode = namespace.lookup.tryFind(path);
-    if (inode == null || !isSettled(path) || namespace.buckets.overlaps(path)) {
+    if (inode == null || !isCacheable(path) || namespace.buckets.overlaps(path)) {
       return false;
     }
     Inode root = namespace.lookup.tryFind(delegation);
