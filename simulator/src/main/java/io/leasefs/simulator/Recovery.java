@@ -110,8 +110,16 @@ final class Recovery implements RestoreWorkload.Driver {
     scenario.finishing = true;
     clients.values().forEach(SimulatedClient::finish);
     // Operations started during the faults may be in a long retry backoff.
-    boolean done =
-        pass(30 * SECOND, () -> clients.values().stream().allMatch(SimulatedClient::isDone));
+    long deadline = loop.now() + 30 * SECOND;
+    BooleanSupplier allDone = () -> clients.values().stream().allMatch(SimulatedClient::isDone);
+    boolean done = pass(15 * SECOND, allDone);
+    if (!done && !loop.isOver()) {
+      // A killed client leaves its schedule behind, and writers copy chunks after each snapshot.
+      if (scenario.snapshots != null) {
+        SnapshotAudit.endSchedule(world, clients.values().iterator().next().stack());
+      }
+      done = pass(deadline - loop.now(), allDone);
+    }
     converged = loop.now() - healed;
     if (!done && !loop.isOver() && !isLost()) {
       loop.violated("I19", "clients still wait, " + converged / MILLI + " ms after: " + waits());

@@ -31,6 +31,13 @@ public final class SnapshotAudit {
     this.copies = new Copies(client, rules);
   }
 
+  /** Begins to remove the schedule of the root, if there is one. */
+  public static void endSchedule(SimulatedWorld world, ClientStack client) {
+    if (world.read(Copies::hasSchedule)) {
+      Futures.ignore(Copies.unschedule(client));
+    }
+  }
+
   /** Reads every file of every copy and of the {@link CloneWorkload}s, until that succeeds. */
   public void read(Runnable done) {
     List<CompletableFuture<?>> reads = new ArrayList<>();
