@@ -168,6 +168,14 @@ class SimulationTest {
     assertPassed(Simulation.runWithout(2_003_000_496, Set.of("FOLLOWERS")));
   }
 
+  /** A power cut undoes the deletion of the pack record that a move left on the first disk. */
+  @Test
+  @Tag("slow")
+  void deletedReplicaMayReturnWithAnOlderPromise() {
+    assertPassed(outcomeOf(2_701_100_085L));
+    assertReached(2_701_100_085L, "DELETED_REPLICA_RETURNS_WITH_OLDER_PROMISE");
+  }
+
   private static void assertReached(long seed, String situation) {
     assertThat(outcomeOf(seed).coverage().reached())
         .as("seed %d has changed its meaning: find another, or write a scripted test", seed)

@@ -50,6 +50,9 @@ public final class ClusterView {
   /** The replicas that a master has told their server to delete. */
   final Set<ReplicaName> released = new HashSet<>();
 
+  /** The highest version that each replica has reported as promised. */
+  final Map<ReplicaName, Long> promises = new HashMap<>();
+
   /** The replicas that a master has had computed from a stripe, or copied from such a replica. */
   private final Set<ReplicaName> rebuilt = new HashSet<>();
 

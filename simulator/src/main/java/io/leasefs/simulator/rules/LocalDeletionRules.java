@@ -55,6 +55,9 @@ final class LocalDeletionRules {
   /** The replicas whose last report had no seal. */
   private final Set<ReplicaName> unsealed = new HashSet<>();
 
+  /** What each replica had promised when it was deleted at the master's command. */
+  private final Map<ReplicaName, Long> endedPromises = new HashMap<>();
+
   LocalDeletionRules(EventLoop loop, ClusterView cluster, DiskDamage damage) {
     this.loop = loop;
     this.cluster = cluster;
@@ -70,6 +73,9 @@ final class LocalDeletionRules {
     for (Heartbeat.ReplicaReport report : ClusterView.reportsIn(request)) {
       ReplicaName name =
           new ReplicaName(request.server(), report.spec().handle(), report.replica());
+      if (report.promised() < endedPromises.getOrDefault(name, 0L)) {
+        loop.reached("DELETED_REPLICA_RETURNS_WITH_OLDER_PROMISE");
+      }
       var _ = report.seal().isEmpty() ? unsealed.add(name) : unsealed.remove(name);
       if (report.state() == Heartbeat.ReplicaState.DAMAGED) {
         damaged.add(name);
@@ -112,6 +118,10 @@ final class LocalDeletionRules {
   private void judge(ServerId server, Held old, List<Held> earlier, List<Held> left) {
     ChunkHandle chunk = old.content().handle();
     ReplicaName name = new ReplicaName(server, chunk, old.content().replica());
+    if (left.isEmpty() && cluster.released.contains(name)) {
+      // I3: its promise ends with it. A crash may bring back an older pack record of the replica.
+      endedPromises.put(name, Objects.requireNonNullElse(cluster.promises.remove(name), 0L));
+    }
     ChunkSeal seal = cluster.logged(chunk).flatMap(ChunkEntry::seal).orElse(null);
     if (seal == null || !hasContent(old, seal) || cluster.released.contains(name)) {
       return;

@@ -59,9 +59,6 @@ public final class ReplicaRules {
    */
   private @Nullable ServerId turned;
 
-  /** The highest version that each replica has reported as promised. */
-  private final Map<ReplicaName, Long> promises = new LinkedHashMap<>();
-
   private record LoggedSeal(ChunkHandle chunk, long version, ChunkSeal seal) {}
 
   private final Set<LoggedSeal> loggedSeals = new HashSet<>();
@@ -89,12 +86,12 @@ public final class ReplicaRules {
 
   /** Returns the highest version that the replica has reported as promised, or 0 if none. */
   long promised(ReplicaName copy) {
-    return promises.getOrDefault(copy, 0L);
+    return cluster.promises.getOrDefault(copy, 0L);
   }
 
   /** The server may have lost what its replicas promised. */
   public void forgetsPromises(ServerId id) {
-    if (promises.keySet().removeIf(copy -> copy.server().equals(id))) {
+    if (cluster.promises.keySet().removeIf(copy -> copy.server().equals(id))) {
       loop.exempted(Exemption.I3_LOST_DISK);
     }
   }
@@ -161,7 +158,7 @@ public final class ReplicaRules {
       if (answer.certainty() == Heartbeat.Certainty.DAMAGED) {
         continue; // no decision relies on a corrupt replica's promise
       }
-      promises.merge(
+      cluster.promises.merge(
           new ReplicaName(request.server(), answer.chunk(), answer.replica()),
           answer.promised(),
           Math::max);
@@ -172,7 +169,7 @@ public final class ReplicaRules {
       forces.tells(request.server(), start, cluster.core(request.server(), start.chunk()));
       Heartbeat.LeaseName version = new Heartbeat.LeaseName(start.chunk(), start.version());
       started.add(new ServerVersion(request.server(), request.incarnation(), version));
-      promises.merge(
+      cluster.promises.merge(
           new ReplicaName(request.server(), start.chunk(), start.replica()),
           start.version(),
           Math::max);
