@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver;
 
+import static com.google.common.base.Preconditions.checkArgument;
 import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.util.Objects.requireNonNull;
 
@@ -354,25 +355,19 @@ public final class ChunkServerMain {
   }
 
   private static String rack(String text) {
-    if (text.contains(",")) {
-      throw new IllegalArgumentException("'" + text + "' is a list, but a server is in one rack");
-    }
+    checkArgument(!text.contains(","), "'%s' is a list, but a server is in one rack", text);
     return Locality.checkRack(text);
   }
 
   private static Duration scrubPeriod(String text) {
     Duration period = DurationText.parse(text);
-    if (period.toSeconds() < 1) {
-      throw new IllegalArgumentException("must be at least 1s");
-    }
+    checkArgument(period.toSeconds() >= 1, "must be at least 1s");
     return period;
   }
 
   private static Duration diskTimeout(String text) {
     Duration timeout = DurationText.parse(text);
-    if (!timeout.isZero() && timeout.toSeconds() < 30) {
-      throw new IllegalArgumentException("must be 0 or at least 30s");
-    }
+    checkArgument(timeout.isZero() || timeout.toSeconds() >= 30, "must be 0 or at least 30s");
     return timeout;
   }
 

@@ -13,7 +13,6 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
-import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.AdminService;
 import io.leasefs.master.service.ClientService;
@@ -71,16 +70,7 @@ public final class Master {
     this.state = new LeaderReads(state, singleReplicaGoal);
     this.loop =
         new ControlLoop(
-            new Environment(
-                settings,
-                this.clock,
-                scheduler,
-                log,
-                this.state,
-                random,
-                new SpreadPlacement(),
-                events,
-                heap),
+            new Environment(settings, this.clock, scheduler, log, this.state, random, events, heap),
             threads);
     state.observe(loop::updateTimers);
   }

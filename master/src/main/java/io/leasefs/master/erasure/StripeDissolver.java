@@ -10,7 +10,7 @@ import io.leasefs.master.gc.Removal;
 import io.leasefs.master.gc.RemovalGate;
 import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.placer.ReplicaPlacer;

@@ -23,7 +23,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AddStripe;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.restore.Origins;
 import io.leasefs.master.state.chunk.ChunkEntry;

@@ -232,7 +232,6 @@ public final class LeaderState {
             pauses,
             replicas,
             writeStreams,
-            environment.placement(),
             environment.random());
     closer = new ChunkCloser(context, outbox, parts.requests());
     slowServerMonitor = new SlowServerMonitor(context, slowServers, writeStreams, placer, closer);

@@ -148,19 +148,11 @@ public final class LockManager {
     });
     checkNotEvicted(client, ErrorCode.FENCED);
     requireRoom(read(LockTable::sessionCount), MAX_SESSIONS, "lock sessions");
-    log.propose(
-        new Operation.OpenLockSession(owner, ttlNanos, detached, caller, client),
+    log.proposeFor(
         reply,
-        (committed, failure) -> {
-          if (committed == null) {
-            reply.completeExceptionally(failure);
-            return;
-          }
-          if (committed.result() instanceof OperationResult.Rejected rejected) {
-            reply.completeExceptionally(rejected.toException());
-            return;
-          }
-          SessionId id = ((OperationResult.Registered) committed.result().valueOrThrow()).session();
+        new Operation.OpenLockSession(owner, ttlNanos, detached, caller, client),
+        value -> {
+          SessionId id = ((OperationResult.Registered) value).session();
           expiry.add(id, ttlNanos, 0, clock.nanos());
           reply.complete(id);
         });

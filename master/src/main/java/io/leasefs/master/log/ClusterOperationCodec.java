@@ -220,9 +220,7 @@ final class ClusterOperationCodec {
     return new Operation.SetAllowance(
         new SessionId(from.getSession()),
         new FilePath(from.getDirectory()),
-        from.hasAtLeast()
-            ? Optional.of(CachingCodec.toModel(from.getAtLeast()))
-            : Optional.empty());
+        ProtoCodec.optional(from.hasAtLeast(), from.getAtLeast(), CachingCodec::toModel));
   }
 
   static OperationProto.EndExpiredOpenings toProto(Operation.EndExpiredOpenings o) {

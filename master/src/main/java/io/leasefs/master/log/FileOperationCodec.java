@@ -90,9 +90,7 @@ final class FileOperationCodec {
         new FilePath(from.getPath()),
         from.getToken(),
         from.getWallMillis(),
-        from.hasExpectedFile()
-            ? Optional.of(new FileId(from.getExpectedFile()))
-            : Optional.empty());
+        ProtoCodec.optional(from.hasExpectedFile(), from.getExpectedFile(), FileId::new));
   }
 
   private static OperationProto.AddChunk toProto(Operation.AddChunk o) {
@@ -183,9 +181,7 @@ final class FileOperationCodec {
                 new SealedChunk(
                     new ChunkHandle(from.getSealedChunk()), ProtoCodec.toModel(from.getSeal())))
             : Optional.empty(),
-        from.hasPublication()
-            ? Optional.of(ProtoCodec.toModel(from.getPublication()))
-            : Optional.empty(),
+        ProtoCodec.optional(from.hasPublication(), from.getPublication(), ProtoCodec::toModel),
         from.getEndSession(),
         from.getWallMillis(),
         from.hasWrittenMillis() ? Optional.of(from.getWrittenMillis()) : Optional.empty());

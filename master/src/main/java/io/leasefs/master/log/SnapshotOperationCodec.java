@@ -19,7 +19,6 @@ import io.leasefs.master.log.Operation.ReserveCopy;
 import io.leasefs.master.log.Operation.SnapshotOperation;
 import io.leasefs.master.log.Operation.StageCopy;
 import io.leasefs.proto.v1.OperationProto;
-import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Converts the operations on snapshots, clones and shared chunks to and from their messages. */
@@ -188,9 +187,7 @@ final class SnapshotOperationCodec {
     return new Operation.SetSnapshotSchedule(
         SharedFieldsCodec.toModel(from.getCall()),
         new FilePath(from.getDirectory()),
-        from.hasSchedule()
-            ? Optional.of(SnapshotsCodec.toSchedule(from.getSchedule()))
-            : Optional.empty());
+        ProtoCodec.optional(from.hasSchedule(), from.getSchedule(), SnapshotsCodec::toSchedule));
   }
 
   static Operation toModel(OperationProto.ExpireSnapshot from) {

@@ -1,7 +1,6 @@
 package io.leasefs.master.placement;
 
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,8 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a few candidates for a {@link PlacementPolicy} to compare, at a cost that does not depend
- * on the size of the cluster. In a small cluster, the sample has every suitable server.
+ * Finds a few candidates for {@link SpreadPlacement} to compare, at a cost that does not depend on
+ * the size of the cluster. In a small cluster, the sample has every suitable server.
  *
  * <h2>Pools</h2>
  *

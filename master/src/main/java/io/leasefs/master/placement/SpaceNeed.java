@@ -1,7 +1,6 @@
 package io.leasefs.master.placement;
 
 import io.leasefs.common.api.Heartbeat.DiskReport;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import org.jspecify.annotations.Nullable;
 
 /**

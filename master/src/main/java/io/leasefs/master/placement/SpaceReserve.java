@@ -1,7 +1,5 @@
 package io.leasefs.master.placement;
 
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
-
 /** The free space that each kind of work must leave on a disk. */
 public enum SpaceReserve {
   /** Repairs, and conversions that free space, stop only at a full disk. */

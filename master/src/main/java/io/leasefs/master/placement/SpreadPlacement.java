@@ -16,9 +16,18 @@ import java.util.Map;
  * first replica goes near the writer. The chain starts at the nearest server and enters each rack
  * once.
  */
-public final class SpreadPlacement implements PlacementPolicy {
-  @Override
-  public List<Candidate> choose(
+public final class SpreadPlacement {
+  private SpreadPlacement() {}
+
+  /**
+   * Chooses up to {@code count} candidates, in chain order. This is a pure function.
+   *
+   * @param taken the racks of the existing replicas
+   * @param sizes decides how many of these and the new replicas a rack should hold
+   * @param bytesNeeded the space that a replica needs
+   * @param salt breaks ties
+   */
+  public static List<Candidate> choose(
       List<Candidate> candidates,
       List<String> taken,
       RackSizes sizes,

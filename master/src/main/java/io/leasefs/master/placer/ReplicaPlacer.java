@@ -18,13 +18,13 @@ import io.leasefs.master.cluster.ServerRegistry;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placement.CandidateSampler;
 import io.leasefs.master.placement.CandidateSampler.Spread;
-import io.leasefs.master.placement.PlacementPolicy;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.RackSizes;
 import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placement.SpaceReserve;
+import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.PauseDetector;
@@ -59,7 +59,6 @@ public final class ReplicaPlacer {
   private final PauseDetector pauses;
   private final ReplicaMap replicas;
   private final ChunksByServer writeStreams;
-  private final PlacementPolicy policy;
   private final RandomSource random;
 
   // Each includes the servers of the one before, and is used only if those are too few.
@@ -86,7 +85,6 @@ public final class ReplicaPlacer {
       PauseDetector pauses,
       ReplicaMap replicas,
       ChunksByServer writeStreams,
-      PlacementPolicy policy,
       RandomSource random) {
     this.clock = clock;
     this.metadata = metadata;
@@ -95,7 +93,6 @@ public final class ReplicaPlacer {
     this.pauses = pauses;
     this.replicas = replicas;
     this.writeStreams = writeStreams;
-    this.policy = policy;
     this.random = random;
     inService = sampler(ServerStatus::isPreferredForReplicas, Server::nextDisk);
     reachable = sampler(ReplicaPlacer::isReachable, Server::nextDisk);
@@ -133,7 +130,7 @@ public final class ReplicaPlacer {
       candidates.add(one.withDistance(distances.to(server.logged())));
     }
     List<Candidate> chosen =
-        policy.choose(
+        SpreadPlacement.choose(
             candidates, List.of(), servers.rackSizes(), goal, capacityBytes, random.nextLong());
     if (needsDrainingServers(least, need)) {
       chosen = withDrainingServers(chosen, goal, capacityBytes);
@@ -166,7 +163,8 @@ public final class ReplicaPlacer {
     int missing = goal - chain.size();
     SpaceNeed need = SpaceNeed.outside(SpaceReserve.WRITES, bytes);
     List<Candidate> sample = draining.sample(need, this::standsIn, new Spread(missing, racks));
-    chain.addAll(policy.choose(sample, racks, RackSizes.EQUAL, missing, bytes, /* salt= */ 0));
+    chain.addAll(
+        SpreadPlacement.choose(sample, racks, RackSizes.EQUAL, missing, bytes, /* salt= */ 0));
     return chain.size() < ControlSettings.minReplicas(goal) ? chosen : chain;
   }
 
@@ -298,8 +296,8 @@ public final class ReplicaPlacer {
   public boolean avoidsSlowServers(int goal, long capacityBytes) {
     List<Candidate> candidates =
         sample(goal, SpaceNeed.outside(SpaceReserve.WRITES, capacityBytes));
-    return policy
-        .choose(candidates, List.of(), servers.rackSizes(), goal, capacityBytes, 0)
+    return SpreadPlacement.choose(
+            candidates, List.of(), servers.rackSizes(), goal, capacityBytes, 0)
         .stream()
         .noneMatch(Candidate::slow);
   }
@@ -315,7 +313,8 @@ public final class ReplicaPlacer {
     List<String> racks = data.stream().map(this::rack).toList();
     SpaceNeed need = SpaceNeed.outside(SpaceReserve.REPAIR, lengthBytes);
     List<Candidate> candidates = preferred().sample(need, except(data), new Spread(count, racks));
-    return policy.choose(candidates, racks, RackSizes.EQUAL, count, lengthBytes, random.nextLong());
+    return SpreadPlacement.choose(
+        candidates, racks, RackSizes.EQUAL, count, lengthBytes, random.nextLong());
   }
 
   /** How racks are weighed for this chunk. A stripe is spread evenly, whatever their sizes. */
@@ -359,8 +358,7 @@ public final class ReplicaPlacer {
 
   /** Chooses one of the candidates for an additional replica of a chunk. */
   public Optional<Candidate> choose(ChunkEntry entry, List<Candidate> candidates) {
-    return policy
-        .choose(
+    return SpreadPlacement.choose(
             candidates,
             takenRacks(entry),
             rackSizes(entry),

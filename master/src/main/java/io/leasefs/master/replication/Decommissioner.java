@@ -1,7 +1,7 @@
 package io.leasefs.master.replication;
 
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
@@ -47,11 +47,9 @@ public final class Decommissioner {
   }
 
   private boolean hasSuccessor(ChunkEntry entry, ServerId holder) {
-    for (Member member : entry.active().members()) {
-      if (!member.server().equals(holder) && servers.status(member.server()).mayHoldLease()) {
-        return true;
-      }
-    }
-    return false;
+    return Loops.any(
+        entry.active().members(),
+        member ->
+            !member.server().equals(holder) && servers.status(member.server()).mayHoldLease());
   }
 }

@@ -165,7 +165,8 @@ public final class LearnerTracker {
     List<Member> damaged = health.partialSources(entry);
     if (!damaged.isEmpty()) {
       return ReplicationPlanner.source(damaged, idleNanos(entry, learner, now))
-          .map(source -> copy(entry, learner, source, /* partial= */ true));
+          .map(source ->
+              copy(entry, learner.member(), source, Optional.empty(), /* partial= */ true));
     }
     if (needsRebuild(entry)) {
       return rebuild(entry, learner.member());
@@ -176,19 +177,25 @@ public final class LearnerTracker {
       return Optional.empty();
     }
     return source(entry, server, idleNanos(entry, learner, now))
-        .map(source -> copy(entry, learner, source, /* partial= */ false));
+        .map(source ->
+            copy(entry, learner.member(), source, Optional.empty(), /* partial= */ false));
   }
 
-  private CopyCommand copy(ChunkEntry entry, Learner learner, Member source, boolean partial) {
+  private CopyCommand copy(
+      ChunkEntry entry,
+      Member learner,
+      Member source,
+      Optional<Erasure.Rebuild> rebuild,
+      boolean partial) {
     return new CopyCommand(
         origins.specOf(entry),
-        learner.member(),
+        learner,
         entry.active().version(),
         source,
         servers.address(source.server()),
         entry.seal(),
         Optional.empty(),
-        Optional.empty(),
+        rebuild,
         Copies.Priority.NORMAL,
         partial);
   }
@@ -214,18 +221,7 @@ public final class LearnerTracker {
         .map(from ->
             new Erasure.Rebuild(
                 from, /* encodes= */ false, entry.active().firstSerial(), stripe.id().value()))
-        .map(rebuild ->
-            new CopyCommand(
-                origins.specOf(entry),
-                learner,
-                entry.active().version(),
-                learner,
-                servers.address(learner.server()),
-                entry.seal(),
-                Optional.empty(),
-                Optional.of(rebuild),
-                Copies.Priority.NORMAL,
-                /* partial= */ false));
+        .map(rebuild -> copy(entry, learner, learner, Optional.of(rebuild), /* partial= */ false));
   }
 
   /**

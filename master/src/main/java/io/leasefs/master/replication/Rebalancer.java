@@ -16,7 +16,7 @@ import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.placement.BalancePlan;
 import io.leasefs.master.placement.BalancePlan.Move;
 import io.leasefs.master.placement.BalancePlan.Node;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placement.Shares;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.placer.ReplicaPlacer;

@@ -5,7 +5,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.gc.ReplicaFacts;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placement.RackSizes;
 import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placer.ReplicaPlacer;

@@ -7,7 +7,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ChunkSet;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.gc.RemovalReason;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.replication.ReplicationPlanner.AddCopy;
 import io.leasefs.master.replication.ReplicationPlanner.Copy;

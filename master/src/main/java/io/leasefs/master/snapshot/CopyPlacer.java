@@ -12,7 +12,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.cluster.ReplicaMap;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placement.SpaceReserve;
 import io.leasefs.master.placer.ReplicaPlacer;
 import io.leasefs.master.state.chunk.ChunkEntry;

@@ -79,10 +79,6 @@ public final class Backlog<T> {
     }
   }
 
-  public boolean isEmpty() {
-    return waiting.isEmpty();
-  }
-
   private void startSlice() {
     slice = new Slice(clock, SLICE_ITEMS);
     sharedUntilNanos = clock.nanos() + SHARED_SLICE_NANOS;

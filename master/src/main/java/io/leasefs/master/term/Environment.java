@@ -3,7 +3,6 @@ package io.leasefs.master.term;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.master.log.OperationLog;
-import io.leasefs.master.placement.PlacementPolicy;
 import io.leasefs.server.events.EventSink;
 
 /** Everything that differs between a real master and a simulated one. */
@@ -14,6 +13,5 @@ public record Environment(
     OperationLog log,
     StateReads state,
     RandomSource random,
-    PlacementPolicy placement,
     EventSink events,
     Heap heap) {}

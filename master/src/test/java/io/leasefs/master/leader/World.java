@@ -65,7 +65,6 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.OperationLog.RoleListener;
 import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.service.AdminService;
 import io.leasefs.master.service.ClientService;
 import io.leasefs.master.service.Layouts;
@@ -210,15 +209,7 @@ final class World {
     loop =
         new ControlLoop(
             new Environment(
-                settings,
-                clock,
-                this::after,
-                log,
-                reads,
-                () -> 42,
-                new SpreadPlacement(),
-                eventLog,
-                new FakeHeap()),
+                settings, clock, this::after, log, reads, () -> 42, eventLog, new FakeHeap()),
             ControlQueue.Threads.of(tasks::add));
     operator =
         new AdminService(

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -13,8 +12,6 @@ import org.junit.jupiter.api.Test;
 
 class SpreadPlacementTest {
   private static final long GIB = 1L << 30;
-
-  private final SpreadPlacement placement = new SpreadPlacement();
 
   @Test
   void copiesGoToDifferentRacks() {
@@ -36,7 +33,10 @@ class SpreadPlacementTest {
     List<Candidate> all = List.of(at("a", "r1", 90), at("b", "r2", 70), at("c", "r2", 50));
     assertThat(List.of(0L, 1L))
         .map(salt ->
-            placement.choose(all, List.of(), RackSizes.EQUAL, 3, 1, salt).getLast().server().name())
+            SpreadPlacement.choose(all, List.of(), RackSizes.EQUAL, 3, 1, salt)
+                .getLast()
+                .server()
+                .name())
         .containsExactlyInAnyOrder("b", "c");
   }
 
@@ -107,7 +107,8 @@ class SpreadPlacementTest {
   @Test
   void fullDiskIsNotChosen() {
     assertThat(
-            placement.choose(List.of(at("a", "r1", 1)), List.of(), RackSizes.EQUAL, 1, 2 * GIB, 0))
+            SpreadPlacement.choose(
+                List.of(at("a", "r1", 1)), List.of(), RackSizes.EQUAL, 1, 2 * GIB, 0))
         .isEmpty();
   }
 
@@ -133,7 +134,7 @@ class SpreadPlacementTest {
   @Test
   void racksOfCopiesThatThereAreAreAvoided() {
     List<Candidate> chosen =
-        placement.choose(
+        SpreadPlacement.choose(
             List.of(at("a", "r1", 90), at("b", "r2", 10)),
             List.of("r1"),
             RackSizes.EQUAL,
@@ -145,7 +146,7 @@ class SpreadPlacementTest {
   }
 
   private List<Candidate> choose(int count, Candidate... candidates) {
-    return placement.choose(List.of(candidates), List.of(), RackSizes.EQUAL, count, GIB, 0);
+    return SpreadPlacement.choose(List.of(candidates), List.of(), RackSizes.EQUAL, count, GIB, 0);
   }
 
   private static Candidate at(String server, String rack, long freeGib) {
@@ -190,8 +191,7 @@ class SpreadPlacementTest {
       }
       int chosen =
           candidates.indexOf(
-              new SpreadPlacement()
-                  .choose(candidates, List.of(), RackSizes.EQUAL, 1, 1, write)
+              SpreadPlacement.choose(candidates, List.of(), RackSizes.EQUAL, 1, 1, write)
                   .getFirst());
       stored[chosen]++;
       recent[chosen]++;
@@ -215,7 +215,7 @@ class SpreadPlacementTest {
             at("c", "r2", 90),
             local);
     for (long salt = 0; salt < 20; salt++) {
-      List<Candidate> chain = placement.choose(all, List.of(), RackSizes.EQUAL, 3, 1, salt);
+      List<Candidate> chain = SpreadPlacement.choose(all, List.of(), RackSizes.EQUAL, 3, 1, salt);
       assertThat(chain.getFirst()).isEqualTo(local);
       assertThat(chain).extracting(Candidate::rack).isSorted().contains("r2");
     }

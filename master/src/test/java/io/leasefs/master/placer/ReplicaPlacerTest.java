@@ -25,10 +25,9 @@ import io.leasefs.master.cluster.ServerStatus;
 import io.leasefs.master.cluster.SlowServers;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.log.Operation.Placement;
-import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.placement.Candidate;
 import io.leasefs.master.placement.SpaceNeed;
 import io.leasefs.master.placement.SpaceReserve;
-import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.state.MetadataState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.ServerEntry;
@@ -93,15 +92,7 @@ class ReplicaPlacerTest {
         new ServerView(registry, replicas, leases, new SlowServers(), pauses, reads, clock, terms);
     placer =
         new ReplicaPlacer(
-            clock,
-            reads,
-            servers,
-            registry,
-            pauses,
-            replicas,
-            streams,
-            new SpreadPlacement(),
-            new Random(1)::nextLong);
+            clock, reads, servers, registry, pauses, replicas, streams, new Random(1)::nextLong);
     Arrays.fill(free, DISK / 2);
   }
 

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.ChainProgress;
 import io.leasefs.common.api.PeerMessage.MemberProgress;
@@ -81,9 +83,7 @@ public final class PeerStreamCodec {
 
   private ChainProgress advancedTo(long serial) {
     ChainProgress before = receivedProgress;
-    if (before == null) {
-      throw new IllegalArgumentException("the first acknowledgement of a stream names no chunk");
-    }
+    checkArgument(before != null, "the first acknowledgement of a stream names no chunk");
     MemberProgress[] members = new MemberProgress[before.members().size()];
     for (int i = 0; i < members.length; i++) {
       MemberProgress earlier = before.members().get(i);
@@ -99,9 +99,7 @@ public final class PeerStreamCodec {
       return advancedTo(header.getChainSerial());
     }
     if (header.hasForward() && !header.getForward().hasSpec()) {
-      if (received == null) {
-        throw new IllegalArgumentException("the first mutation of a stream names no chunk");
-      }
+      checkArgument(received != null, "the first mutation of a stream names no chunk");
       peerRemembers = true;
       return new PeerMessage.Forward(
           received.spec(),

@@ -7,7 +7,6 @@ import io.leasefs.proto.v1.PeerStatusProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /** The wire form of {@link PeerStatus}. */
@@ -64,12 +63,9 @@ final class PeerStatusCodec {
         from.getAppliedIndex(),
         new PeerStatus.Addresses(
             members,
-            from.hasEndpoints()
-                ? Optional.of(ProtoCodec.toModel(from.getEndpoints()))
-                : Optional.empty(),
-            from.hasAdminAddress()
-                ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
-                : Optional.empty()),
+            ProtoCodec.optional(from.hasEndpoints(), from.getEndpoints(), ProtoCodec::toModel),
+            ProtoCodec.optional(
+                from.hasAdminAddress(), from.getAdminAddress(), ProtoCodec::toModel)),
         ProtoCodec.toModel(from.getRelease()),
         ProtoCodec.toModel(from.getBackups()),
         from.getReceivedBytes(),

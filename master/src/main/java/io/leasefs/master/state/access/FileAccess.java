@@ -9,6 +9,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.SpecialFile;
@@ -276,12 +277,7 @@ public final class FileAccess {
     if (inode == null || !permits(inode, bits)) {
       return false;
     }
-    for (Inode entry : core.tree.links.entries(inode)) {
-      if (mayReach(entry, inode)) {
-        return true;
-      }
-    }
-    return false;
+    return Loops.any(core.tree.links.entries(inode), entry -> mayReach(entry, inode));
   }
 
   /** Whether the caller reaches one entry. If that is deleted, owning {@code inode} counts. */

@@ -205,33 +205,12 @@ public record ChunkEntry(
   }
 
   public ChunkEntry withActive(Configuration configuration, List<Participant> newInitialMembers) {
-    return new ChunkEntry(
-        spec,
-        index,
-        lastVersion,
-        configuration,
-        newInitialMembers,
-        pending,
-        lease,
-        content,
-        sealedForEver,
-        learners,
-        fixedLength);
+    return withVersions(lastVersion, configuration, newInitialMembers, pending, lease);
   }
 
   public ChunkEntry withPending(Optional<Pending> change) {
-    return new ChunkEntry(
-        spec,
-        index,
-        change.isPresent() ? change.get().version() : lastVersion,
-        active,
-        initialMembers,
-        change,
-        lease,
-        content,
-        sealedForEver,
-        learners,
-        fixedLength);
+    long last = change.isPresent() ? change.get().version() : lastVersion;
+    return withVersions(last, active, initialMembers, change, lease);
   }
 
   /**
@@ -239,18 +218,8 @@ public record ChunkEntry(
    * dropped, because the lost log entries may have continued it with another seed.
    */
   public ChunkEntry inGeneration(int generation) {
-    return new ChunkEntry(
-        spec,
-        index,
-        ChunkVersion.decode(lastVersion).inGeneration(generation).encode(),
-        active,
-        initialMembers,
-        Optional.empty(),
-        lease,
-        content,
-        sealedForEver,
-        learners,
-        fixedLength);
+    long last = ChunkVersion.decode(lastVersion).inGeneration(generation).encode();
+    return withVersions(last, active, initialMembers, Optional.empty(), lease);
   }
 
   /** Without a lease there is no primary either. */
@@ -260,14 +229,23 @@ public record ChunkEntry(
             ? active
             : new Configuration(
                 active.version(), Optional.empty(), active.members(), active.firstSerial());
+    return withVersions(lastVersion, configuration, initialMembers, pending, newLease);
+  }
+
+  private ChunkEntry withVersions(
+      long lastVersion,
+      Configuration active,
+      List<Participant> initialMembers,
+      Optional<Pending> pending,
+      Optional<Lease> lease) {
     return new ChunkEntry(
         spec,
         index,
         lastVersion,
-        configuration,
+        active,
         initialMembers,
         pending,
-        newLease,
+        lease,
         content,
         sealedForEver,
         learners,
@@ -279,18 +257,7 @@ public record ChunkEntry(
   }
 
   public ChunkEntry withContent(ChunkContent newContent, boolean forEver) {
-    return new ChunkEntry(
-        spec,
-        index,
-        lastVersion,
-        active,
-        initialMembers,
-        pending,
-        lease,
-        newContent,
-        forEver,
-        learners,
-        fixedLength);
+    return copy(newContent, forEver, learners, fixedLength);
   }
 
   public boolean isLost() {
@@ -313,18 +280,7 @@ public record ChunkEntry(
   }
 
   public ChunkEntry withLearners(List<Learner> newLearners) {
-    return new ChunkEntry(
-        spec,
-        index,
-        lastVersion,
-        active,
-        initialMembers,
-        pending,
-        lease,
-        content,
-        sealedForEver,
-        newLearners,
-        fixedLength);
+    return copy(content, sealedForEver, newLearners, fixedLength);
   }
 
   /** The bytes that the chunk contributes to its file; empty while it can grow. */
@@ -401,6 +357,14 @@ public record ChunkEntry(
   }
 
   public ChunkEntry withFixedLength(OptionalLong length) {
+    return copy(content, sealedForEver, learners, length);
+  }
+
+  private ChunkEntry copy(
+      ChunkContent content,
+      boolean sealedForEver,
+      List<Learner> learners,
+      OptionalLong fixedLength) {
     return new ChunkEntry(
         spec,
         index,
@@ -412,6 +376,6 @@ public record ChunkEntry(
         content,
         sealedForEver,
         learners,
-        length);
+        fixedLength);
   }
 }

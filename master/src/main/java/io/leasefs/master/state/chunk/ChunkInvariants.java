@@ -1,5 +1,7 @@
 package io.leasefs.master.state.chunk;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Member;
@@ -50,18 +52,14 @@ final class ChunkInvariants {
   }
 
   private static void require(boolean holds, ChunkEntry chunk, String what) {
-    if (!holds) {
-      throw new IllegalStateException("chunk " + chunk.handle() + " " + what + ": " + chunk);
-    }
+    checkState(holds, "chunk %s %s: %s", chunk.handle(), what, chunk);
   }
 
   /** Checks that a stripe's members exist, are in no other stripe and cannot change. */
   static void check(Stripe stripe, ChunkTable chunks) {
     for (ChunkHandle handle : stripe.members()) {
       ChunkEntry member = chunks.find(handle);
-      if (member == null) {
-        throw new IllegalStateException("chunk " + handle + " is missing from " + stripe);
-      }
+      checkState(member != null, "chunk %s is missing from %s", handle, stripe);
       require(member.isShareable() && member.sealedForEver(), member, "is coded, but not final");
       require(
           chunks.stripes().of(handle).equals(Optional.of(stripe)), member, "is in another stripe");

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
  * snapshot stores one copy of each file, and makes the inodes that show it on demand.
  */
 public interface SharedEntries {
-  /** Called before a live inode is changed. */
-  void changed(Inode inode);
-
   void entered(Inode.Directory parent, Inode child);
 
   void left(Inode.Directory parent, Inode child);

@@ -4,6 +4,7 @@ import com.google.common.collect.MultimapBuilder;
 import com.google.common.collect.SortedSetMultimap;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation.Placement;
@@ -134,12 +135,8 @@ public final class Reservations {
 
   private static boolean covers(
       NavigableMap<Long, Reserved> table, ChunkHandle chunk, ServerId server) {
-    for (Placement place : find(table, chunk).map(Reserved::placements).orElse(List.of())) {
-      if (place.server().equals(server)) {
-        return true;
-      }
-    }
-    return false;
+    List<Placement> places = find(table, chunk).map(Reserved::placements).orElse(List.of());
+    return Loops.any(places, place -> place.server().equals(server));
   }
 
   private static Optional<Reserved> find(NavigableMap<Long, Reserved> table, ChunkHandle chunk) {

@@ -29,20 +29,14 @@ public record ServerEntry(
   }
 
   public ServerEntry withSession(Optional<SessionId> newSession) {
-    return new ServerEntry(
-        server,
-        endpoints,
-        rack,
-        incarnation,
-        nonce,
-        bootId,
-        disks,
-        newSession,
-        draining,
-        registeredMillis);
+    return copy(newSession, draining);
   }
 
   public ServerEntry withDraining(boolean newDraining) {
+    return copy(session, newDraining);
+  }
+
+  private ServerEntry copy(Optional<SessionId> session, boolean draining) {
     return new ServerEntry(
         server,
         endpoints,
@@ -52,7 +46,7 @@ public record ServerEntry(
         bootId,
         disks,
         session,
-        newDraining,
+        draining,
         registeredMillis);
   }
 }

@@ -70,7 +70,7 @@ public final class SharedSnapshots implements SharedEntries {
 
   // ---------------------------------------------------------------- changes of live inodes
 
-  @Override
+  /** Called before a live inode is changed. */
   public void changed(Inode inode) {
     long origin = inode.named().id;
     whereOpen(origin, changes -> changes.mark(origin));
