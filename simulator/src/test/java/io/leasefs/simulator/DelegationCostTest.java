@@ -130,6 +130,23 @@ class DelegationCostTest {
         .hasSizeLessThanOrEqualTo(4);
   }
 
+  /** The kernel closes a file before it releases it, so each one is marked as being written. */
+  @Test
+  void writersMarksAddFewRequestsToAnImport() {
+    ScriptedMount mount =
+        new ScriptedMount(
+            script.world, script.clientHost(3).begin(), 30 * SECOND, /* writeBack= */ false);
+    for (int number = -20; number < 200; number++) {
+      if (number == 0) {
+        mount.calls.clear();
+      }
+      Descriptor file = await(mount.create(directory, "f" + number, 100));
+      await(file.close().thenCompose(_ -> file.release()));
+      script.pass(MILLI);
+    }
+    assertThat(mount.calls).filteredOn("writeFiles"::equals).hasSizeBetween(200, 210);
+  }
+
   private List<String> callsOfACommit(String name) {
     await(save(name + "-warm"));
     Descriptor database = await(holder.create(directory, name, 8_192));

@@ -185,8 +185,18 @@ public final class WriterMarks {
   private synchronized void linger() {
     if (!lingering && !ended.isEmpty()) {
       lingering = true;
-      scheduler.after(lingerNanos, () -> Futures.ignore(flush().thenRun(this::lingered)));
+      WriterMark oldest = ended.element();
+      scheduler.after(
+          lingerNanos,
+          () ->
+              Futures.ignore(
+                  (isOldest(oldest) ? flush() : Futures.done()).thenRun(this::lingered)));
     }
+  }
+
+  /** If not, a batch has taken it along, and the later ends can wait for the next one. */
+  private synchronized boolean isOldest(WriterMark end) {
+    return end.equals(ended.peek());
   }
 
   private synchronized void lingered() {
