@@ -76,11 +76,10 @@ public final class MirrorRun {
     pass(MAX_FAULT_NANOS, mirror::hasTakenAllSteps);
     chaos.heal();
     mirror.heal();
-    long healed = loop.now();
     mirror.finish(this::pass).ifPresent(problem -> loop.violated(MirrorScenario.PROGRESS, problem));
     world.masters().catchUp();
     check();
-    return outcome(chaos, loop.now() - healed);
+    return outcome(chaos);
   }
 
   private boolean pass(long nanos, BooleanSupplier condition) {
@@ -99,7 +98,7 @@ public final class MirrorRun {
     mirror.check();
   }
 
-  private Outcome outcome(Chaos chaos, long convergeNanos) {
+  private Outcome outcome(Chaos chaos) {
     Map<String, Integer> faults = mirror.counts();
     chaos.counts().forEach((kind, count) -> faults.merge(kind.name(), count, Integer::sum));
     return Outcome.of(
@@ -109,7 +108,7 @@ public final class MirrorRun {
         mirror.acknowledged(),
         faults,
         chaos.injected(),
-        Outcome.Ending.after(convergeNanos),
+        Outcome.Ending.UNMEASURED,
         world.swarm() + ", " + mirror);
   }
 }

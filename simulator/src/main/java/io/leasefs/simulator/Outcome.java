@@ -35,7 +35,6 @@ import java.util.TreeMap;
  * @param coverage the checks that were evaluated and the exemptions that were used
  * @param histories files whose history was checked for linearizability
  * @param undecided histories whose check exceeded its budget
- * @param convergeNanos the time from the end of faults until all clients had written and closed
  * @param unavailable whether the run ended early because a chunk had no healthy replica left
  * @param violation the violated invariant, if any
  * @param newest the last events before a violation
@@ -62,7 +61,6 @@ public record Outcome(
     Coverage coverage,
     long histories,
     long undecided,
-    long convergeNanos,
     boolean unavailable,
     Optional<Violation> violation,
     List<String> newest,
@@ -79,11 +77,8 @@ public record Outcome(
   }
 
   /** The components that only the runs under random faults measure. */
-  record Ending(
-      long unknown, long histories, long undecided, long convergeNanos, boolean unavailable) {
-    static Ending after(long convergeNanos) {
-      return new Ending(0, 0, 0, convergeNanos, /* unavailable= */ false);
-    }
+  record Ending(long unknown, long histories, long undecided, boolean unavailable) {
+    static final Ending UNMEASURED = new Ending(0, 0, 0, /* unavailable= */ false);
   }
 
   /** The outcome of a run that chooses its own faults, and has just ended in this world. */
@@ -96,7 +91,7 @@ public record Outcome(
       String drawn) {
     Map<String, Integer> counts = new TreeMap<>();
     struck.forEach(fault -> counts.merge(fault, 1, Integer::sum));
-    return of(seed, world, workloads, acknowledged, counts, struck, Ending.after(0), drawn);
+    return of(seed, world, workloads, acknowledged, counts, struck, Ending.UNMEASURED, drawn);
   }
 
   static Outcome of(
@@ -133,7 +128,6 @@ public record Outcome(
         loop.coverage(),
         ending.histories(),
         ending.undecided(),
-        ending.convergeNanos(),
         ending.unavailable(),
         Optional.ofNullable(loop.violation()),
         loop.violation() == null ? List.of() : loop.newest(),

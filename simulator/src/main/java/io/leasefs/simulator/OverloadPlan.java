@@ -2,14 +2,12 @@ package io.leasefs.simulator;
 
 import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
 
-import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.runtime.Rates;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.workload.OverloadWorkload;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 
 /** What a seed draws for an {@link OverloadRun}. */
 record OverloadPlan(
@@ -36,31 +34,15 @@ record OverloadPlan(
   static OverloadPlan draw(Random random) {
     Background background = pick(random, List.of(Background.values()));
     Swarm swarm =
-        new Swarm(
+        Swarm.withoutRandomFaults(
             /* chunkServers= */ random.nextInt(background == Background.NOTHING ? 3 : 4, 7),
             /* clients= */ random.nextInt(1, 5),
             /* replication= */ random.nextInt(4) == 0 ? 2 : 3,
             random.nextBoolean() ? Durability.REPLICATED : Durability.SYNCED,
             /* ttlNanos= */ 10 * SECOND,
             /* clientTtlNanos= */ 15 * SECOND,
-            /* loadNanos= */ 0,
-            /* faults= */ Set.of(),
-            /* everyNanos= */ 0,
-            /* loss= */ 0,
-            /* doubling= */ 0,
             /* wireNanos= */ random.nextInt(4) == 0 ? 10 * MILLI : MILLI / 2,
-            /* slowLogNanos= */ 2 * MILLI,
-            /* maxRecordBytes= */ 0,
-            /* writesOn= */ random.nextInt(4) > 0,
-            /* clocksInBound= */ true,
-            /* powerCuts= */ 0,
-            /* scrubs= */ false,
-            /* files= */ 0,
-            /* readsOneIn= */ 15,
-            /* lingers= */ false,
-            /* clocksOpposed= */ false,
-            /* heartbeatNanos= */ SECOND,
-            LeaseTerms.ofTtl(10 * SECOND).driftPpm());
+            /* writesOn= */ random.nextInt(4) > 0);
     Rates rates =
         new Rates(
             pick(random, List.of(5, 10, 20, 100)) * BYTES_PER_MEGABIT,

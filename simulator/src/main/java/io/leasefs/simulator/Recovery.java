@@ -50,8 +50,6 @@ final class Recovery implements RestoreWorkload.Driver {
   /** Whether a chunk has no healthy replica left, so that the cluster cannot recover by itself. */
   boolean unrecoverable;
 
-  long converged;
-
   Recovery(Scenario scenario, CheckedLoop checked) {
     this.scenario = scenario;
     this.loop = scenario.loop;
@@ -120,9 +118,9 @@ final class Recovery implements RestoreWorkload.Driver {
       }
       done = pass(deadline - loop.now(), allDone);
     }
-    converged = loop.now() - healed;
+    long waited = loop.now() - healed;
     if (!done && !loop.isOver() && !isLost()) {
-      loop.violated("I19", "clients still wait, " + converged / MILLI + " ms after: " + waits());
+      loop.violated("I19", "clients still wait, " + waited / MILLI + " ms after: " + waits());
     }
   }
 

@@ -3,7 +3,6 @@ package io.leasefs.simulator;
 import static io.leasefs.simulator.runtime.SplitMixRandom.pick;
 
 import io.leasefs.client.CreateOptions;
-import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -16,7 +15,6 @@ import io.leasefs.simulator.workload.ShortageWorkload;
 import io.leasefs.simulator.workload.ShortageWorkload.Write;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.ChunkNode;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -65,31 +63,15 @@ final class ShortageRun extends DirectedRun {
   }
 
   private static Swarm drawSwarm(Random random) {
-    return new Swarm(
+    return Swarm.withoutRandomFaults(
         /* chunkServers= */ random.nextInt(3, 6),
         /* clients= */ 1,
         /* replication= */ 3,
         CreateOptions.DEFAULT.durability(),
         TTL_NANOS,
         /* clientTtlNanos= */ 15 * SECOND,
-        /* loadNanos= */ 0,
-        EnumSet.noneOf(Swarm.Fault.class),
-        /* everyNanos= */ 0,
-        /* loss= */ 0,
-        /* doubling= */ 0,
         /* wireNanos= */ random.nextInt(4) == 0 ? 10 * MILLI : MILLI / 2,
-        /* slowLogNanos= */ 2 * MILLI,
-        /* maxRecordBytes= */ 0,
-        /* writesOn= */ true,
-        /* clocksInBound= */ true,
-        /* powerCuts= */ 0,
-        /* scrubs= */ false,
-        /* files= */ 0,
-        /* readsOneIn= */ 15,
-        /* lingers= */ false,
-        /* clocksOpposed= */ false,
-        /* heartbeatNanos= */ TTL_NANOS / 10,
-        LeaseTerms.ofTtl(TTL_NANOS).driftPpm());
+        /* writesOn= */ true);
   }
 
   Outcome run() {

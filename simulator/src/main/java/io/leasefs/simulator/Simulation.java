@@ -198,7 +198,6 @@ public final class Simulation {
             scenario.records.unknown(),
             checked.histories,
             checked.undecided,
-            recovery.converged,
             recovery.unrecoverable);
     return Outcome.of(
         scenario.seed,

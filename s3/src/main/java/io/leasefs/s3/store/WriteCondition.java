@@ -13,9 +13,6 @@ import java.util.Optional;
  */
 public record WriteCondition(
     Optional<String> ifMatch, Optional<String> ifNoneMatch, ObjectLock lock, ObjectAcl acl) {
-  static final WriteCondition NONE =
-      new WriteCondition(Optional.empty(), Optional.empty(), ObjectLock.NONE, ObjectAcl.INHERITED);
-
   public static WriteCondition of(S3Request request) {
     return new WriteCondition(
         request.header("if-match"),

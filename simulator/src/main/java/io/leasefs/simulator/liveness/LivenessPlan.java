@@ -1,6 +1,5 @@
 package io.leasefs.simulator.liveness;
 
-import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ErasureScheme;
 import io.leasefs.common.model.SnapshotSchedule;
@@ -66,30 +65,14 @@ record LivenessPlan(
 
   /** Default settings. */
   Swarm swarm() {
-    return new Swarm(
+    return Swarm.withoutRandomFaults(
         racks.length(),
         /* clients= */ 3,
         REPLICATION,
         durability,
         /* ttlNanos= */ 10 * Driver.SECOND,
         ControlSettings.CLIENT_TTL_NANOS,
-        /* loadNanos= */ 0,
-        /* faults= */ Set.of(),
-        /* everyNanos= */ 0,
-        /* loss= */ 0,
-        /* doubling= */ 0,
         /* wireNanos= */ Driver.MILLI / 2,
-        /* slowLogNanos= */ 2 * Driver.MILLI,
-        /* maxRecordBytes= */ 0,
-        /* writesOn= */ true,
-        /* clocksInBound= */ true,
-        /* powerCuts= */ 0,
-        /* scrubs= */ false,
-        /* files= */ 0,
-        /* readsOneIn= */ 15,
-        /* lingers= */ false,
-        /* clocksOpposed= */ false,
-        /* heartbeatNanos= */ Driver.SECOND,
-        LeaseTerms.ofTtl(10 * Driver.SECOND).driftPpm());
+        /* writesOn= */ true);
   }
 }

@@ -157,11 +157,6 @@ public final class SimulatedGroup {
     return requireNonNull(seats.get(host.name()), host + " is no master's");
   }
 
-  /** Returns the number of committed entries. */
-  public int size() {
-    return entries.size();
-  }
-
   /** How often a leader was elected. */
   public int elections() {
     return elections;

@@ -8,7 +8,6 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedProcess;
-import io.leasefs.simulator.workload.ClientStack;
 import io.leasefs.simulator.workload.PlainClient;
 import io.leasefs.simulator.world.SimulatedWorld;
 import io.leasefs.simulator.world.Sites;
@@ -100,6 +99,6 @@ final class Administrators {
   private CompletableFuture<?> deleteLostFiles(MirroredDirectory side, PlainClient client) {
     List<String> lost = lostAtSource(side);
     lost.forEach(path -> loop.note("MIRROR DELETES the lost " + side + path));
-    return ClientStack.forAll(lost, path -> client.deleteTree(side.resolve(path)));
+    return Futures.forAll(lost, path -> client.deleteTree(side.resolve(path)));
   }
 }

@@ -157,6 +157,43 @@ public record Swarm(
       EnumSet.of(
           Fault.FSYNC_ERROR, Fault.LOST_WRITE, Fault.WIPE, Fault.ROLL_BACK, Fault.JOURNAL_ROT);
 
+  /** The parameters of a run that injects its own faults, if any, and has a fixed load. */
+  public static Swarm withoutRandomFaults(
+      int chunkServers,
+      int clients,
+      int replication,
+      Durability durability,
+      long ttlNanos,
+      long clientTtlNanos,
+      long wireNanos,
+      boolean writesOn) {
+    return new Swarm(
+        chunkServers,
+        clients,
+        replication,
+        durability,
+        ttlNanos,
+        clientTtlNanos,
+        /* loadNanos= */ 0,
+        /* faults= */ Set.of(),
+        /* everyNanos= */ 0,
+        /* loss= */ 0,
+        /* doubling= */ 0,
+        wireNanos,
+        /* slowLogNanos= */ 2 * MILLI,
+        /* maxRecordBytes= */ 0,
+        writesOn,
+        /* clocksInBound= */ true,
+        /* powerCuts= */ 0,
+        /* scrubs= */ false,
+        /* files= */ 0,
+        /* readsOneIn= */ 15,
+        /* lingers= */ false,
+        /* clocksOpposed= */ false,
+        /* heartbeatNanos= */ ttlNanos / 10,
+        LeaseTerms.ofTtl(ttlNanos).driftPpm());
+  }
+
   /** Returns the lease terms that servers are configured with. */
   public LeaseTerms terms() {
     LeaseTerms usual = LeaseTerms.ofTtl(ttlNanos);

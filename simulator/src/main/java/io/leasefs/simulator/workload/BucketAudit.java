@@ -1,6 +1,6 @@
 package io.leasefs.simulator.workload;
 
-import static io.leasefs.simulator.workload.ClientStack.forAll;
+import static io.leasefs.client.edge.Futures.forAll;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.KeyVersions;

@@ -43,7 +43,6 @@ import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -309,13 +308,6 @@ public sealed class ClientStack permits PlainClient {
   CompletableFuture<?> edit(FilePath path, Function<AsyncEditor, CompletableFuture<?>> change) {
     return openEditor(path)
         .thenCompose(editor -> andFinally(change.apply(editor), _ -> editor.close()));
-  }
-
-  /** Makes a request for each item at once. */
-  public static <T> CompletableFuture<Void> forAll(
-      Collection<T> items, Function<T, CompletableFuture<?>> request) {
-    return CompletableFuture.allOf(
-        items.stream().map(request).toArray(CompletableFuture<?>[]::new));
   }
 
   /** Runs {@code last} with the result of {@code first}, if any, and fails if either does. */

@@ -137,9 +137,9 @@ public final class ContentWorkload extends SteppedWorkload {
     boolean links = keys.size() == 1 && random.nextInt(4) == 0;
     List<FilePath> names = links ? List.of(file.path(), other) : keys;
     return (links ? requests.change(other, new PathChange.CreateLink(file.path())) : Futures.done())
-        .thenCompose(_ -> ClientStack.forAll(names, key -> note(key, content)))
+        .thenCompose(_ -> Futures.forAll(names, key -> note(key, content)))
         .thenCompose(_ -> change(file))
-        .thenCompose(_ -> ClientStack.forAll(versions, this::check))
+        .thenCompose(_ -> Futures.forAll(versions, this::check))
         .thenCompose(_ -> changeAndCheck(file, names, left - 1));
   }
 

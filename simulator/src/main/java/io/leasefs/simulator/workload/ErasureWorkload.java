@@ -57,7 +57,7 @@ public final class ErasureWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> end() {
-    return ClientStack.forAll(files, this::read);
+    return Futures.forAll(files, this::read);
   }
 
   private CompletableFuture<?> setPolicy() {

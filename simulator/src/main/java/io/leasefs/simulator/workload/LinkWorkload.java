@@ -79,7 +79,7 @@ public final class LinkWorkload extends MountWorkload {
   protected CompletableFuture<?> syncAndObserve() {
     return mount
         .sync(names.getFirst().directory())
-        .thenCompose(_ -> ClientStack.forAll(names, this::observe));
+        .thenCompose(_ -> Futures.forAll(names, this::observe));
   }
 
   @Override

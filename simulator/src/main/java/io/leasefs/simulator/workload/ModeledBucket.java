@@ -124,7 +124,7 @@ final class ModeledBucket {
                   .flatMap(key -> model.versions(key).stream())
                   .filter(one -> !one.isMarker() && (readAll || !known.containsKey(one.number())))
                   .toList();
-          return ClientStack.forAll(files, file -> read(requests, file));
+          return Futures.forAll(files, file -> read(requests, file));
         });
   }
 
@@ -152,7 +152,7 @@ final class ModeledBucket {
     List<ObjectVersion> all = new ArrayList<>(listed);
     List<FilePath> others =
         KEYS.stream().map(this::path).filter(path -> at(path, listed).isEmpty()).toList();
-    return ClientStack.forAll(
+    return Futures.forAll(
             others,
             path ->
                 requests.find(path, Optional.empty()).thenAccept(one -> one.ifPresent(all::add)))

@@ -79,9 +79,7 @@ abstract class MountWorkload extends SteppedWorkload {
                 .router
                 .ask("stat", master -> master.stat(entry.status.path()))
                 .thenAccept(seen -> check.accept(entry, seen));
-    return mount
-        .sync(entries.getFirst().status)
-        .thenCompose(_ -> ClientStack.forAll(entries, stat));
+    return mount.sync(entries.getFirst().status).thenCompose(_ -> Futures.forAll(entries, stat));
   }
 
   /** Makes the changes of one step once the tree is ready, and checks the result. */

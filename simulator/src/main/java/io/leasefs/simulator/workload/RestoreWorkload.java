@@ -333,7 +333,7 @@ public final class RestoreWorkload {
       }
       await(
           "reading the files",
-          ClientStack.forAll(
+          Futures.forAll(
               open,
               file ->
                   read(client, file)

@@ -61,7 +61,7 @@ public final class SnapshotAudit {
 
   /** Deletes all copies that must still exist, so that their chunks have to be freed. */
   public void deleteCopies(Runnable done) {
-    Futures.onDone(ClientStack.forAll(rules.kept(), this::delete), _ -> done.run(), _ -> {});
+    Futures.onDone(Futures.forAll(rules.kept(), this::delete), _ -> done.run(), _ -> {});
   }
 
   /** Retries until the copy is gone. It may be within another copy that is being deleted. */

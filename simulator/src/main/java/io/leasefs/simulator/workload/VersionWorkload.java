@@ -200,7 +200,7 @@ public final class VersionWorkload extends SteppedWorkload {
   }
 
   private CompletableFuture<?> read() {
-    return ClientStack.forAll(present.values(), this::read);
+    return Futures.forAll(present.values(), this::read);
   }
 
   private CompletableFuture<?> read(File file) {
