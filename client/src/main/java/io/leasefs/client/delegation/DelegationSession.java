@@ -83,6 +83,7 @@ final class DelegationSession {
     this.id = session.leases();
     this.renewed = requested;
     this.usedNanos = requested.nanos();
+    holder.router.leaderClock().compare(requested, session.time());
     this.trees = new DelegatedTrees(holder.settings.identity());
     this.journal =
         new Journal(
@@ -175,6 +176,7 @@ final class DelegationSession {
       renewAfterPause();
       return;
     }
+    holder.router.leaderClock().compare(requested, reply.time());
     if (reply.renewed()) {
       renewed = requested;
     }
@@ -219,7 +221,11 @@ final class DelegationSession {
     CompletableFuture<Void> sent = CompletableFuture.allOf(usersDone, flushed());
     CompletableFuture<Void> finished = new CompletableFuture<>();
     usersDone = finished;
-    monitor.later(() -> Futures.pass(sent.thenCompose(done -> finishWriters(written)), finished));
+    monitor.later(() ->
+        Futures.pass(
+            sent.thenCompose(done -> finishWriters(written))
+                .thenCompose(done -> briefly(holder.smallFiles.marks().flush())),
+            finished));
   }
 
   /** After a loss a batch may still be under way, and only closing the session fences it. */
@@ -313,8 +319,11 @@ final class DelegationSession {
   }
 
   private CompletableFuture<Void> finishWriters(List<FileId> files) {
-    CompletableFuture<Void> finished =
-        Futures.forAll(files, holder.openFiles::recalled).exceptionally(reported -> null);
+    return briefly(Futures.forAll(files, holder.openFiles::recalled));
+  }
+
+  private CompletableFuture<Void> briefly(CompletableFuture<Void> work) {
+    CompletableFuture<Void> finished = work.exceptionally(reported -> null);
     if (!finished.isDone()) {
       holder.edges.scheduler().after(WRITERS_NANOS, () -> finished.complete(null));
     }

@@ -64,7 +64,7 @@ final class Holder {
   }
 
   long wallMillis() {
-    return edges.clock().wallMillis();
+    return router.leaderClock().wallMillis();
   }
 
   /** Reports changes that programs have seen and the cluster may not have. */

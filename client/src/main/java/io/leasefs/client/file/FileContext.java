@@ -62,6 +62,11 @@ public record FileContext(
     return smallFiles.marks();
   }
 
+  /** The time of a change that is made now. */
+  public long wallMillis() {
+    return router.leaderClock().wallMillis();
+  }
+
   long now() {
     return edges.clock().nanos();
   }

@@ -160,7 +160,7 @@ public final class OpenFile {
   public synchronized void shown(long millis) {
     if (writing
         && millis > Math.max(writtenMillis, modifiedMillis)
-        && millis - context.edges().clock().wallMillis() < MAX_SKEW_MILLIS) {
+        && millis - context.wallMillis() < MAX_SKEW_MILLIS) {
       writers.shown(millis);
     }
   }
@@ -305,7 +305,7 @@ public final class OpenFile {
 
   synchronized void wroteInMemory(Descriptor writer) {
     memoryWriters.add(writer);
-    modifiedMillis = context.edges().clock().wallMillis();
+    modifiedMillis = context.wallMillis();
     changed();
   }
 
@@ -719,7 +719,7 @@ public final class OpenFile {
   }
 
   private long nextWriteMillis() {
-    long now = context.edges().clock().wallMillis();
+    long now = context.wallMillis();
     return modifiedMillis >= now && modifiedMillis - now < MAX_SKEW_MILLIS
         ? modifiedMillis + 1
         : now;

@@ -79,6 +79,7 @@ public final class MasterRouter {
   private final RetryPolicy policy;
   private final long timeoutNanos;
   private final RequestIds ids;
+  private final LeaderClock leaderClock;
   private final BlockingQueue<RequestIds> spareIds = new LinkedBlockingQueue<>(MAX_SPARE_IDS);
   private final AtomicInteger underWay = new AtomicInteger();
   private volatile ServerAddress current;
@@ -134,7 +135,12 @@ public final class MasterRouter {
     this.timeoutNanos = timeoutNanos;
     this.firstTimeoutNanos = timeoutNanos;
     this.ids = ids;
+    this.leaderClock = new LeaderClock(edges.clock());
     this.current = masters.get(0);
+  }
+
+  public LeaderClock leaderClock() {
+    return leaderClock;
   }
 
   /** A router to the same masters under another identity. Closing this one closes it too. */

@@ -3,6 +3,7 @@ package io.leasefs.client.meta;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating.LeaderTime;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.NanoTimeClock;
@@ -39,7 +40,8 @@ class CacheSessionTest {
             now,
             path -> {});
     FilePath path = new FilePath("/a");
-    session.apply(new Caching.Renewal(false, true, List.of(path), List.of()), now);
+    session.apply(
+        new Caching.Renewal(false, true, List.of(path), List.of(), LeaderTime.UNKNOWN), now);
     session.put(session.asking(), path, new Caching.Lookup(Optional.empty(), true, 0), false);
     assertThat(session.get("/a")).isNull();
     session.put(session.asking(), path, new Caching.Lookup(Optional.empty(), true, 1), false);
@@ -153,7 +155,9 @@ class CacheSessionTest {
           false);
     }
     session.apply(
-        new Caching.Renewal(false, true, List.of(new FilePath("/revoked")), List.of()), now);
+        new Caching.Renewal(
+            false, true, List.of(new FilePath("/revoked")), List.of(), LeaderTime.UNKNOWN),
+        now);
     session.remove(new FilePath("/forgotten"));
     session.end();
     assertThat(dropped).containsExactly("/revoked", "/forgotten", "/kept");

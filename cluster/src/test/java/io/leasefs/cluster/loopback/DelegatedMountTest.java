@@ -12,6 +12,7 @@ import io.leasefs.client.ChangeFeed;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.RestorePlan;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.cluster.loopback.KernelStandIn.OpenFile;
 import io.leasefs.common.api.FileChange;
@@ -86,6 +87,37 @@ class DelegatedMountTest {
     while (!isDelegated()) {
       mount.fs.makeDirectory(ME, dir, "first", 0755);
       mount.fs.remove(dir, "first", 0).join();
+    }
+  }
+
+  @Test
+  void aRestoreRightAfterACloseDoesNotFindTheFileOpen() {
+    mountAndObtainDelegation(true);
+    OpenFile file = mount.create(dir, "file", EXCLUSIVE);
+    mount.write(file, 0, "x");
+    assertThat(client.stat(path + "/file").details().beingWritten()).isTrue();
+    mount.close(file);
+
+    assertThat(client.history().planAt(path, Instant.now(), path).problems()).isEmpty();
+  }
+
+  @Test
+  void aHolderDatesItsChangesByTheLeadersClock() throws Exception {
+    try (var ahead = InProcessCluster.start(1, "--fault-wall", "30", "--replication", "1");
+        LeaseFs other = ahead.client()) {
+      mount = new KernelStandIn(ahead);
+      Instant empty = other.mkdir("/d").modifiedTime();
+      dir = mount.fs.lookUp(ROOT, "d").inode();
+      while (mount.delegations.directories().isEmpty()) {
+        mount.fs.makeDirectory(ME, dir, "first", 0755);
+        mount.fs.remove(dir, "first", 0).join();
+      }
+      mount.fs.makeDirectory(ME, dir, "delayed", 0755);
+
+      assertThat(other.history().planAt("/d", empty, "/d").changes())
+          .extracting(RestorePlan.Change::path)
+          .containsExactly("/d/delayed");
+      mount.close();
     }
   }
 

@@ -63,8 +63,13 @@ public final class Caching {
    * @param demands one for each revocation of a delegation
    */
   public record Renewal(
-      boolean ended, boolean renewed, List<FilePath> revoked, List<Delegating.Demand> demands) {
-    public static final Renewal ENDED = new Renewal(true, false, List.of(), List.of());
+      boolean ended,
+      boolean renewed,
+      List<FilePath> revoked,
+      List<Delegating.Demand> demands,
+      Delegating.LeaderTime time) {
+    public static final Renewal ENDED =
+        new Renewal(true, false, List.of(), List.of(), Delegating.LeaderTime.UNKNOWN);
 
     public Renewal {
       revoked = List.copyOf(revoked);

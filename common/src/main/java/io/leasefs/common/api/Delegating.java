@@ -30,7 +30,13 @@ public final class Delegating {
    *
    * @param firstId the first of {@link #IDS} ids that the holder may give to new inodes
    */
-  public record Session(Caching.Session leases, FileId firstId) {}
+  public record Session(Caching.Session leases, FileId firstId, LeaderTime time) {}
+
+  /** The leader's time of day when it got a request, and when it answered. */
+  public record LeaderTime(long askedMillis, long answeredMillis) {
+    /** As from a master of release 0.7. */
+    public static final LeaderTime UNKNOWN = new LeaderTime(0, 0);
+  }
 
   /** What a revocation asks of a holder. */
   public enum Demand {

@@ -182,7 +182,8 @@ final class InodeAttributes {
     // The kernel leaves the time of a truncation to the file system, also if the length stays.
     Optional<Long> given = changes.times().modified().map(Instant::toEpochMilli);
     boolean touch = changes.touch() || (changes.lengthBytes().isPresent() && given.isEmpty());
-    Optional<Long> modified = touch && !resized ? Optional.of(System.currentTimeMillis()) : given;
+    Optional<Long> modified =
+        touch && !resized ? Optional.of(InternalAccess.files(fs).wallMillis()) : given;
     if (modified.isPresent() && pending(inode).isPresent()) {
       // Closing a writer sets the time, so that must come first.
       openFiles.withHandle(inode, lookups.status(inode), handle -> handle.data.finishWrites());

@@ -243,6 +243,7 @@ public final class CacheLeases {
       Optional<Identity> caller,
       CompletableFuture<Delegating.Session> reply) {
     long ttl = Math.min(MAX_DELEGATION_TTL_NANOS, settings.terms().ttlNanos());
+    long askedMillis = clock.wallMillis();
     open(
         new Operation.OpenCacheSession(
             term.number(), client, name, ttl, caller, /* delegates= */ true),
@@ -258,7 +259,8 @@ public final class CacheLeases {
                         0,
                         /* cooperative= */ true,
                         /* knowsAcls= */ true),
-                    entry.firstId().orElseThrow())));
+                    entry.firstId().orElseThrow(),
+                    new Delegating.LeaderTime(askedMillis, clock.wallMillis()))));
   }
 
   /** Logs a session, so that later leaders know of it before it holds a lease. */
@@ -338,7 +340,12 @@ public final class CacheLeases {
           });
       return;
     }
-    Poll poll = new Poll(acknowledged, table.renew(holder, acknowledged, clock.nanos()), reply);
+    Poll poll =
+        new Poll(
+            acknowledged,
+            table.renew(holder, acknowledged, clock.nanos()),
+            clock.wallMillis(),
+            reply);
     if (holder.session().delegates()) {
       allowances.releaseReturned(holder);
     }

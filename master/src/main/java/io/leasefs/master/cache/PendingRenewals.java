@@ -1,6 +1,7 @@
 package io.leasefs.master.cache;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Delegating;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.cache.lease.CacheHolder;
@@ -19,7 +20,11 @@ import org.jspecify.annotations.Nullable;
 /** The renewals whose replies wait for revocations, one per session. Control loop only. */
 final class PendingRenewals {
   /** A renewal that has been applied, and whether it has extended the session. */
-  record Poll(long acknowledged, boolean renewed, CompletableFuture<Caching.Renewal> reply) {}
+  record Poll(
+      long acknowledged,
+      boolean renewed,
+      long askedMillis,
+      CompletableFuture<Caching.Renewal> reply) {}
 
   private final Clock clock;
   private final TermTasks tasks;
@@ -92,7 +97,11 @@ final class PendingRenewals {
       poll.reply()
           .complete(
               new Caching.Renewal(
-                  /* ended= */ false, poll.renewed(), revoked, holder.demands(revoked.size())));
+                  /* ended= */ false,
+                  poll.renewed(),
+                  revoked,
+                  holder.demands(revoked.size()),
+                  new Delegating.LeaderTime(poll.askedMillis(), clock.wallMillis())));
     }
   }
 

@@ -50,6 +50,7 @@ final class ModificationTimes {
     namespace.edit(inode).modifiedMillis = modifiedMillis;
     FileId id = new FileId(inode.id);
     if (inode instanceof Inode.File file && openChunks(file) > 0) {
+      namespace.changes.mayBeWhole(file, namespace.writers.mayWriteOpenChunks(id));
       namespace.writers.setFinalTime(id, /* isFinal= */ true);
     } else if (namespace.has(RuleChange.TIMES_SET_WHILE_OPEN)
         && !namespace.writers.openings(id).isEmpty()) {
@@ -146,11 +147,11 @@ final class ModificationTimes {
   void sealed(FileId id, boolean hasData, boolean written, long wallMillis) {
     Inode.File file = namespace.lookup.requireFile(id);
     // With a final time and no writer, the change that has set that time has left a record.
-    if (written
-        && !(namespace.writers.hasFinalTime(id) && namespace.writers.openings(id).isEmpty())) {
+    boolean byWriter = namespace.writers.mayWriteOpenChunks(id);
+    if (written && byWriter) {
       namespace.changes.written(file, wallMillis);
     }
-    namespace.changes.sealed(file, written);
+    namespace.changes.mayBeWhole(file, written || byWriter);
     if (namespace.writers.hasFinalTime(id)) {
       namespace.writers.setFinalTime(id, openChunks(file) > 0);
     } else if (hasData) {

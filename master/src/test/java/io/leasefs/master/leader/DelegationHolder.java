@@ -42,7 +42,8 @@ final class DelegationHolder {
             0,
             /* cooperative= */ false,
             /* knowsAcls= */ false);
-    this.session = cooperative ? opened : new Delegating.Session(older, opened.firstId());
+    this.session =
+        cooperative ? opened : new Delegating.Session(older, opened.firstId(), opened.time());
   }
 
   SessionId id() {

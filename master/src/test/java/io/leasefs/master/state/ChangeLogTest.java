@@ -269,6 +269,19 @@ class ChangeLogTest {
   }
 
   @Test
+  void aFileIsIncompleteIfItHasLostARecordFromAfterAStepBack() {
+    ok(admin.put("/f", 0644, 0), admin.put("/quiet", 0644, 0));
+    admin.wallMillis = 100_000;
+    ok(admin.put("/other", 0644, 1));
+    admin.wallMillis = 70_000;
+    ok(admin.closeLate(id("/f"), 1));
+    assertThat(told(admin, 85_000, id("/f"))).containsExactly("WRITTEN f");
+    ok(admin.run(_ -> new Operation.LimitChanges(0)));
+    assertThat(read(admin, query(85_000, id("/f"), id("/quiet"))).incomplete())
+        .containsExactly(id("/f"));
+  }
+
+  @Test
   void namesStayHiddenIfTheirDirectoryWasOrIsClosed() {
     StateClient bob = admin.user("bob");
     ok(

@@ -11,6 +11,8 @@ import io.leasefs.common.api.Following;
 import io.leasefs.common.api.Following.Mode;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
@@ -26,6 +28,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a reader that follows a directory is told. */
 class FeedReadsTest {
@@ -203,6 +207,30 @@ class FeedReadsTest {
     assertThat(admin.stat("/d/untouched").details().beingWritten()).isFalse();
     mark(admin, "/d/f", 1, true);
     assertThat(admin.stat("/d/f").details().beingWritten()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFileThatAScanSkipsIsReportedEvenIfItsWriterChangesNothing(boolean touched) {
+    ok(admin.put("/d/f", 0644, 0));
+    Reader reader = follow("/d");
+    ok(admin.open("/d/f"));
+    ok(
+        admin.run(call ->
+            new Operation.AddChunk(call, id("/d/f"), -1, Optional.empty(), admin.places, 0, 0)));
+    endOldestSession();
+    assertThat(admin.stat("/d/f").openWriters()).isZero();
+    assertThat(admin.stat("/d/f").details().beingWritten()).isTrue();
+    if (touched) {
+      var time = new PathChange.SetAttributes(Optional.empty(), Optional.empty(), Optional.of(7L));
+      ok(admin.change("/d/f", time));
+    }
+    ChunkHandle chunk = admin.state.chunkAt(id("/d/f"), 0).orElseThrow().handle();
+    ok(
+        admin.run(
+            _ -> new Operation.SealChunk(chunk, 1, new ChunkSeal(1, 0, 0), List.of(), 0, 1, 0)));
+    assertThat(admin.stat("/d/f").details().beingWritten()).isFalse();
+    assertThat(reader.told()).endsWith("WRITTEN /d/f 0");
   }
 
   @Test

@@ -59,6 +59,9 @@ public final class WriterMarks {
   private long lingerNanos = LINGER_NANOS;
   private boolean lingering;
 
+  /** Completes when the ends that wait for their files' delayed changes have been queued. */
+  private volatile CompletableFuture<Void> ending = Futures.done();
+
   WriterMarks(MasterRouter router, ClientSession session, Scheduler scheduler) {
     this.router = router;
     this.session = session;
@@ -98,13 +101,21 @@ public final class WriterMarks {
       return () -> {};
     }
     WriterMark end = new WriterMark(file, entry.number, /* ended= */ true);
+    CompletableFuture<Void> queued = new CompletableFuture<>();
+    ending = CompletableFuture.allOf(ending, queued);
     return () ->
-        Futures.ignore(
-            CompletableFuture.allOf(sent, settled.get()).whenComplete((done, lost) -> queue(end)));
+        Futures.pass(
+            Futures.whenOver(CompletableFuture.allOf(sent, settled.get()))
+                .thenRun(() -> queue(end)),
+            queued);
   }
 
-  /** Sends the ends that are waiting, as a client does before it stops. Never fails. */
+  /** Sends the ends of marks now, for a reader or before the client stops. Never fails. */
   public CompletableFuture<Void> flush() {
+    return ending.thenCompose(queued -> sendEnds());
+  }
+
+  private CompletableFuture<Void> sendEnds() {
     synchronized (this) {
       if (ended.isEmpty()) {
         return lastEnds;
@@ -190,7 +201,7 @@ public final class WriterMarks {
           lingerNanos,
           () ->
               Futures.ignore(
-                  (isOldest(oldest) ? flush() : Futures.done()).thenRun(this::lingered)));
+                  (isOldest(oldest) ? sendEnds() : Futures.done()).thenRun(this::lingered)));
     }
   }
 

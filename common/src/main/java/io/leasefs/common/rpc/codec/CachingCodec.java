@@ -66,6 +66,8 @@ public final class CachingCodec {
         .setRenewed(from.renewed())
         .addAllRevoked(ProtoCodec.each(from.revoked(), FilePath::text))
         .addAllDemands(ProtoCodec.each(from.demands(), DEMAND::toProto))
+        .setAskedMillis(from.time().askedMillis())
+        .setAnsweredMillis(from.time().answeredMillis())
         .build();
   }
 
@@ -74,7 +76,8 @@ public final class CachingCodec {
         from.getEnded(),
         from.getRenewed(),
         ProtoCodec.each(from.getRevokedList(), FilePath::new),
-        ProtoCodec.each(from.getDemandsList(), DEMAND::toModel));
+        ProtoCodec.each(from.getDemandsList(), DEMAND::toModel),
+        new Delegating.LeaderTime(from.getAskedMillis(), from.getAnsweredMillis()));
   }
 
   public static CacheHolderProto toProto(Caching.Holder from) {
@@ -135,11 +138,16 @@ public final class CachingCodec {
     return DelegationSessionProto.newBuilder()
         .setLeases(toProto(from.leases()))
         .setFirstId(from.firstId().value())
+        .setAskedMillis(from.time().askedMillis())
+        .setAnsweredMillis(from.time().answeredMillis())
         .build();
   }
 
   public static Delegating.Session toModel(DelegationSessionProto from) {
-    return new Delegating.Session(toModel(from.getLeases()), new FileId(from.getFirstId()));
+    return new Delegating.Session(
+        toModel(from.getLeases()),
+        new FileId(from.getFirstId()),
+        new Delegating.LeaderTime(from.getAskedMillis(), from.getAnsweredMillis()));
   }
 
   public static CacheListingProto toProto(Caching.Listing from) {

@@ -284,9 +284,14 @@ public final class ChangeLog implements InodeTree.NameListener {
     edited(Kind.WRITTEN, file, wallMillis, _ -> {});
   }
 
-  /** An open chunk of the file has been sealed, with other content if {@code written}. */
-  public void sealed(Inode.File file, boolean written) {
-    if (written && level.has(Feature.CHANGE_RECORDS)) {
+  /**
+   * An open chunk of the file has been sealed, or only awaits its seal.
+   *
+   * @param report whether the file must be reported as written when it is whole, because it has
+   *     changed or a scan may have skipped it as being written
+   */
+  public void mayBeWhole(Inode.File file, boolean report) {
+    if (report && level.has(Feature.CHANGE_RECORDS)) {
       unfinished.add(file);
     }
     unfinished.mayBeWhole(new FileId(file.id));

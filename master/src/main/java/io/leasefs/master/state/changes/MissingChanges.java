@@ -41,6 +41,9 @@ public final class MissingChanges {
   /** The last time to which the changes of a delegation's holder were moved forward. */
   private long holdersFloorMillis;
 
+  /** The most by which a record was dated later than the time that it has left in its inode. */
+  private long maxShiftMillis;
+
   private long everywhereMillis = Long.MIN_VALUE;
   private long anywhereMillis = Long.MIN_VALUE;
 
@@ -51,12 +54,12 @@ public final class MissingChanges {
         || gaps.contains(sinceMillis);
   }
 
-  /** Whether any record from after this time has been evicted. */
-  public boolean isAnywhere(long sinceMillis) {
-    return anywhereMillis > sinceMillis;
+  /** Whether a file with this change time may have lost a record from after the other time. */
+  public boolean isOfFile(long changedMillis, long sinceMillis) {
+    return anywhereMillis > sinceMillis && changedMillis + maxShiftMillis > sinceMillis;
   }
 
-  /** Likewise, of a directory or of anything below it. */
+  /** Whether a later record of a directory, or of anything below it, has been evicted. */
   public boolean isBelow(long directory, long sinceMillis) {
     return below.getOrDefault(directory, Long.MIN_VALUE) > sinceMillis;
   }
@@ -91,7 +94,9 @@ public final class MissingChanges {
     if (behind && millis != leaderMillis) {
       holdersFloorMillis = latestMillis;
     }
-    return Math.max(millis, behind ? latestMillis : holdersFloorMillis);
+    long ordered = Math.max(millis, behind ? latestMillis : holdersFloorMillis);
+    maxShiftMillis = Math.max(maxShiftMillis, ordered - millis);
+    return ordered;
   }
 
   /** Call for each new record, with the time of the leader that has proposed it. */
@@ -165,6 +170,7 @@ public final class MissingChanges {
       sink.number(lastTerm);
       sink.number(formerTermsMillis);
       sink.number(holdersFloorMillis);
+      sink.number(maxShiftMillis);
       sink.list(
           gaps.asRanges(),
           gap -> {
@@ -184,6 +190,7 @@ public final class MissingChanges {
     lastTerm = source.number();
     formerTermsMillis = source.number();
     holdersFloorMillis = source.number();
+    maxShiftMillis = source.number();
     source.pairs(this::addGap);
     source.pairs(below::put);
     source.pairs(within::put);

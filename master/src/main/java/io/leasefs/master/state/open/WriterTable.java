@@ -118,6 +118,11 @@ public final class WriterTable {
     return finalTimes.contains(file.value());
   }
 
+  /** False if the file's open chunks are only being trimmed or repaired, or await their seal. */
+  public boolean mayWriteOpenChunks(FileId file) {
+    return !hasFinalTime(file) || !openings(file).isEmpty();
+  }
+
   public void setFinalTime(FileId file, boolean isFinal) {
     if (isFinal) {
       finalTimes.add(file.value());

@@ -255,7 +255,7 @@ public final class ChangeReads {
       return true;
     }
     if (inode instanceof Inode.File file) {
-      return missing.isAnywhere(since) && file.changedMillis > since;
+      return missing.isOfFile(file.changedMillis, since);
     }
     return name.length == 0
         ? missing.isBelow(id.value(), since)

@@ -187,7 +187,7 @@ public final class FileReads {
     FileId id = new FileId(file.id);
     return namespace.changes.unfinished.contains(file)
         || (chunks.inUse(id).stream().anyMatch(chunks.unsealed()::contains)
-            && !(namespace.writers.hasFinalTime(id) && namespace.writers.openings(id).isEmpty()));
+            && namespace.writers.mayWriteOpenChunks(id));
   }
 
   public boolean isCacheable(FilePath path) {
