@@ -74,7 +74,11 @@ public final class Delegating {
 
     @Override
     public int pathChars() {
-      return members().stream().mapToInt(SmallFiles.Change::pathChars).sum();
+      int chars = 0;
+      for (Step step : steps) {
+        chars += step.change().pathChars();
+      }
+      return chars;
     }
 
     @Override

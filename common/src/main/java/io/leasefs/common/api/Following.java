@@ -1,12 +1,11 @@
 package io.leasefs.common.api;
 
+import com.google.common.base.Splitter;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 
 /** The messages with which a client follows the changes below a directory. */
@@ -76,8 +75,8 @@ public final class Following {
       try {
         if (FORM.matcher(text).matches()) {
           long[] parts =
-              Pattern.compile("\\.")
-                  .splitAsStream(text)
+              Splitter.on('.')
+                  .splitToStream(text)
                   .mapToLong(part -> Long.parseLong(part, RADIX))
                   .toArray();
           Cursor cursor = new Cursor(parts[1], parts[2], parts[3], parts[4], parts[5], parts[6]);
@@ -105,11 +104,11 @@ public final class Following {
     }
 
     public String text() {
-      String body =
-          LongStream.of(cluster, path, directory, position, step, unsureUntil)
-              .mapToObj(part -> Long.toString(part, RADIX))
-              .collect(Collectors.joining(".", "c1.", "."));
-      return body + Long.toString(hash(body), RADIX);
+      StringBuilder text = new StringBuilder(64).append("c1.");
+      for (long part : new long[] {cluster, path, directory, position, step, unsureUntil}) {
+        text.append(Long.toString(part, RADIX)).append('.');
+      }
+      return text.append(Long.toString(hash(text.toString()), RADIX)).toString();
     }
   }
 }

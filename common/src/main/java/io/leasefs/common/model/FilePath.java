@@ -67,12 +67,13 @@ public record FilePath(String text) implements Comparable<FilePath> {
     char previous = '/';
     for (int i = 1; i < text.length(); i++) {
       char next = text.charAt(i);
-      if (next == 0 || (previous == '/' && (next == '/' || next == '.'))) {
+      // A name that is empty or ends in a dot, as "." and ".." do, gets the full check.
+      if (next == 0 || (next == '/' && (previous == '/' || previous == '.'))) {
         return false;
       }
       previous = next;
     }
-    return previous != '/';
+    return previous != '/' && previous != '.';
   }
 
   private static void checkName(String text, String name) {
@@ -137,10 +138,13 @@ public record FilePath(String text) implements Comparable<FilePath> {
         || (text.length() > ID_PATH_CHARS && text.charAt(ID_PATH_CHARS) != '/')) {
       return Optional.empty();
     }
-    String digits = text.substring(ID_PREFIX.length(), ID_PATH_CHARS);
-    return digits.chars().allMatch(HexFormat::isHexDigit) && digits.charAt(0) < '8'
-        ? Optional.of(new FileId(HexFormat.fromHexDigitsToLong(digits)))
-        : Optional.empty();
+    for (int i = ID_PREFIX.length(); i < ID_PATH_CHARS; i++) {
+      if (!HexFormat.isHexDigit(text.charAt(i))) {
+        return Optional.empty();
+      }
+    }
+    long id = HexFormat.fromHexDigitsToLong(text, ID_PREFIX.length(), ID_PATH_CHARS);
+    return id < 0 ? Optional.empty() : Optional.of(new FileId(id));
   }
 
   /** Replaces the {@link #anchor}, which must be present, by a path. */

@@ -15,6 +15,7 @@ import io.leasefs.common.api.Following.Cursor;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.changes.Ancestors;
@@ -141,7 +142,7 @@ public final class FeedReads {
         depart();
         return restart();
       }
-      if (change.places().stream().anyMatch(this::isOutOfReach)) {
+      if (Loops.any(change.places(), this::isOutOfReach)) {
         return restart();
       }
       report(change);

@@ -109,19 +109,24 @@ public final class Trash {
 
   public final KeptEntries kept = new KeptEntries();
 
+  // Comparator's combinators would cost several calls for each comparison, which cannot be inlined.
   private final NavigableSet<Entry> byOrdinal =
-      new TreeSet<>(Comparator.comparingLong(Entry::ordinal));
-  private final NavigableSet<Entry> byInode = new TreeSet<>(Comparator.comparingLong(Entry::inode));
+      new TreeSet<>((a, b) -> Long.compare(a.ordinal, b.ordinal));
+  private final NavigableSet<Entry> byInode =
+      new TreeSet<>((a, b) -> Long.compare(a.inode, b.inode));
   private final NavigableSet<Entry> byPath =
-      new TreeSet<>(Comparator.comparing(Entry::path).thenComparingLong(Entry::ordinal));
+      new TreeSet<>((a, b) -> orByOrdinal(a.path.compareTo(b.path), a, b));
   private final NavigableSet<Entry> byTime =
-      new TreeSet<>(
-          Comparator.comparingLong(Entry::deletedMillis).thenComparingLong(Entry::ordinal));
+      new TreeSet<>((a, b) -> orByOrdinal(Long.compare(a.deletedMillis, b.deletedMillis), a, b));
   private final List<NavigableSet<Entry>> indexes = List.of(byOrdinal, byInode, byPath, byTime);
 
   /** Only the entries that have a user. */
   private final NavigableSet<Entry> byUser =
-      new TreeSet<>(Comparator.comparing(Entry::user).thenComparingLong(Entry::ordinal));
+      new TreeSet<>((a, b) -> orByOrdinal(a.user.compareTo(b.user), a, b));
+
+  private static int orByOrdinal(int order, Entry a, Entry b) {
+    return order != 0 ? order : Long.compare(a.ordinal, b.ordinal);
+  }
 
   /** Whether a file was deleted so soon after its creation that it was probably temporary. */
   public static boolean isShortLived(long createdMillis, long deletedMillis) {
