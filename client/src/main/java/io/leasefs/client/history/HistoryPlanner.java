@@ -143,7 +143,8 @@ public final class HistoryPlanner {
             .filter(one -> one.isDirectory() && one.untilMillis() >= wallMillis)
             .min(Version.OLDEST_FIRST);
     if (former.isEmpty()) {
-      return StepPlanner.mkdir(ancestor); // The master keeps private what was private.
+      // The master keeps private what was private.
+      return StepPlanner.mkdir(ancestor, StepPlanner.NEW_DIRECTORY_MODE);
     }
     Version directory = former.get();
     PathChange copy = PathChange.CopyVersion.toNewPath(directory.entry(), directory.path());

@@ -37,6 +37,9 @@ final class Moves {
   /** Each with its former path, if it can go back there. */
   private final Map<FilePath, Optional<FilePath>> foreign = new HashMap<>();
 
+  /** The foreign files of which one name can go back. Their other names are newer. */
+  private final Set<FileId> returning = new HashSet<>();
+
   private final Set<FilePath> ancestors = new HashSet<>();
   private final Map<FilePath, FilePath> moved = new HashMap<>();
   private final List<FilePath> trees;
@@ -136,7 +139,7 @@ final class Moves {
         entry.node().linked()
             && source.namesOf(file).stream()
                 .anyMatch(name -> name.store().isLive() && !name.isLiveIn(trees));
-    if (back.isPresent() || !hasOtherName) {
+    if (back.isPresent() ? returning.add(file) : !hasOtherName) {
       foreign.put(entry.path(), back);
       addAncestors(entry.path());
     }

@@ -61,9 +61,9 @@ public final class Step {
     return result != null;
   }
 
-  /** Whether it creates a directory of which no version is kept. */
+  /** Whether it creates a directory with mode 0755, because no version of it is kept. */
   public boolean makesNewDirectory() {
-    return change instanceof PathChange.Mkdir;
+    return change instanceof PathChange.Mkdir made && made.mode() == StepPlanner.NEW_DIRECTORY_MODE;
   }
 
   boolean isMove() {

@@ -11,6 +11,8 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +29,7 @@ final class StepPlanner {
   private static final int OWNER_ALL = 0700;
   private static final int OWNER_CHANGES = 0300;
   static final int GROUP_AND_OTHERS = 077;
-  private static final int NEW_DIRECTORY_MODE = 0755;
+  static final int NEW_DIRECTORY_MODE = 0755;
   private static final PathChange TO_TRASH =
       new PathChange.Delete(/* recursive= */ true, /* skipTrash= */ false, /* expendable= */ false);
 
@@ -48,18 +50,25 @@ final class StepPlanner {
    *
    * @param move whether whole trash entries are moved instead of copied
    * @param link whether hard links are made. A link skips the master's check that a file stays
-   *     private, so none is made below a directory whose former mode is unknown.
+   *     private, so none is made below an open directory whose former mode is unknown.
    */
   private record Way(boolean move, boolean link, boolean keepTime) {}
 
-  /** A name of a file with hard links. Without a copy, the right file is there already. */
-  private record Name(FilePath path, @Nullable Step copy) {}
+  /**
+   * A name of a file with hard links. Without a copy, the chosen state is there already. A snapshot
+   * can have the exact state for only some of the names.
+   */
+  private record Name(FilePath path, @Nullable Step copy, boolean exact) {}
 
   private final List<Step> steps = new ArrayList<>();
   final List<Doubt> doubts = new ArrayList<>();
   private final List<Step> links = new ArrayList<>();
   private final List<Step> lastSteps = new ArrayList<>();
   private final Map<FileId, List<Name>> linked = new LinkedHashMap<>();
+
+  /** The names of files with hard links at which no link may be made. */
+  private final Map<FileId, List<FilePath>> separate = new LinkedHashMap<>();
+
   private final List<Version> emptiedLater = new ArrayList<>();
   private final VersionSource source;
   private final Moves moves;
@@ -99,6 +108,11 @@ final class StepPlanner {
       doubts.add(new Doubt(moves.pathOf(left), "was elsewhere then, and cannot go back"));
     }
     linked.values().forEach(this::link);
+    separate.forEach((file, paths) -> {
+      if (paths.size() > 1 || linked.containsKey(file) || moves.keepsAny(source.namesOf(file))) {
+        paths.forEach(path -> doubts.add(new Doubt(path, "is a separate file, not a hard link")));
+      }
+    });
     steps.addAll(links);
     steps.addAll(lastSteps);
     return steps;
@@ -151,10 +165,11 @@ final class StepPlanner {
   private void file(
       FilePath path, Choice choice, Version wanted, @Nullable Version existing, Way way) {
     FileId file = Objects.requireNonNull(choice.file);
-    if (choice.needsLink || (mayLink(choice) && moves.keepsAny(source.namesOf(file)))) {
+    if (way.link
+        && (choice.needsLink || (mayLink(choice) && moves.keepsAny(source.namesOf(file))))) {
       if (existing == null || !existing.status().id().equals(file)) {
         Step copy = bring(path, wanted, existing != null, way);
-        link(new Name(FilePath.ofId(file), null), new Name(path, copy));
+        link(new Name(FilePath.ofId(file), null, true), new Name(path, copy, true));
         linkedNames++;
       }
       return;
@@ -163,8 +178,12 @@ final class StepPlanner {
         existing != null && wanted.isSameFile(existing)
             ? null
             : bring(path, wanted, existing != null, way);
+    if (choice.linked && !way.link) {
+      separate.computeIfAbsent(file, id -> new ArrayList<>()).add(path);
+    }
     if (choice.linked && way.link && !leavesTrash(path, wanted, way)) {
-      linked.computeIfAbsent(file, id -> new ArrayList<>()).add(new Name(path, step));
+      Name name = new Name(path, step, choice.doubts.isEmpty());
+      linked.computeIfAbsent(file, id -> new ArrayList<>()).add(name);
       linkedNames += step == null ? 0 : 1;
     } else if (step != null) {
       steps.add(step);
@@ -181,7 +200,11 @@ final class StepPlanner {
   }
 
   private void link(List<Name> names) {
-    Name first = names.stream().filter(name -> name.copy == null).findFirst().orElse(names.get(0));
+    Name first =
+        Collections.min(
+            names,
+            Comparator.comparing((Name name) -> !name.exact)
+                .thenComparing(name -> name.copy != null));
     if (first.copy != null) {
       steps.add(first.copy);
     }
@@ -203,13 +226,12 @@ final class StepPlanner {
   private void newDirectory(FilePath path, Choice choice, Way way) {
     Version wanted = choice.version;
     if (wanted == null) {
-      steps.add(mkdir(path));
-      choice.children.forEach((name, child) ->
-          visit(
-              path.child(name),
-              child,
-              null,
-              new Way(/* move= */ false, /* link= */ false, /* keepTime= */ false)));
+      steps.add(mkdir(path, versioned ? NEW_DIRECTORY_MODE : OWNER_ALL));
+      if (!versioned) {
+        doubts.add(new Doubt(path, "is created with mode 0700, because its own is not known"));
+      }
+      Way below = new Way(/* move= */ false, way.link && !versioned, /* keepTime= */ false);
+      choice.children.forEach((name, child) -> visit(path.child(name), child, null, below));
       return;
     }
     Step made = bring(path, wanted, /* replace= */ false, way);
@@ -444,9 +466,8 @@ final class StepPlanner {
     return removable;
   }
 
-  static Step mkdir(FilePath path) {
-    return new Step(
-        Kind.CREATE, path, new PathChange.Mkdir(/* parents= */ false, NEW_DIRECTORY_MODE));
+  static Step mkdir(FilePath path, int mode) {
+    return new Step(Kind.CREATE, path, new PathChange.Mkdir(/* parents= */ false, mode));
   }
 
   private static Step bring(FilePath path, Version wanted, boolean replace, Way way) {

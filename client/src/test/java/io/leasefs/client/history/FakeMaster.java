@@ -36,6 +36,7 @@ final class FakeMaster {
     final boolean directory;
     long created = now;
     long modified = now;
+    int mode = 0755;
 
     /** The time at which its bytes were first written, which is different for all contents. */
     long content = now;
@@ -137,8 +138,10 @@ final class FakeMaster {
       return move(path, rename.target());
     } else if (change instanceof PathChange.Delete) {
       return remove(path, /* expendable= */ false);
-    } else if (change instanceof PathChange.Mkdir) {
-      return create(path, new Inode(/* directory= */ true));
+    } else if (change instanceof PathChange.Mkdir mkdir) {
+      Inode directory = new Inode(/* directory= */ true);
+      directory.mode = mkdir.mode();
+      return create(path, directory);
     } else if (change instanceof PathChange.CreateLink link) {
       Optional<FileId> id = link.existing().anchor();
       return create(
@@ -348,7 +351,7 @@ final class FakeMaster {
         1,
         0,
         Durability.REPLICATED,
-        0755,
+        inode.mode,
         inode.modified,
         inode.created,
         0,

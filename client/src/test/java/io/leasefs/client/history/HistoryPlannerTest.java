@@ -44,6 +44,7 @@ class HistoryPlannerTest {
           swap /d/e /d/f                            | MOVE /d/e, MOVE /d/f
           mv /d/e /o/e; put /o/e/g                  | CREATE /d/e, CREATE /d/e/g
           mv /o/x /d/f                              | MOVE /o/x, CREATE /d/f
+          mv /o/x /d/x; ln /d/x /d/y                | MOVE /o/x, REMOVE /d/y
           mkdir /d/n; mv /o/x /d/n/x; mv /d/f /d/n/f | MOVE /d/f, MOVE /o/x, REMOVE /d/n
           rm /d/e; put /d/e                         | REMOVE /d/e, CREATE /d/e, CREATE /d/e/g
           """)
@@ -83,6 +84,16 @@ class HistoryPlannerTest {
     SortedMap<String, String> before = master.describe("/d");
     assertThat(undo("rmtree /d/e")).doesNotContain("?");
     assertThat(master.describe("/d")).isEqualTo(before);
+  }
+
+  @Test
+  void aDirectoryThatIsNoLongerKeptComesBackPrivateAndWithItsLinks() {
+    master.run(TREE + "; ln /d/f /d/e/l");
+    SortedMap<String, String> before = master.describe("/d");
+    assertThat(undo("rm /d/f; rm /d/e; purge /d/e")).endsWith("CREATE /d/f, ? /d/e, ? /d/e");
+    assertThat(master.describe("/d")).isEqualTo(before);
+    assertThat(master.source(TOP).current(TOP.child("e")).orElseThrow().status().mode())
+        .isEqualTo(0700);
   }
 
   @Test

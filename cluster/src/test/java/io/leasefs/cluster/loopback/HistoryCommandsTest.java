@@ -249,6 +249,37 @@ class HistoryCommandsTest {
   }
 
   @Test
+  void linksToTheNameThatASnapshotHasKeptExactly() {
+    put("/half/a", "old");
+    fs.createLink("/half/b", "/half/a");
+    Instant then = tick();
+    run("mv /half/a /half/c").mustBe(0);
+    var _ = tick();
+    fs.snapshots().create("/half", "s");
+    var _ = tick();
+    run("truncate -s 1 /half/c").mustBe(0);
+    for (String target : List.of("/half.then", "/half")) {
+      assertThat(run("restore /half --yes --to " + target + " --at " + then).mustBe(1).err())
+          .doesNotContain("/b");
+      assertThat(cat(target + "/b")).isEqualTo("old");
+    }
+  }
+
+  @Test
+  void namesALinkThatComesBackAsASeparateFile() {
+    run("mkdir /separate").mustBe(0);
+    run("versioning enable --yes /separate").mustBe(0);
+    put("/separate/d/a", "linked");
+    put("/separate/d/single", "alone");
+    fs.createLink("/separate/b", "/separate/d/a");
+    Instant then = tick();
+    run("rm -r --yes /separate/d").mustBe(0);
+    run("trash rm --yes /separate/d").mustBe(0);
+    assertThat(run("restore /separate --to /separate.then --at " + then).mustBe(1).err())
+        .contains("/separate.then/d/a: is a separate file", "with 1 problem");
+  }
+
+  @Test
   void takesWhatASnapshotRestoreBroughtForNewer() {
     put("/again/d/e/f", "old");
     put("/again/d/e/g", "old");

@@ -111,7 +111,8 @@ final class Interfaces implements AutoCloseable {
   private static final String MOUNT = "mount";
   private static final String EXCHANGE =
       "python3 -c 'import ctypes, os, sys; a, b = map(os.fsencode, sys.argv[1:]);"
-          + " sys.exit(ctypes.CDLL(None).renameat2(-100, a, -100, b, 2))'";
+          + " failed = ctypes.CDLL(None, use_errno=True).renameat2(-100, a, -100, b, 2);"
+          + " sys.exit(failed and os.strerror(ctypes.get_errno()))'";
 
   private final Closer closer = Closer.create();
   private final List<Way> ways = new ArrayList<>();

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,6 +42,7 @@ final class RandomRestores {
   private static final int MIN_ENTRIES = 8;
   private static final int MAX_ENTRIES = 30;
   private static final Pattern NAMED = Pattern.compile("(?m)^leasefs: restore: (/\\S*): ");
+  private static final Pattern PRIVATE = Pattern.compile("(/\\S*): is created with mode 0700");
 
   /** Each effect once, and the commoner ones more often. */
   private static final List<Effect> EFFECTS =
@@ -76,6 +78,9 @@ final class RandomRestores {
 
   /** The last step that has removed each name together with its directory, in one change. */
   private final Map<Name, Integer> wentWithParentAt = new HashMap<>();
+
+  /** The files that a mount still had open after the last step. */
+  private final Set<FileId> keptOpen = new HashSet<>();
 
   private final List<String> snapshots = new ArrayList<>();
   private @Nullable OpenFile open;
@@ -116,8 +121,9 @@ final class RandomRestores {
       }
     } catch (Exception | AssertionError e) {
       String history = String.join("\n", log).replace(root, "");
-      System.out.println(history);
-      throw new AssertionError("seed %d: %s%n%s".formatted(seed, e, history), e);
+      String report = "seed %d: %s%n%s".formatted(seed, e, history);
+      System.out.println(report);
+      throw new AssertionError(report, e);
     }
     return demandedChanges;
   }
@@ -189,11 +195,14 @@ final class RandomRestores {
 
   /**
    * A mount keeps a file open for a second after it has been written again. It may therefore have
-   * been open at the end of the last step, until the copy made the mount close it.
+   * been open at the end of the last step, and of each step until the master shows no writer.
    */
   private void wasStillOpen(Entry entry) {
     if (isFile(entry)) {
       lose(entry);
+      if (fs.stat(now().namesOf(entry.id()).getFirst()).openWriters() > 0) {
+        keptOpen.add(entry.id());
+      }
     }
   }
 
@@ -328,6 +337,11 @@ final class RandomRestores {
     TreeCopy before = now();
     CommandLineRun run = leasefs("restore --yes " + source + options);
     run.err().lines().forEach(line -> log.add("       " + line));
+    // A private directory would make later copies of its files private too.
+    for (String path : PRIVATE.matcher(run.err()).results().map(one -> one.group(1)).toList()) {
+      assertThat(fs.stat(path).mode()).as(path).isEqualTo(0700);
+      leasefs("chmod 755 " + path).mustBe(0);
+    }
     loseOpenFile();
     Map<State, Integer> lostBefore = Map.copyOf(lostAt);
     endStep();
@@ -346,6 +360,7 @@ final class RandomRestores {
             state -> lostBefore.getOrDefault(state, 0) > step,
             path ->
                 nameOf(moments.get(step).tree, path).map(wentWithParentAt::get).orElse(0) > step,
+            versioned,
             named);
     assertThat(outcome.faults()).as("faults of the last restore").isEmpty();
     assertThat(run.exit() == 0).as("exit code %d", run.exit()).isEqualTo(named.isEmpty());
@@ -380,6 +395,9 @@ final class RandomRestores {
           .forEach(name -> wentWithParentAt.put(name, moments.size()));
     }
     moments.add(new Moment(time, tree));
+    List<String> stillOpen = tree.paths(entry -> keptOpen.contains(entry.id()));
+    keptOpen.clear();
+    stillOpen.forEach(path -> wasStillOpen(entry(path)));
   }
 
   /** An open file may change at any time, also while it is in the trash. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param after the same just after it, or the target if that lies outside
  * @param lost the states of {@code then} that the cluster need not have kept
  * @param wentWithParent the paths of {@code then} that were removed only as part of a whole tree
+ * @param versioned whether the tree is in a versioned bucket
  * @param named the paths that the command has reported as not exact
  */
 record RestoreOutcome(
@@ -33,6 +34,7 @@ record RestoreOutcome(
     TreeCopy after,
     Predicate<State> lost,
     Predicate<String> wentWithParent,
+    boolean versioned,
     Set<String> named) {
 
   /** Empty if the command did right. */
@@ -93,7 +95,27 @@ record RestoreOutcome(
     String original = isWithin(path, target) ? source + path.substring(target.length()) : path;
     return isLost(original)
         || isForgotten(original)
+        || (isBelowLost(original) && (hasStayed(original, path) || losesLinks(original)))
         || strangers().stream().anyMatch(stranger -> areNested(path, outermostNew(stranger)));
+  }
+
+  private boolean isBelowLost(String original) {
+    return then.entries().keySet().stream()
+        .anyMatch(above -> original.startsWith(above + "/") && isLost(above));
+  }
+
+  /** Nothing shows which names a lost directory had, so a newer entry may stand for one of them. */
+  private boolean hasStayed(String original, String path) {
+    Entry old = before.entries().get(path);
+    return !then.entries().containsKey(original)
+        && old != null
+        && isSame(old, after.entries().get(path));
+  }
+
+  /** In a versioned bucket, no hard link is made below a lost directory. */
+  private boolean losesLinks(String original) {
+    Entry former = then.entries().get(original);
+    return versioned && former != null && then.within(source).namesOf(former.id()).size() > 1;
   }
 
   /** A newer directory may stay as a whole if an older file in it has to. */
