@@ -109,8 +109,12 @@ final class Interfaces implements AutoCloseable {
   record Appender(Write write, AutoCloseable file) {}
 
   private static final String MOUNT = "mount";
+
+  /**
+   * Linux cannot learn during a rename that another client has moved a directory, so look first.
+   */
   private static final String EXCHANGE =
-      "python3 -c 'import ctypes, os, sys; a, b = map(os.fsencode, sys.argv[1:]);"
+      "python3 -c 'import ctypes, os, sys; a, b = map(os.fsencode, sys.argv[1:]); os.lstat(a); os.lstat(b);"
           + " failed = ctypes.CDLL(None, use_errno=True).renameat2(-100, a, -100, b, 2);"
           + " sys.exit(failed and os.strerror(ctypes.get_errno()))'";
 

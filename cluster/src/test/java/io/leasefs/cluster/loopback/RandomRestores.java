@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.ImmutableMultiset;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.cluster.loopback.Interfaces.Appender;
 import io.leasefs.cluster.loopback.Interfaces.Effect;
@@ -16,6 +17,7 @@ import io.leasefs.cluster.loopback.TreeCopy.Kind;
 import io.leasefs.cluster.loopback.TreeCopy.State;
 import io.leasefs.common.model.FileId;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -174,6 +176,9 @@ final class RandomRestores {
     Way way = any(interfaces.ways(effect));
     note("%s (%s) %s %s".formatted(effect, way.name(), path, argument.get()));
     way.call().run(path, argument.get());
+    if (effect == Effect.EDIT && !way.isOnMount()) {
+      awaitSeal(path);
+    }
     if (effect == Effect.EDIT || effect == Effect.CHMOD) {
       lose(entry(path));
     }
@@ -203,6 +208,13 @@ final class RandomRestores {
       if (fs.stat(now().namesOf(entry.id()).getFirst()).openWriters() > 0) {
         keptOpen.add(entry.id());
       }
+    }
+  }
+
+  /** A file gets its new time only when its chunks are sealed, which follows the close. */
+  private void awaitSeal(String path) {
+    while (fs.layout(path).chunks().stream().anyMatch(chunk -> chunk.seal().isEmpty())) {
+      Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(5));
     }
   }
 
@@ -269,6 +281,9 @@ final class RandomRestores {
       OpenFile file = open;
       loseOpenFile();
       closeFile();
+      if (!file.opener.isOnMount()) {
+        now().namesOf(file.id).forEach(this::awaitSeal);
+      }
       endStep();
       if (file.opener.isOnMount()) {
         now().namesOf(file.id).forEach(path -> wasStillOpen(entry(path)));
@@ -368,8 +383,9 @@ final class RandomRestores {
       assertThat(now().entries()).as("the original").containsOnlyKeys(before.entries().keySet());
       before
           .entries()
-          .forEach(
-              (path, old) -> assertThat(RestoreOutcome.isSame(old, entry(path))).as(path).isTrue());
+          .forEach((path, old) ->
+              assertThat(entry(path))
+                  .matches(now -> RestoreOutcome.isSame(old, now), path + " is still " + old));
     }
     demandedChanges += outcome.demandedChanges();
   }

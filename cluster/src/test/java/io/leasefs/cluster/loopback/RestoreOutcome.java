@@ -104,12 +104,13 @@ record RestoreOutcome(
         .anyMatch(above -> original.startsWith(above + "/") && isLost(above));
   }
 
-  /** Nothing shows which names a lost directory had, so a newer entry may stand for one of them. */
+  /**
+   * What has taken the place of a lost entry stays with all that it has, also if its parent moves.
+   */
   private boolean hasStayed(String original, String path) {
-    Entry old = before.entries().get(path);
+    Entry now = after.entries().get(path);
     return !then.entries().containsKey(original)
-        && old != null
-        && isSame(old, after.entries().get(path));
+        && !before.paths(old -> isSame(old, now)).isEmpty();
   }
 
   /** In a versioned bucket, no hard link is made below a lost directory. */
