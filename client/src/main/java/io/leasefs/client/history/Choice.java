@@ -1,6 +1,7 @@
 package io.leasefs.client.history;
 
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,7 +21,7 @@ final class Choice {
   static final String NOT_KEPT = "is no longer kept, or you may not restore it";
 
   /** Null if nothing is kept that the caller may see. */
-  final @Nullable Version version;
+  @Nullable Version version;
 
   final boolean directory;
 
@@ -42,8 +43,11 @@ final class Choice {
   /** Whether that file may have had other names. */
   boolean linked;
 
-  /** Whether the version is another name of the file, which stays. */
+  /** Whether the file has another name that stays. */
   boolean needsLink;
+
+  /** Whether it may be in, or if it is lost also be, a new directory with mode 0755. */
+  boolean open;
 
   private Choice(@Nullable Version version, boolean directory) {
     this.version = version;
@@ -65,6 +69,25 @@ final class Choice {
   /** A path that is left as it is, because its former state cannot be brought back. */
   static Choice unknown(String reason) {
     return new Choice(null, /* directory= */ false).doubting(reason);
+  }
+
+  /**
+   * Sets {@link #open} here and below, for a restore of one path to another.
+   *
+   * @param staying the nearest directory above the target that the restore does not replace
+   */
+  void findOpen(FilePath from, FilePath to, FilePath staying) {
+    boolean stays = version != null && version.store().isLive() && version.path().equals(to);
+    children.forEach(
+        (name, child) -> child.findOpen(from.child(name), to.child(name), stays ? to : staying));
+    open =
+        version != null
+            ? version.path().equals(from)
+                && version.node().guard().filter(staying::isWithin).isPresent()
+            : !doubts.contains(PastTree.ATTRIBUTES)
+                && children.values().stream().anyMatch(child -> child.open)
+                && children.values().stream()
+                    .allMatch(child -> child.open || child.version == null);
   }
 
   Choice doubting(String reason) {

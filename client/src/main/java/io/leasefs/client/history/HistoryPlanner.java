@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the restore of one path to a target, which may be that path. It changes nothing.
@@ -45,13 +46,13 @@ public final class HistoryPlanner {
     if (existing != null && (marked == null || !removal.hasOwnerOf(marked))) {
       throw LeaseFsException.at(target.text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
-    List<Step> ancestors = recreateAncestors(removal.wallMillis());
+    StepPlanner planner = stepPlanner(removal.choice, Moves.none(), Existing.KEEP);
+    List<Step> ancestors = recreateAncestors(removal.wallMillis(), planner, removal.choice);
     // Below copied ancestors, a move would take the entry out of their own removal.
     boolean moves =
         inPlace()
-            && ancestors.stream().allMatch(Step::makesNewDirectory)
+            && ancestors.stream().allMatch(step -> step.version == null)
             && (marked == null || removal.isBackAs(marked));
-    StepPlanner planner = stepPlanner(Moves.none(), Existing.KEEP);
     List<Step> steps =
         planner.plan(target, removal.choice, marked, moves ? TrashEntries.MOVE : TrashEntries.COPY);
     if (marked != null) {
@@ -115,26 +116,28 @@ public final class HistoryPlanner {
           .hinting("give the path of the new file");
     }
     List<Step> steps = new ArrayList<>();
+    StepPlanner planner = stepPlanner(choice, moves, Existing.REPLACE);
     if (existing == null) {
-      steps.addAll(recreateAncestors(wallMillis));
+      steps.addAll(recreateAncestors(wallMillis, planner, choice));
     }
-    StepPlanner planner = stepPlanner(moves, Existing.REPLACE);
     steps.addAll(planner.plan(target, choice, existing, TrashEntries.COPY));
     return new Plan(target, steps, planner.doubts, /* leftInTrash= */ 0);
   }
 
   /** The steps that recreate the target's missing ancestors as they were then, top down. */
-  private List<Step> recreateAncestors(long wallMillis) {
+  private List<Step> recreateAncestors(long wallMillis, StepPlanner planner, Choice choice) {
     List<Step> steps = new ArrayList<>();
     FilePath ancestor = target.parent();
     while (!ancestor.isRoot() && source.current(ancestor).isEmpty()) {
-      steps.add(0, recreate(ancestor, wallMillis));
+      Step copy = copyOf(ancestor, wallMillis);
+      steps.add(0, copy != null ? copy : planner.mkdir(ancestor, choice.open));
       ancestor = ancestor.parent();
     }
     return steps;
   }
 
-  private Step recreate(FilePath ancestor, long wallMillis) {
+  /** Null if nothing is kept of the ancestor. */
+  private @Nullable Step copyOf(FilePath ancestor, long wallMillis) {
     if (!inPlace()) {
       throw ErrorReason.NO_PARENT.at(target.text());
     }
@@ -143,15 +146,15 @@ public final class HistoryPlanner {
             .filter(one -> one.isDirectory() && one.untilMillis() >= wallMillis)
             .min(Version.OLDEST_FIRST);
     if (former.isEmpty()) {
-      // The master keeps private what was private.
-      return StepPlanner.mkdir(ancestor, StepPlanner.NEW_DIRECTORY_MODE);
+      return null;
     }
     Version directory = former.get();
     PathChange copy = PathChange.CopyVersion.toNewPath(directory.entry(), directory.path());
     return new Step(Kind.CREATE, ancestor, copy).of(directory);
   }
 
-  private StepPlanner stepPlanner(Moves moves, Existing existing) {
+  private StepPlanner stepPlanner(Choice choice, Moves moves, Existing existing) {
+    choice.findOpen(path, target, target.parent());
     return new StepPlanner(source, moves, existing, inPlace(), source.isVersioned(path));
   }
 

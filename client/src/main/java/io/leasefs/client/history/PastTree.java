@@ -135,6 +135,12 @@ final class PastTree {
       choice.needsLink = !free && !name.isDirectory();
       taken.add(name.path());
     }
+    if (choice.needsLink) {
+      // The master judges the link by the directories that were above the version.
+      names.stream()
+          .filter(one -> one.isWholeEntry() && one.entry() == departure.entry())
+          .forEach(removed -> choice.version = removed);
+    }
     return choice;
   }
 

@@ -23,7 +23,9 @@ public final class Step {
 
   public final Kind kind;
   public final FilePath path;
-  final PathChange change;
+
+  /** The runner replaces a link that the master refuses by the copy that it stands for. */
+  PathChange change;
 
   /** The path to which the change applies. Only for a rename is that not {@link #path}. */
   FilePath subject;

@@ -49,10 +49,8 @@ final class StepPlanner {
    * How one directory receives its entries.
    *
    * @param move whether whole trash entries are moved instead of copied
-   * @param link whether hard links are made. A link skips the master's check that a file stays
-   *     private, so none is made below an open directory whose former mode is unknown.
    */
-  private record Way(boolean move, boolean link, boolean keepTime) {}
+  private record Way(boolean move, boolean keepTime) {}
 
   /**
    * A name of a file with hard links. Without a copy, the chosen state is there already. A snapshot
@@ -66,8 +64,8 @@ final class StepPlanner {
   private final List<Step> lastSteps = new ArrayList<>();
   private final Map<FileId, List<Name>> linked = new LinkedHashMap<>();
 
-  /** The names of files with hard links at which no link may be made. */
-  private final Map<FileId, List<FilePath>> separate = new LinkedHashMap<>();
+  /** The new names of files that stay, each after the name by which the file is found. */
+  private final List<List<Name>> relinked = new ArrayList<>();
 
   private final List<Version> emptiedLater = new ArrayList<>();
   private final VersionSource source;
@@ -97,22 +95,14 @@ final class StepPlanner {
   List<Step> plan(
       FilePath target, Choice choice, @Nullable Version existing, TrashEntries entries) {
     skipped = target;
-    visit(
-        target,
-        choice,
-        existing,
-        new Way(entries == TrashEntries.MOVE, /* link= */ true, /* keepTime= */ false));
+    visit(target, choice, existing, new Way(entries == TrashEntries.MOVE, /* keepTime= */ false));
     moves.leftAside.forEach(this::dropUnlessWanted);
     emptiedLater.forEach(this::remove);
     for (FilePath left : moves.unplaced()) {
       doubts.add(new Doubt(moves.pathOf(left), "was elsewhere then, and cannot go back"));
     }
+    relinked.forEach(this::link);
     linked.values().forEach(this::link);
-    separate.forEach((file, paths) -> {
-      if (paths.size() > 1 || linked.containsKey(file) || moves.keepsAny(source.namesOf(file))) {
-        paths.forEach(path -> doubts.add(new Doubt(path, "is a separate file, not a hard link")));
-      }
-    });
     steps.addAll(links);
     steps.addAll(lastSteps);
     return steps;
@@ -165,11 +155,11 @@ final class StepPlanner {
   private void file(
       FilePath path, Choice choice, Version wanted, @Nullable Version existing, Way way) {
     FileId file = Objects.requireNonNull(choice.file);
-    if (way.link
-        && (choice.needsLink || (mayLink(choice) && moves.keepsAny(source.namesOf(file))))) {
+    if (choice.needsLink || (mayLink(choice) && moves.keepsAny(source.namesOf(file)))) {
       if (existing == null || !existing.status().id().equals(file)) {
         Step copy = bring(path, wanted, existing != null, way);
-        link(new Name(FilePath.ofId(file), null, true), new Name(path, copy, true));
+        relinked.add(
+            List.of(new Name(FilePath.ofId(file), null, true), new Name(path, copy, true)));
         linkedNames++;
       }
       return;
@@ -178,10 +168,7 @@ final class StepPlanner {
         existing != null && wanted.isSameFile(existing)
             ? null
             : bring(path, wanted, existing != null, way);
-    if (choice.linked && !way.link) {
-      separate.computeIfAbsent(file, id -> new ArrayList<>()).add(path);
-    }
-    if (choice.linked && way.link && !leavesTrash(path, wanted, way)) {
+    if (choice.linked && !leavesTrash(path, wanted, way)) {
       Name name = new Name(path, step, choice.doubts.isEmpty());
       linked.computeIfAbsent(file, id -> new ArrayList<>()).add(name);
       linkedNames += step == null ? 0 : 1;
@@ -212,11 +199,15 @@ final class StepPlanner {
   }
 
   private void link(Name first, Name name) {
-    if (name.copy != null) {
+    if (name.copy != null && name.copy.change instanceof PathChange.CopyVersion copy) {
       if (name.copy.kind == Kind.REPLACE) {
         links.add(new Step(Kind.SUPPORT, name.path, TO_TRASH).after(first.copy));
       }
-      PathChange link = new PathChange.CreateLink(first.path);
+      FilePath from = copy.entry() == 0 ? moves.pathOf(copy.source()) : copy.source();
+      var instead =
+          new PathChange.CopyVersion(
+              copy.entry(), from, /* replace= */ false, copy.keepParentTime());
+      PathChange link = new PathChange.CreateLink(first.path, Optional.of(instead));
       Step linked = new Step(name.copy.kind, name.path, link).after(first.copy);
       linked.version = name.copy.version; // If the copy is not exact, none of its names is.
       links.add(linked);
@@ -226,11 +217,8 @@ final class StepPlanner {
   private void newDirectory(FilePath path, Choice choice, Way way) {
     Version wanted = choice.version;
     if (wanted == null) {
-      steps.add(mkdir(path, versioned ? NEW_DIRECTORY_MODE : OWNER_ALL));
-      if (!versioned) {
-        doubts.add(new Doubt(path, "is created with mode 0700, because its own is not known"));
-      }
-      Way below = new Way(/* move= */ false, way.link && !versioned, /* keepTime= */ false);
+      steps.add(mkdir(path, versioned && choice.open));
+      Way below = new Way(/* move= */ false, /* keepTime= */ false);
       choice.children.forEach((name, child) -> visit(path.child(name), child, null, below));
       return;
     }
@@ -249,7 +237,7 @@ final class StepPlanner {
       steps.add(unlock);
     }
     long linksBefore = linkedNames;
-    Way below = new Way(moved, way.link, /* keepTime= */ true);
+    Way below = new Way(moved, /* keepTime= */ true);
     children.forEach((name, child) -> visit(path.child(name), child, null, below));
     if (linkedNames > linksBefore) {
       lastSteps.add(new Step(Kind.SUPPORT, path, timeOf(wanted)));
@@ -307,7 +295,7 @@ final class StepPlanner {
     for (String name : new TreeSet<>(choice.absent)) {
       dropUnlessWanted(present.get(name));
     }
-    Way below = new Way(way.move, way.link, onlyAdds);
+    Way below = new Way(way.move, onlyAdds);
     children.forEach((name, child) -> visit(path.child(name), child, present.get(name), below));
 
     boolean changes = steps.size() > start || linkedNames + emptiedLater.size() > laterBefore;
@@ -466,7 +454,12 @@ final class StepPlanner {
     return removable;
   }
 
-  static Step mkdir(FilePath path, int mode) {
+  /** Creates a directory of which no version is kept. */
+  Step mkdir(FilePath path, boolean open) {
+    if (!open) {
+      doubts.add(new Doubt(path, "is created with mode 0700, because it may have been private"));
+    }
+    int mode = open ? NEW_DIRECTORY_MODE : OWNER_ALL;
     return new Step(Kind.CREATE, path, new PathChange.Mkdir(/* parents= */ false, mode));
   }
 

@@ -47,7 +47,8 @@ public final class StepRunner {
       boolean unmarks = step.kind == Kind.OPTIONAL && step.change instanceof PathChange.RemoveXattr;
       int chars = step.change.at(step.subject).pathChars();
       int shared =
-          step.change instanceof PathChange.CopyVersion
+          (step.change instanceof PathChange.CopyVersion
+                      || step.change instanceof PathChange.CreateLink)
                   && step.version != null
                   && !step.version.isDirectory()
               ? step.version.status().chunkCount()
@@ -93,19 +94,24 @@ public final class StepRunner {
     for (int attempt = 1; !open.isEmpty(); attempt++) {
       List<SmallFiles.Outcome> outcomes =
           master.apply(open.stream().map(StepRunner::changeOf).toList());
-      List<Step> busy = new ArrayList<>();
+      List<Step> again = new ArrayList<>();
       for (int i = 0; i < open.size(); i++) {
         if (outcomes.get(i) instanceof SmallFiles.Succeeded done) {
           succeeded(open.get(i), done.status());
         } else if (outcomes.get(i) instanceof SmallFiles.Failed failure) {
           if (failure.code() == ErrorCode.BUSY && attempt < ATTEMPTS) {
-            busy.add(open.get(i));
+            again.add(open.get(i));
+          } else if (failure.code() == ErrorCode.PERMISSION
+              && open.get(i).change instanceof PathChange.CreateLink link) {
+            open.get(i).change = link.insteadOf().orElseThrow();
+            doubts.add(new Doubt(open.get(i).path, "is a separate file, not a hard link"));
+            again.add(open.get(i));
           } else {
             failed(open.get(i), failure);
           }
         }
       }
-      open = busy;
+      open = again;
     }
     batch.clear();
     pathChars = 0;

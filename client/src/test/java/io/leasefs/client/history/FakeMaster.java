@@ -339,7 +339,8 @@ final class FakeMaster {
         inode.directory ? 0 : 1,
         1,
         0,
-        inode == root ? -1 : found.parent.id.value());
+        inode == root ? -1 : found.parent.id.value(),
+        Optional.of(FilePath.ROOT));
   }
 
   private static FileStatus status(FilePath path, Inode inode) {

@@ -266,7 +266,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void namesALinkThatComesBackAsASeparateFile() {
+  void keepsALinkBelowALostDirectoryOfAVersionedBucket() {
     run("mkdir /separate").mustBe(0);
     run("versioning enable --yes /separate").mustBe(0);
     put("/separate/d/a", "linked");
@@ -275,8 +275,93 @@ class HistoryCommandsTest {
     Instant then = tick();
     run("rm -r --yes /separate/d").mustBe(0);
     run("trash rm --yes /separate/d").mustBe(0);
-    assertThat(run("restore /separate --to /separate.then --at " + then).mustBe(1).err())
-        .contains("/separate.then/d/a: is a separate file", "with 1 problem");
+    run("restore /separate --to /separate.then --at " + then).mustBe(0);
+    assertThat(fs.stat("/separate.then/d/a").id()).isEqualTo(fs.stat("/separate.then/b").id());
+  }
+
+  @Test
+  void aLostDirectoryOfAVersionedBucketAdmitsNoMoreUsersThanBefore() {
+    run("mkdir /lost").mustBe(0);
+    run("versioning enable --yes /lost").mustBe(0);
+    List<String> closed = List.of("/lost/private", "/lost/unlisted", "/lost/left");
+    closed.forEach(directory -> put(directory + "/f", "secret"));
+    put("/lost/open/f", "public");
+    run("mkdir /lost/safe").mustBe(0);
+    run("chmod 700 /lost/private /lost/left /lost/safe").mustBe(0);
+    run("chmod 711 /lost/unlisted").mustBe(0);
+    Instant then = tick();
+    run("mv /lost/left/f /lost/safe/f").mustBe(0);
+    String all = "/lost/open " + String.join(" ", closed);
+    run("rm -r --yes " + all).mustBe(0);
+    run("trash rm --yes " + all).mustBe(0);
+
+    CommandLineRun restore = run("restore /lost --at " + then);
+    assertThat(closed)
+        .allSatisfy(directory -> {
+          assertThat(fs.stat(directory).mode()).as(directory).isEqualTo(0700);
+          assertThat(cat(directory + "/f")).isEqualTo("secret");
+          assertThat(restore.err()).contains(directory + ": is created with mode 0700");
+        });
+    assertThat(restore.mustBe(1).err()).contains("with 3 problems");
+    assertThat(fs.stat("/lost/open").mode()).isEqualTo(0755);
+  }
+
+  @Test
+  void aLostDirectoryIsOpenOnlyBelowTheOneThatHasProtectedIt() {
+    run("mkdir /team").mustBe(0);
+    run("chmod 750 /team").mustBe(0);
+    run("versioning enable --yes /team").mustBe(0);
+    put("/team/d/f", "secret");
+    Instant then = tick();
+    run("rm -r --yes /team/d").mustBe(0);
+    run("trash rm --yes /team/d").mustBe(0);
+
+    run("restore /team/d --to /team.d --at " + then);
+    assertThat(fs.stat("/team.d").mode()).isEqualTo(0700);
+    run("restore /team --at " + then).mustBe(0);
+    assertThat(fs.stat("/team/d").mode()).isEqualTo(0755);
+  }
+
+  @Test
+  void aHardLinkDoesNotOpenAPrivateFile() {
+    for (String first : List.of("stays", "removed", "lost")) {
+      String top = "/second-" + first;
+      put(top + "/a/f", "secret");
+      run("mkdir " + top + "/b " + top + "/c").mustBe(0);
+      fs.createLink(top + "/b/f", top + "/a/f");
+      fs.createLink(top + "/c/f", top + "/a/f");
+      List.of("/a", "/b", "/c").forEach(directory -> fs.setMode(top + directory, 0700));
+      Instant then = tick();
+      run("rm " + top + "/b/f " + top + "/c/f").mustBe(0);
+      if (!first.equals("stays")) {
+        fs.delete(top + "/a/f");
+      }
+      if (first.equals("lost")) {
+        fs.delete(top + "/a", false, true);
+      }
+      fs.setMode(top + "/b", 0755);
+
+      String err = run("restore " + top + " --at " + then).mustBe(1).err();
+      assertThat(fs.stat(top + "/b/f").mode()).as(first).isEqualTo(0600);
+      assertThat(err).contains(top + "/b/f: is a separate file");
+      assertThat(fs.stat(top + "/a/f").mode()).isEqualTo(0644);
+      assertThat(fs.stat(top + "/c/f").id()).isEqualTo(fs.stat(top + "/a/f").id());
+    }
+  }
+
+  @Test
+  void aPublicNameOfAFileInAPrivateDirectoryComesBackAsALink() {
+    put("/public/a/f", "shared");
+    fs.createLink("/public/b", "/public/a/f");
+    fs.setMode("/public/a", 0700);
+    fs.snapshots().create("/public", "s");
+    Instant then = tick();
+    run("rm /public/b").mustBe(0);
+    run("restore /public --at " + then).mustBe(0);
+    run("restore /public --to /public.then --id /public/.snapshot/s").mustBe(0);
+    for (String top : List.of("/public", "/public.then")) {
+      assertThat(fs.stat(top + "/b").id()).isEqualTo(fs.stat(top + "/a/f").id());
+    }
   }
 
   @Test
@@ -418,8 +503,9 @@ class HistoryCommandsTest {
     run("chmod 700 /pruned-private").mustBe(0);
     fs.delete("/pruned-private/f");
     fs.delete("/pruned-private", false, true);
-    assertThat(run("restore /pruned-private/f").mustBe(1).err()).contains("kept other users");
-    assertThat(fs.stat("/pruned-private/f").mode()).isEqualTo(0600);
+    String err = run("restore /pruned-private/f").mustBe(1).err();
+    assertThat(fs.stat("/pruned-private").mode()).isEqualTo(0700);
+    assertThat(err).contains("/pruned-private: is created with mode 0700");
   }
 
   @Test

@@ -375,7 +375,6 @@ final class RandomRestores {
             state -> lostBefore.getOrDefault(state, 0) > step,
             path ->
                 nameOf(moments.get(step).tree, path).map(wentWithParentAt::get).orElse(0) > step,
-            versioned,
             named);
     assertThat(outcome.faults()).as("faults of the last restore").isEmpty();
     assertThat(run.exit() == 0).as("exit code %d", run.exit()).isEqualTo(named.isEmpty());

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param after the same just after it, or the target if that lies outside
  * @param lost the states of {@code then} that the cluster need not have kept
  * @param wentWithParent the paths of {@code then} that were removed only as part of a whole tree
- * @param versioned whether the tree is in a versioned bucket
  * @param named the paths that the command has reported as not exact
  */
 record RestoreOutcome(
@@ -34,7 +33,6 @@ record RestoreOutcome(
     TreeCopy after,
     Predicate<State> lost,
     Predicate<String> wentWithParent,
-    boolean versioned,
     Set<String> named) {
 
   /** Empty if the command did right. */
@@ -95,7 +93,7 @@ record RestoreOutcome(
     String original = isWithin(path, target) ? source + path.substring(target.length()) : path;
     return isLost(original)
         || isForgotten(original)
-        || (isBelowLost(original) && (hasStayed(original, path) || losesLinks(original)))
+        || (isBelowLost(original) && hasStayed(original, path))
         || strangers().stream().anyMatch(stranger -> areNested(path, outermostNew(stranger)));
   }
 
@@ -111,12 +109,6 @@ record RestoreOutcome(
     Entry now = after.entries().get(path);
     return !then.entries().containsKey(original)
         && !before.paths(old -> isSame(old, now)).isEmpty();
-  }
-
-  /** In a versioned bucket, no hard link is made below a lost directory. */
-  private boolean losesLinks(String original) {
-    Entry former = then.entries().get(original);
-    return versioned && former != null && then.within(source).namesOf(former.id()).size() > 1;
   }
 
   /** A newer directory may stay as a whole if an older file in it has to. */

@@ -332,14 +332,21 @@ public sealed interface PathChange {
   /**
    * Makes the path another name of an existing file, or the name of a deleted file that the session
    * holds.
+   *
+   * @param insteadOf for a restore, the copy that the link stands for. If that copy would be made
+   *     private, the link fails with PERMISSION. Ignored below feature level 5.
    */
-  record CreateLink(FilePath existing) implements PathChange {
+  record CreateLink(FilePath existing, Optional<CopyVersion> insteadOf) implements PathChange {
     /** The most names of one file, including those in the trash. */
     public static final int MAX_NAMES = 1_024;
 
+    public CreateLink(FilePath existing) {
+      this(existing, Optional.empty());
+    }
+
     @Override
     public int pathChars() {
-      return existing.text().length();
+      return existing.text().length() + insteadOf.map(CopyVersion::pathChars).orElse(0);
     }
   }
 

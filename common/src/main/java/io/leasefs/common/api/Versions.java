@@ -93,6 +93,8 @@ public final class Versions {
    *     below it whose trash entry has been evicted; otherwise 0
    * @param parent in a listing of {@link Listing#NAMES}, the id of the directory that it is in or
    *     was removed from; otherwise {@link #NO_PARENT}
+   * @param guard for a whole trash entry, the highest present directory on its path that keeps out
+   *     all users whom its former ancestors kept out, if one is known
    */
   @Internal
   public record Node(
@@ -105,7 +107,8 @@ public final class Versions {
       long treeBytes,
       long treeEntries,
       long evictedMillis,
-      long parent) {
+      long parent,
+      Optional<FilePath> guard) {
     public static final long NO_PARENT = -1;
   }
 

@@ -15,6 +15,7 @@ public enum Feature {
   CHANGE_RECORDS(5, "recording the changes of the namespace"),
   CHANGE_TIMES(5, "change times that tell restored and open files from their earlier copies"),
   KEPT_CONTENT(5, "keeping the former content of a file that is changed in place"),
+  PRIVATE_LINKS(5, "refusing a restored hard link that more users could reach"),
   LOCK_FENCING(5, "fencing a mount that has lost its locks");
 
   private final int level;

@@ -110,6 +110,9 @@ final class PathChangeApplier {
   }
 
   Inode link(FilePath path, PathChange.CreateLink link, ChangeContext in) {
+    link.insteadOf()
+        .filter(_ -> namespace.has(Feature.PRIVATE_LINKS))
+        .ifPresent(copy -> recoveries(in).checkLink(path, link.existing(), copy));
     return namespace.links.create(
         path, link.existing(), in.session(), in.ordinal(), in.wallMillis());
   }

@@ -32,6 +32,7 @@ public final class PathChangeCodec {
       to.setHoldOpen(PathChangeProto.HoldOpen.getDefaultInstance());
     } else if (value instanceof PathChange.CreateLink link) {
       to.setCreateLink(link.existing().text());
+      link.insteadOf().ifPresent(copy -> to.setInsteadOf(toProto(copy).getCopyVersion()));
     } else if (value instanceof PathChange.Exchange exchange) {
       to.setExchange(exchange.other().text());
     } else if (value instanceof PathChange.Whiteout whiteout) {
@@ -121,7 +122,10 @@ public final class PathChangeCodec {
       case CREATE_SYMLINK -> new PathChange.CreateSymlink(from.getCreateSymlink());
       case HOLD -> new PathChange.Hold(from.getHold());
       case HOLD_OPEN -> new PathChange.HoldOpen();
-      case CREATE_LINK -> new PathChange.CreateLink(new FilePath(from.getCreateLink()));
+      case CREATE_LINK ->
+          new PathChange.CreateLink(
+              new FilePath(from.getCreateLink()),
+              from.hasInsteadOf() ? Optional.of(toModel(from.getInsteadOf())) : Optional.empty());
       case EXCHANGE -> new PathChange.Exchange(new FilePath(from.getExchange()));
       case WHITEOUT -> toModel(from.getWhiteout());
       case SET_TIMES -> new PathChange.SetTimes(DetailsCodec.toModel(from.getSetTimes()));
@@ -146,12 +150,7 @@ public final class PathChangeCodec {
           new PathChange.RestoreEntry(
               from.getRestoreEntry().getEntry(), from.getRestoreEntry().getKeepParentTime());
       case PURGE_ENTRY -> new PathChange.PurgeEntry(from.getPurgeEntry());
-      case COPY_VERSION ->
-          new PathChange.CopyVersion(
-              from.getCopyVersion().getEntry(),
-              new FilePath(from.getCopyVersion().getSource()),
-              from.getCopyVersion().getReplace(),
-              from.getCopyVersion().getKeepParentTime());
+      case COPY_VERSION -> toModel(from.getCopyVersion());
       case SET_ATTRIBUTES -> toModel(from.getSetAttributes());
       case SET_FILE_DEFAULTS ->
           new PathChange.SetFileDefaults(FileDefaultsCodec.toModel(from.getSetFileDefaults()));
@@ -221,5 +220,13 @@ public final class PathChangeCodec {
     return new PathChange.SetOwner(
         from.hasOwner() ? Optional.of(from.getOwner()) : Optional.empty(),
         from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty());
+  }
+
+  private static PathChange.CopyVersion toModel(PathChangeProto.CopyVersion from) {
+    return new PathChange.CopyVersion(
+        from.getEntry(),
+        new FilePath(from.getSource()),
+        from.getReplace(),
+        from.getKeepParentTime());
   }
 }

@@ -53,6 +53,7 @@ public final class VersionsCodec {
     if (value.parent() != Versions.Node.NO_PARENT) {
       to.setParent(value.parent());
     }
+    value.guard().ifPresent(guard -> to.setGuard(guard.text()));
     return to.setStatus(ProtoCodec.toProto(value.status()))
         .setSinceMillis(value.sinceMillis())
         .setContentKey(value.contentKey())
@@ -102,6 +103,7 @@ public final class VersionsCodec {
         from.getTreeBytes(),
         from.getTreeEntries(),
         from.getEvictedMillis(),
-        from.hasParent() ? from.getParent() : Versions.Node.NO_PARENT);
+        from.hasParent() ? from.getParent() : Versions.Node.NO_PARENT,
+        from.hasGuard() ? Optional.of(new FilePath(from.getGuard())) : Optional.empty());
   }
 }

@@ -130,6 +130,16 @@ public final class Recoveries {
     return made;
   }
 
+  /** Refuses a link in place of a copy that would be private. A file has one mode for all names. */
+  public void checkLink(FilePath path, FilePath existing, PathChange.CopyVersion copy) {
+    InodeAttributes file = namespace.lookup.requireFile(existing).attributes;
+    Inode.Directory parent = namespace.lookup.slotFor(path).existing();
+    if ((file.mode() & GROUP_AND_OTHERS) != 0
+        && !FormerAncestors.keepsOut(parent, above(copy, source(copy)), file.owner())) {
+      throw access.denied(path, "may not restore a hard link that more users could reach");
+    }
+  }
+
   /** The number of chunks that a copy would share; 0 if it would be refused. */
   public int chunkCount(PathChange.CopyVersion copy) {
     return sourceFile(copy).mapToInt(file -> file.chunks.size()).sum();

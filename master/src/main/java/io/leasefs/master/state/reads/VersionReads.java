@@ -285,7 +285,28 @@ public final class VersionReads {
         entry instanceof Inode.Directory && access.permits(entry, FileAccess.LIST)
             ? namespace.evicted.lastRemovedMillisBelow(entry)
             : 0,
-        parent);
+        parent,
+        store.isTrash() ? guard(path, entry) : Optional.empty());
+  }
+
+  /** See {@link Node#guard}. */
+  private Optional<FilePath> guard(FilePath path, Inode entry) {
+    FormerAncestors.Entry former = namespace.deleted.formerAncestors.of(entry);
+    Inode at = namespace.lookup.root();
+    int depth = 0;
+    for (String name : path.names()) {
+      if (former == null || !(at instanceof Inode.Directory directory)) {
+        break;
+      }
+      work.add((long) ++depth * former.restricted().size());
+      if (FormerAncestors.keepsOut(directory, former.restricted(), "")
+          && former.between(depth, Integer.MAX_VALUE).stream()
+              .noneMatch(FormerAncestors::hidesNames)) {
+        return Optional.of(namespace.lookup.pathOf(directory));
+      }
+      at = Inode.listedChild(directory, name);
+    }
+    return Optional.empty();
   }
 
   /** Removing one name sets the change time of a file, but makes no new version of it. */

@@ -74,7 +74,7 @@ public final class FormerAncestors {
   }
 
   /** Whether anybody may search the directory but not list it. */
-  private static boolean hidesNames(InodeAttributes directory) {
+  public static boolean hidesNames(InodeAttributes directory) {
     return directory.acl().accessOr(directory.mode()).stream()
         .anyMatch(entry ->
             (entry.permissions() & (FileMode.READ | FileMode.EXECUTE)) == FileMode.EXECUTE);
