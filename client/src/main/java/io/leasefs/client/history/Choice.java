@@ -1,5 +1,6 @@
 package io.leasefs.client.history;
 
+import io.leasefs.common.api.Changes.Change;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
@@ -48,6 +49,9 @@ final class Choice {
 
   /** Whether it may be in, or if it is lost also be, a new directory with mode 0755. */
   boolean open;
+
+  /** The record by which a lost directory left the path, if that is known. */
+  @Nullable Change departure;
 
   private Choice(@Nullable Version version, boolean directory) {
     this.version = version;

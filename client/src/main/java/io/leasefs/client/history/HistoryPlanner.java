@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the restore of one path to a target, which may be that path. It changes nothing.
@@ -48,10 +47,11 @@ public final class HistoryPlanner {
     }
     StepPlanner planner = stepPlanner(removal.choice, Moves.none(), Existing.KEEP);
     List<Step> ancestors = recreateAncestors(removal.wallMillis(), planner, removal.choice);
-    // Below copied ancestors, a move would take the entry out of their own removal.
+    // Below ancestors from the trash, a move would take the entry out of their own removal.
     boolean moves =
         inPlace()
-            && ancestors.stream().allMatch(step -> step.version == null)
+            && ancestors.stream()
+                .allMatch(step -> step.version == null || step.version.store().isLive())
             && (marked == null || removal.isBackAs(marked));
     List<Step> steps =
         planner.plan(target, removal.choice, marked, moves ? TrashEntries.MOVE : TrashEntries.COPY);
@@ -129,15 +129,13 @@ public final class HistoryPlanner {
     List<Step> steps = new ArrayList<>();
     FilePath ancestor = target.parent();
     while (!ancestor.isRoot() && source.current(ancestor).isEmpty()) {
-      Step copy = copyOf(ancestor, wallMillis);
-      steps.add(0, copy != null ? copy : planner.mkdir(ancestor, choice.open));
+      steps.add(0, recreate(ancestor, wallMillis, planner, choice.open));
       ancestor = ancestor.parent();
     }
     return steps;
   }
 
-  /** Null if nothing is kept of the ancestor. */
-  private @Nullable Step copyOf(FilePath ancestor, long wallMillis) {
+  private Step recreate(FilePath ancestor, long wallMillis, StepPlanner planner, boolean open) {
     if (!inPlace()) {
       throw ErrorReason.NO_PARENT.at(target.text());
     }
@@ -146,7 +144,16 @@ public final class HistoryPlanner {
             .filter(one -> one.isDirectory() && one.untilMillis() >= wallMillis)
             .min(Version.OLDEST_FIRST);
     if (former.isEmpty()) {
-      return null;
+      PastReader.Top then = new PastReader(source, wallMillis).find(ancestor);
+      if (then.file() == null) { // It may have left in the same millisecond as the path.
+        then = new PastReader(source, wallMillis - 1).find(ancestor);
+      }
+      former =
+          Optional.ofNullable(then.file())
+              .flatMap(id -> source.namesOf(id).stream().filter(Version::isDirectory).findAny());
+      if (former.isEmpty()) {
+        return planner.mkdir(ancestor, open, then.departure());
+      }
     }
     Version directory = former.get();
     PathChange copy = PathChange.CopyVersion.toNewPath(directory.entry(), directory.path());

@@ -131,6 +131,7 @@ final class PastTree {
             departure.directory(),
             name,
             Math.min(untilMillis, departure.millis()));
+    choice.departure = departure;
     if (name != null && name.equals(choice.version) && movable.test(name)) {
       choice.needsLink = !free && !name.isDirectory();
       taken.add(name.path());

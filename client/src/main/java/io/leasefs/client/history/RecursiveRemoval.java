@@ -126,6 +126,7 @@ public final class RecursiveRemoval {
   }
 
   private void addParts(VersionSource source, Change removal, Choice directory) {
+    directory.departure = removal;
     for (Change part : partsOf(removal)) {
       Choice choice =
           source.namesOf(part.file()).stream()

@@ -1,8 +1,11 @@
 package io.leasefs.client.history;
 
+import io.leasefs.common.api.Changes;
+import io.leasefs.common.api.Changes.Change;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One change of a restore. The planner writes its fields, except for the result. */
@@ -35,6 +38,9 @@ public final class Step {
 
   /** The version that it puts at the path. */
   @Nullable Version version;
+
+  /** For a new directory, the record by which the lost one left the path, if that is known. */
+  @Nullable Change departure;
 
   /** It is skipped unless this step succeeds. */
   @Nullable Step prerequisite;
@@ -77,14 +83,19 @@ public final class Step {
     return isMove() && version != null && version.isDirectory();
   }
 
-  /** Such as {@code 0640 alice:staff}. */
   static String access(FileStatus status) {
-    return "%04o %s:%s%s"
-        .formatted(
-            status.mode(),
-            FileStatus.displayName(status.owner()),
-            FileStatus.displayName(status.group()),
-            status.acl().isEmpty() ? "" : " with the ACL " + status.acl());
+    return Changes.access(status.mode(), status.owner(), status.group(), status.acl());
+  }
+
+  /** How a directory differs from the lost one that left its path by this record. */
+  static Optional<Plan.Doubt> difference(
+      FilePath path, FileStatus now, @Nullable Change departure) {
+    String was = departure == null ? "" : departure.access();
+    if (was.isEmpty() || !Changes.areOnlyMarks(now.details().xattrs())) {
+      return Optional.of(new Plan.Doubt(path, "its former attributes are no longer kept"));
+    }
+    return Optional.of(new Plan.Doubt(path, "is " + access(now) + ", but was " + was))
+        .filter(doubt -> !was.equals(access(now)));
   }
 
   Step of(Version wanted) {

@@ -3,6 +3,7 @@ package io.leasefs.client.history;
 import io.leasefs.client.history.Plan.Doubt;
 import io.leasefs.client.history.Step.Kind;
 import io.leasefs.common.api.Changes;
+import io.leasefs.common.api.Changes.Change;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.ExactTimes;
@@ -80,7 +81,7 @@ final class StepPlanner {
 
   /**
    * If the versions are from a {@code versioned} bucket, which keeps only files, a directory
-   * without a version is no problem.
+   * without a version is named only if it comes back with other attributes.
    */
   StepPlanner(
       VersionSource source, Moves moves, Existing existing, boolean inPlace, boolean versioned) {
@@ -217,7 +218,7 @@ final class StepPlanner {
   private void newDirectory(FilePath path, Choice choice, Way way) {
     Version wanted = choice.version;
     if (wanted == null) {
-      steps.add(mkdir(path, versioned && choice.open));
+      steps.add(mkdir(path, versioned && choice.open, choice.departure));
       Way below = new Way(/* move= */ false, /* keepTime= */ false);
       choice.children.forEach((name, child) -> visit(path.child(name), child, null, below));
       return;
@@ -259,6 +260,12 @@ final class StepPlanner {
       return;
     }
     Version wanted = choice.version;
+    Change left = choice.departure;
+    if (wanted == null
+        && versioned
+        && (left == null || !left.file().equals(existing.status().id()))) {
+      Step.difference(path, existing.status(), left).ifPresent(doubts::add);
+    }
     boolean adjusts =
         wanted != null && !onlyAdds && !wanted.status().id().equals(existing.status().id());
     int mode =
@@ -455,12 +462,14 @@ final class StepPlanner {
   }
 
   /** Creates a directory of which no version is kept. */
-  Step mkdir(FilePath path, boolean open) {
+  Step mkdir(FilePath path, boolean open, @Nullable Change departure) {
     if (!open) {
       doubts.add(new Doubt(path, "is created with mode 0700, because it may have been private"));
     }
     int mode = open ? NEW_DIRECTORY_MODE : OWNER_ALL;
-    return new Step(Kind.CREATE, path, new PathChange.Mkdir(/* parents= */ false, mode));
+    Step step = new Step(Kind.CREATE, path, new PathChange.Mkdir(/* parents= */ false, mode));
+    step.departure = departure;
+    return step;
   }
 
   private static Step bring(FilePath path, Version wanted, boolean replace, Way way) {

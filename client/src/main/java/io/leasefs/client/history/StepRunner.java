@@ -125,6 +125,9 @@ public final class StepRunner {
 
   private void succeeded(Step step, FileStatus status) {
     step.result = status;
+    if (step.makesNewDirectory()) {
+      Step.difference(step.path, status, step.departure).ifPresent(doubts::add);
+    }
     FileStatus wanted = step.version == null ? status : step.version.status();
     if (step.change instanceof PathChange.CopyVersion
         && step.version != null

@@ -17,6 +17,10 @@ import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
+import io.leasefs.common.model.VersionDetails;
+import io.leasefs.common.model.VersionId;
+import io.leasefs.common.model.Versioning;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -30,6 +34,12 @@ import java.util.stream.Stream;
 
 /** A namespace with a trash and change records, in which each change takes one millisecond. */
 final class FakeMaster {
+  private static final VersionDetails VERSIONED =
+      new VersionDetails(
+          VersionId.NULL,
+          ObjectLock.NONE,
+          new Versioning(Versioning.State.ENABLED, false, Optional.empty()));
+
   private final class Inode {
     final FileId id = new FileId(inodes.size());
     final SortedMap<String, Inode> children = new TreeMap<>();
@@ -37,6 +47,7 @@ final class FakeMaster {
     long created = now;
     long modified = now;
     int mode = 0755;
+    boolean tagged;
 
     /** The time at which its bytes were first written, which is different for all contents. */
     long content = now;
@@ -66,6 +77,7 @@ final class FakeMaster {
   private long positions;
   private long command = 1;
   private long evictedMillis;
+  private boolean versioned;
   private final Inode root = new Inode(/* directory= */ true);
 
   long now() {
@@ -97,6 +109,9 @@ final class FakeMaster {
         case "overwrite" -> overwrite(first);
         case "edit" -> write(requireFile(first));
         case "chmod" -> edited(Kind.ATTRIBUTES, require(first), Optional.empty());
+        case "tag" -> require(first).tagged = true;
+        case "share" -> require(first).mode = 0775;
+        case "versioning" -> versioned = true;
         case "evict" -> evict();
         default -> throw new IllegalArgumentException(line);
       }
@@ -276,7 +291,8 @@ final class FakeMaster {
             entry,
             former,
             command,
-            /* partial= */ false);
+            /* partial= */ false,
+            kind == Kind.REMOVED && !inode.tagged ? Step.access(status(FilePath.ROOT, inode)) : "");
     records.add(new Recorded(change, scope));
   }
 
@@ -343,7 +359,7 @@ final class FakeMaster {
         Optional.of(FilePath.ROOT));
   }
 
-  private static FileStatus status(FilePath path, Inode inode) {
+  private FileStatus status(FilePath path, Inode inode) {
     return new FileStatus(
         path,
         inode.id,
@@ -360,7 +376,7 @@ final class FakeMaster {
         "",
         "",
         /* lengthIncomplete= */ false,
-        FileDetails.UNKNOWN);
+        FileDetails.UNKNOWN.withVersions(versioned ? VERSIONED : VersionDetails.NONE));
   }
 
   private Stream<Found> at(long entry, FilePath path) {

@@ -96,6 +96,56 @@ class HistoryPlannerTest {
         .isEqualTo(0700);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ''         | ''                   | /d     | ''
+          ''         | ''                   | /d/e   | ''
+          ''         | ''                   | /d/e/g | ''
+          ''         | mkdir /d/e           | /d     | ''
+          tag /d/e   | ''                   | /d     | /d/e
+          tag /d/e   | ''                   | /d/e   | /d/e
+          tag /d/e   | ''                   | /d/e/g | /d/e
+          tag /d/e   | mkdir /d/e           | /d     | /d/e
+          share /d/e | ''                   | /d     | /d/e
+          share /d/e | ''                   | /d/e/g | /d/e
+          ''         | mkdir /d/e; share /d/e | /d   | /d/e
+          ''         | evict                | /d/e/g | /d/e
+          """)
+  void namesALostDirectoryOfABucketUnlessItsRecordShowsNoDifference(
+      String before, String after, String restored, String named) {
+    FilePath path = new FilePath(restored);
+    for (boolean byTime : path.equals(TOP) ? List.of(true) : List.of(true, false)) {
+      master = new FakeMaster();
+      master.run(TREE + "; versioning;" + before);
+      long time = master.now();
+      master.run("rm /d/e; purge /d/e;" + after);
+      HistoryPlanner planner = new HistoryPlanner(master.source(path), path, path);
+      Plan plan = byTime ? planner.at(time) : planner.lastRemoval();
+      assertThat(
+              new StepRunner(plan, master::apply)
+                  .run().stream()
+                      .filter(doubt -> !doubt.reason().equals(UnrecordedChanges.INCOMPLETE))
+                      .map(doubt -> doubt.path().text())
+                      .collect(joining()))
+          .isEqualTo(named);
+      assertThat(master.describe("/d")).containsKey("/e/g");
+    }
+  }
+
+  @Test
+  void copiesAnAncestorThatWasRenamed() {
+    master.run(TREE + "; rm /d/e/g; mv /d/e /o/e");
+    FilePath path = new FilePath("/d/e/g");
+    Plan plan = new HistoryPlanner(master.source(path), path, path).lastRemoval();
+    assertThat(plan.steps())
+        .extracting(step -> step.change.getClass().getSimpleName())
+        .containsExactly("CopyVersion", "RestoreEntry");
+    assertThat(carryOut(plan)).isEqualTo("CREATE /d/e, CREATE /d/e/g");
+  }
+
   @Test
   void keepsANewDirectoryIfAnOlderFileCannotLeaveIt() {
     master.run(TREE);

@@ -1,7 +1,10 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,6 +30,21 @@ public final class Changes {
   public static final String CURSOR_PREFIX = "s3.cursor.";
 
   private Changes() {}
+
+  /** Whether a directory has no extended attribute that a restore has to bring back. */
+  public static boolean areOnlyMarks(Xattrs xattrs) {
+    return List.of(RESTORE_MARK, IMPLICIT_MARK).containsAll(xattrs.names());
+  }
+
+  /** Such as {@code 0640 alice:staff}. */
+  public static String access(int mode, String owner, String group, Acl acl) {
+    return "%04o %s:%s%s"
+        .formatted(
+            mode,
+            FileStatus.displayName(owner),
+            FileStatus.displayName(group),
+            acl.isEmpty() ? "" : " with the ACL " + acl);
+  }
 
   /** What has happened. */
   @Internal
@@ -65,6 +83,8 @@ public final class Changes {
    *     PathChange.Delete#process processes}; never 0
    * @param partial whether this is a removal, and the records of earlier removals by the same
    *     command have been evicted
+   * @param access for the removal of a directory without extended attributes or settings of its
+   *     own, its {@link Changes#access}; otherwise empty
    */
   @Internal
   public record Change(
@@ -78,7 +98,8 @@ public final class Changes {
       long entry,
       Optional<FileId> former,
       long command,
-      boolean partial) {}
+      boolean partial,
+      String access) {}
 
   /**
    * A request for one page.

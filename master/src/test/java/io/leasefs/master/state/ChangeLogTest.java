@@ -76,6 +76,22 @@ class ChangeLogTest {
   }
 
   @Test
+  void theRemovalOfADirectoryTellsItsAccessUnlessItHadFurtherAttributes() {
+    List<String> paths = List.of("/plain", "/" + Changes.IMPLICIT_MARK, "/s3.object", "/quota");
+    paths.forEach(path -> ok(admin.mkdir(path, 0755)));
+    for (String path : paths.subList(1, 3)) {
+      Xattrs xattr = Xattrs.NONE.with(path.substring(1), new byte[0]);
+      ok(admin.change(path, PathChange.SetXattr.createOrReplace(xattr)));
+    }
+    ok(admin.chown("/plain", "alice", "staff"), admin.setQuota("/quota", 1, 1));
+    paths.forEach(path -> ok(admin.change(path, new PathChange.Delete(false, true, false))));
+    assertThat(read(admin, query(EVER, id("/"))).changes())
+        .filteredOn(change -> change.kind() == Changes.Kind.REMOVED)
+        .extracting(Change::access)
+        .containsExactly("0755 alice:staff", "0755 admin:(admin)", "", "");
+  }
+
+  @Test
   void aPutAppearsWhenItIsPublished() {
     String hidden = "/" + FilePath.HIDDEN_PREFIX + "1";
     ok(admin.create(hidden, 0644, false), admin.chmod(hidden, 0600), admin.rename(hidden, "/f"));

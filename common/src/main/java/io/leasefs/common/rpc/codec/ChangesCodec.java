@@ -50,7 +50,8 @@ public final class ChangesCodec {
         .setDirectory(value.directory())
         .setEntry(value.entry())
         .setCommand(value.command())
-        .setPartial(value.partial());
+        .setPartial(value.partial())
+        .setAccess(value.access());
   }
 
   private static RecordedChangeProto.Name.Builder toProto(Changes.Name value) {
@@ -89,7 +90,8 @@ public final class ChangesCodec {
         from.getEntry(),
         optional(from.hasFormer(), from.getFormer(), FileId::new),
         from.getCommand(),
-        from.getPartial());
+        from.getPartial(),
+        from.getAccess());
   }
 
   private static Changes.Name toModel(RecordedChangeProto.Name from) {

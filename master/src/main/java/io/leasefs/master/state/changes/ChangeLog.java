@@ -4,6 +4,7 @@ import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Multiset;
 import com.google.common.hash.Hashing;
+import io.leasefs.common.api.Changes;
 import io.leasefs.common.api.Changes.Kind;
 import io.leasefs.common.api.FileChange.Cause;
 import io.leasefs.common.model.ClientId;
@@ -34,6 +35,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +96,9 @@ public final class ChangeLog implements InodeTree.NameListener {
   public final MissingChanges missing = new MissingChanges();
   public final FormerSeals reopened;
   public final UnfinishedFiles unfinished;
+
+  /** Set by the namespace, whose tables of settings are made after this log. */
+  public Predicate<Inode.Directory> hasSettings = _ -> false;
 
   private final InodeTree tree;
   private final VersionNumbers versionNumbers;
@@ -225,7 +230,18 @@ public final class ChangeLog implements InodeTree.NameListener {
 
   @Override
   public void leaving(Inode entry, long wallMillis) {
-    draft(Kind.REMOVED, entry, wallMillis, _ -> {});
+    draft(Kind.REMOVED, entry, wallMillis, it -> it.former = plainAttributes(entry));
+  }
+
+  /** Null unless the entry is a directory that differs from a new one at most in permissions. */
+  private @Nullable InodeAttributes plainAttributes(Inode entry) {
+    return entry instanceof Inode.Directory directory
+            && entry.parent != null
+            && entry.attributes.fileDefaults().equals(entry.parent.attributes.fileDefaults())
+            && Changes.areOnlyMarks(entry.xattrs())
+            && !hasSettings.test(directory)
+        ? entry.attributes
+        : null;
   }
 
   /** An entry that has just left another name was moved. In an exchange, two leave at first. */

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param place the name that was removed, or else the one that the file has afterwards
  * @param origin the former name of a moved entry
- * @param former the attributes that a directory had before its permissions were changed
+ * @param former the attributes that a directory had before its permissions were changed, or before
+ *     its removal if it had no others; see {@link Changes.Change#access}
  * @param amount the ordinal of a removal's trash entry or 0, the id of a replaced content, or else
  *     the {@link #length}
  * @param version the number of a version id, or 0 for the null version

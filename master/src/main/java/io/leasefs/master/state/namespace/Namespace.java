@@ -119,6 +119,7 @@ public final class Namespace extends CoreTables {
     references = new ChunkReferences(this);
     erasurePolicies = new ErasurePolicies(this, snapshots, references);
     settings = new DirectorySettings(tree, schedules, erasurePolicies);
+    changes.hasSettings = settings::isSetOn;
     buckets = new BucketTable(this);
     objectLocks = new ObjectLocks(this, buckets, this::newOrdinal);
     lockGuard = new ObjectLockGuard(lookup, buckets, objectLocks);

@@ -18,6 +18,7 @@ import io.leasefs.master.state.changes.ChangeRecord.Place;
 import io.leasefs.master.state.changes.ChangeRecord.Shape;
 import io.leasefs.master.state.changes.MissingChanges;
 import io.leasefs.master.state.inode.Inode;
+import io.leasefs.master.state.inode.InodeAttributes;
 import io.leasefs.master.state.inode.Names;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayList;
@@ -218,6 +219,7 @@ public final class ChangeReads {
   private Changes.Change describe(ChangeRecord change) {
     work.add(PageWork.ITEM);
     boolean removal = change.kind() == Kind.REMOVED;
+    InodeAttributes was = removal ? change.former() : null;
     return new Changes.Change(
         change.position(),
         change.millis(),
@@ -231,7 +233,8 @@ public final class ChangeReads {
             ? Optional.of(new FileId(change.amount()))
             : Optional.empty(),
         change.command(),
-        removal && namespace.changes.isPartial(change.command()));
+        removal && namespace.changes.isPartial(change.command()),
+        was == null ? "" : Changes.access(was.mode(), was.owner(), was.group(), was.acl()));
   }
 
   private Optional<Changes.Name> nameOf(@Nullable Place place) {
