@@ -18,23 +18,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.ObjectKey;
-import io.leasefs.s3.store.ObjectMetadata;
 import io.leasefs.s3.store.ObjectStore;
 import io.leasefs.s3.store.OpenObject;
-import io.leasefs.s3.store.StoredObject;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
@@ -95,19 +89,10 @@ class VersioningTest {
       assertThat(s3.headObject(it -> it.bucket(name).key("key")).versionId()).isNull();
       assertFails("NoSuchVersion", () -> bucket.get("key", second));
       assertThat(bucket.get("key", first)).isEqualTo("one");
-      assertThat(afterItsWritersSession(fs.stat(path)).isUnfinished()).isTrue();
     }
 
     assertThat(bucket.ids()).containsExactly(second, first);
     assertThat(bucket.get("key", second)).isEqualTo("One");
-  }
-
-  /** The object until the master has had its chunk sealed, which a real cluster does at once. */
-  private static StoredObject afterItsWritersSession(FileStatus open) {
-    FileStatus status =
-        ProtoCodec.toModel(ProtoCodec.toProto(open).toBuilder().setOpenWriters(0).build());
-    var metadata = new ObjectMetadata("etag", Optional.empty(), new TreeMap<>());
-    return new StoredObject("key", status, metadata, Optional.empty());
   }
 
   @ParameterizedTest

@@ -30,7 +30,7 @@ import java.util.OptionalLong;
  * @param originalId in a snapshot, the id of the file or directory that this one copies; empty in
  *     the reply to a change, and if the snapshot was taken below feature level 3
  * @param beingWritten whether a writer has begun to change the file, and it is not whole again yet;
- *     false in the reply to a change
+ *     the reply to a change may leave it out
  */
 public record FileDetails(
     long changedMillis,

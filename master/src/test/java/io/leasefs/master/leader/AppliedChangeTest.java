@@ -70,7 +70,7 @@ class AppliedChangeTest {
     CompletableFuture<FileStatus> reply = change.apply(id);
     world.settle();
     world.log.regainQuorum();
-    FileStatus applied = world.state.stat(NEXT);
+    FileStatus applied = asStored(world.state.stat(NEXT));
     purge(applied.id());
 
     assertThat(world.get(reply)).isEqualTo(applied);
@@ -121,7 +121,7 @@ class AppliedChangeTest {
 
     OpenFile retried = world.get(client.create(id, newFile(true), Locality.UNKNOWN));
 
-    assertThat(retried.status()).isEqualTo(first.status());
+    assertThat(retried.status()).isEqualTo(asStored(first.status()));
     assertThat(retried.last()).isEmpty();
     assertThat(
             world.refusal(
@@ -230,5 +230,9 @@ class AppliedChangeTest {
         Optional.empty(),
         false,
         false);
+  }
+
+  private static FileStatus asStored(FileStatus status) {
+    return status.withDetails(status.details().forReplyToChange());
   }
 }

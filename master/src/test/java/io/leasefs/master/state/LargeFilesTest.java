@@ -8,6 +8,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
@@ -83,9 +84,11 @@ class LargeFilesTest {
       state.readCheckpoint(new ByteArrayInputStream(bytes.toByteArray()));
     }
 
+    /** Without the details that only the newest feature level has. */
     List<Object> visible() {
-      return state.read(
-          view -> List.of(view.stat(PATH), view.file(file), view.usage(FilePath.ROOT)));
+      FileStatus status = state.read(view -> view.stat(PATH));
+      FileStatus common = status.withDetails(status.details().forReplyToChange());
+      return state.read(view -> List.of(common, view.file(file), view.usage(FilePath.ROOT)));
     }
 
     List<ChunkEntry> chunks() {

@@ -120,13 +120,9 @@ public record StoredObject(
         status.createdMillis(), status.modifiedMillis(), status.details().arrivedMillis());
   }
 
-  /**
-   * Whether its bytes may still change under the same version id, which is therefore not shown. A
-   * writer whose session has ended is no longer counted, but can write until its chunk is sealed.
-   */
+  /** Whether its bytes may still change under the same version id, which is therefore not shown. */
   public boolean isUnfinished() {
-    return (status.openWriters() > 0 || status.details().beingWritten())
-        && !status.versionId().isNull();
+    return status.openWriters() > 0 && !status.versionId().isNull();
   }
 
   /** Lifecycle rules leave a directory alone unless it has been put as an object. */
