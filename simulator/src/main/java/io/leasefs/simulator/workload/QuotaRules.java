@@ -147,7 +147,8 @@ public final class QuotaRules implements Checks.LogObserver {
     lastToGoFirst.sort(Comparator.comparing(entry -> shortLived.getOrDefault(entry, false)));
     for (Trashed entry : lastToGoFirst) {
       if (left.contains(entry.id())) {
-        if (laterEvicted.contains(entry.path())
+        if (isVersion(entry)
+            && laterEvicted.contains(entry.path())
             && !isFromInner(entry)
             && shortOfSpace.stream().allMatch(server -> freesSpaceOn(server, entry, view))) {
           violated(entry + " stays in the trash, and a version that should outlast it is evicted");
