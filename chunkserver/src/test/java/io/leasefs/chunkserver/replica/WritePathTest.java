@@ -18,6 +18,7 @@ import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.ServerId;
@@ -58,6 +59,39 @@ class WritePathTest {
     a.step(new ReplicaEvent.Tick());
 
     assertThat(a.core.wakeAt()).isGreaterThan(chain.now);
+  }
+
+  @Test
+  void sealOfAStreamThatMustBeOnDiskAtItsCloseIsFsyncedByEveryReplica() {
+    List.of(a, b, c).forEach(node -> node.diskRuns = false);
+    Frame plain = frame(1, 5, 1, MutationKind.SEAL, 0, "");
+    chain.frame(
+        "a",
+        new Frame(
+            plain.file(),
+            plain.chunk(),
+            plain.version(),
+            plain.token(),
+            plain.session(),
+            plain.sequence(),
+            plain.floor(),
+            plain.after(),
+            plain.kind(),
+            plain.offset(),
+            plain.seals(),
+            plain.checksums(),
+            plain.payload(),
+            plain.birth(),
+            Durability.ON_CLOSE,
+            plain.follows()));
+    chain.deliverAll();
+
+    for (Node node : List.of(a, b, c)) {
+      assertThat(node.disk)
+          .filteredOn(ReplicaAction.Append.class::isInstance)
+          .map(action -> ((ReplicaAction.Append) action).force())
+          .containsExactly(true);
+    }
   }
 
   @Test
