@@ -34,18 +34,22 @@ final class RestoreSteps {
   private final LeaseFs admin;
   private final Upgrade upgrade;
   private final boolean oneMaster;
+  private final long firstTerm;
   private final List<String> trees = new ArrayList<>();
 
   RestoreSteps(Clients clients, Upgrade upgrade, int masters) {
     this.admin = clients.admin();
     this.upgrade = upgrade;
     this.oneMaster = masters == 1;
+    this.firstTerm = term();
   }
 
-  /** The masters' wall clocks differ, so a time means something only under one leader. */
+  /**
+   * The masters' wall clocks differ by hours, so a later leader can pass through a period again. A
+   * restore to such a time may be refused, or may name any path as inexact.
+   */
   void restoreAt(CheckedDirectory directory) throws InterruptedException {
     LeaseFs client = directory.client();
-    long term = term();
     String top = newTree(directory);
     Map<String, Content> then = copy(client, top);
     Instant time = Instant.ofEpochMilli(client.mkdir(top + ".time").createdMillis());
@@ -67,7 +71,7 @@ final class RestoreSteps {
         then,
         Set.of(top + "/edited"),
         () -> client.history().planAt(top, time, top),
-        () -> oneMaster || term() == term);
+        () -> !oneMaster && term() != firstTerm);
   }
 
   /** Removes the tree name by name, as a mount does, just after another client removed a file. */
@@ -77,7 +81,8 @@ final class RestoreSteps {
     removeAsAMount(admin, top + "/d/removed");
     Map<String, Content> then = copy(client, top);
     new TreeSet<>(then.keySet()).reversed().forEach(path -> removeAsAMount(client, path));
-    restore(client, top, then, Set.of(), () -> client.history().planUndelete(top, top), () -> true);
+    restore(
+        client, top, then, Set.of(), () -> client.history().planUndelete(top, top), () -> false);
   }
 
   /** A fault may stop a restore, which must then work when it is run again. */
@@ -87,25 +92,27 @@ final class RestoreSteps {
       Map<String, Content> then,
       Set<String> inexact,
       Supplier<RestorePlan> plan,
-      BooleanSupplier sameClock)
+      BooleanSupplier mayBeAmbiguous)
       throws InterruptedException {
     Set<String> named = new TreeSet<>();
     // An attempt with an unknown outcome may have brought the whole directory back.
     Waiting.retryRun(
         () -> {
           named.clear();
-          if (sameClock.getAsBoolean()) {
+          try {
             List<RestorePlan.Problem> problems = plan.get().apply();
             problems.forEach(problem -> named.add(problem.path()));
-            if (!inexact.containsAll(named) && !hasEvicted()) {
+            if (!inexact.containsAll(named) && !hasEvicted() && !mayBeAmbiguous.getAsBoolean()) {
               throw new LeaseFsException(ErrorCode.TIMED_OUT, "not exact: " + problems);
             }
+          } catch (LeaseFsException e) {
+            if (e.code() != ErrorCode.NOT_FOUND || !mayBeAmbiguous.getAsBoolean()) {
+              throw e;
+            }
+            named.add(top);
           }
         },
         ErrorCode.ALREADY_EXISTS);
-    if (!sameClock.getAsBoolean()) {
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "a leader with another clock took over");
-    }
     Map<String, Content> now = Waiting.retry(() -> copy(client, top));
     Predicate<String> unnamed =
         path -> named.stream().noneMatch(above -> (path + "/").startsWith(above + "/"));
