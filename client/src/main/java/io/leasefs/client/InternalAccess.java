@@ -8,6 +8,7 @@ import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.RangeSession;
+import io.leasefs.client.lookup.Lookups;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.model.FilePath;
@@ -32,6 +33,10 @@ public final class InternalAccess {
 
   public static ActivityMeter activity(LeaseFs client) {
     return client.activity();
+  }
+
+  public static Lookups lookups(LeaseFs client) {
+    return client.lookups;
   }
 
   public static FileContext files(LeaseFs client) {

@@ -127,7 +127,7 @@ public final class LeaseFs implements AutoCloseable {
   private final SmallFileClient smallFiles;
   private final MasterCalls masters;
   private final ReaderFactory readers;
-  private final Lookups lookups;
+  final Lookups lookups;
   private final WriterFactory writers;
   private final @Nullable MetadataCache metadata;
   private final LockClient locks;

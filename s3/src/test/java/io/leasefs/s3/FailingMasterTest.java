@@ -19,6 +19,7 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -59,6 +60,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -94,6 +96,8 @@ class FailingMasterTest {
 
   /** Selects the methods of {@link MasterApi} that fail. */
   private volatile Predicate<String> fails = _ -> false;
+
+  private volatile boolean ignoresRequestForObjects;
 
   private volatile LeaseFsException failure = new LeaseFsException(ErrorCode.INTERNAL, "injected");
   private final LeaseFs client = connect();
@@ -238,6 +242,31 @@ class FailingMasterTest {
   }
 
   @Test
+  void aListingOfManyDirectoriesTakesOneCall() {
+    List.of("a/b/c", "d/e", "f/", "g").forEach(key -> put(bucket, key, new byte[0]));
+    client.stat("/");
+    List<String> calls = new CopyOnWriteArrayList<>();
+    fails = method -> !calls.add(method);
+
+    assertThat(store.list(new Bucket(bucket), new ObjectListing.Query("", "/", "", 3)).next())
+        .isEqualTo("f/");
+    assertThat(store.list(new Bucket(bucket), new ObjectListing.Query("", "", "", 4)).objects())
+        .hasSize(4);
+    assertThat(calls)
+        .filteredOn(method -> method.startsWith("list") || method.equals("stat"))
+        .containsExactly("listKeyVersions", "listKeyVersions");
+  }
+
+  @Test
+  void aMasterThatCannotListObjectsDoesNotMakeABucketLookEmpty() {
+    put(bucket, KEY, new byte[0]);
+    ignoresRequestForObjects = true;
+
+    assertThatThrownBy(() -> store.list(new Bucket(bucket), new ObjectListing.Query("", "", "", 1)))
+        .hasMessageContaining("Upgrade the masters");
+  }
+
+  @Test
   void aListingWaitsForTheLengthOfAnOpenFile() {
     try (FileWriter writer = fs.createWithChunk("/" + bucket + "/log", CreateOptions.DEFAULT)) {
       writer.write(new byte[7], 0, 7);
@@ -349,7 +378,11 @@ class FailingMasterTest {
         (_, method, arguments) ->
             !discardsPut(method.getName(), arguments) && fails.test(method.getName())
                 ? CompletableFuture.failedFuture(failure)
-                : method.invoke(real, arguments));
+                : ignoresRequestForObjects && method.getName().equals("listKeyVersions")
+                    ? real.listKeyVersions(
+                        KeyVersions.Query.list(
+                            new FilePath("/" + bucket), "", "", "", Optional.empty(), 1))
+                    : method.invoke(real, arguments));
   }
 
   /** The master would do this itself at the end of a dead gateway's session. */

@@ -626,8 +626,10 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query) {
     Optional<Identity> caller = Caller.current();
-    return requests.lookUp(
-        new Scope(query.path(), !query.find()), view -> view.keyVersions(query, caller));
+    Function<StateView, KeyVersions.Page> reads = view -> view.keyVersions(query, caller);
+    return query.listsObjects()
+        ? requests.lookUpUnderLease(Scope.ofSubtree(query.directory()), reads)
+        : requests.lookUp(new Scope(query.path(), !query.find()), reads);
   }
 
   @Override

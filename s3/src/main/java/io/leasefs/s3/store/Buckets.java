@@ -220,7 +220,7 @@ public final class Buckets {
   public void delete(Bucket bucket) {
     boolean versioned = isVersioned(require(bucket));
     String notEmpty = "The bucket '" + bucket.name() + "' is not empty.";
-    if (new KeyCursor(fs, bucket, "", "", /* recursive= */ false, 1).next().isPresent()) {
+    if (ListingScan.hasKeys(fs, bucket)) {
       throw S3Error.BUCKET_NOT_EMPTY.exception(notEmpty);
     }
     String hasVersions = notEmpty + " Delete all its versions and delete markers first.";

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Changes;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -25,7 +26,7 @@ import java.util.Optional;
  * apply when the file is modified by other means.
  */
 final class S3Attributes {
-  private static final String OBJECT = "s3.object";
+  private static final String OBJECT = KeyVersions.OBJECT_XATTR;
   private static final String TAGS = "s3.tags";
   private static final String UPLOAD = "s3.upload";
   private static final String POINTER = "s3.moved";

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.primitives.Longs;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
@@ -46,15 +47,8 @@ public record StoredObject(
             .withTags(S3Attributes.tags(status)));
   }
 
-  /**
-   * A directory is an object if a client has put it, or if it is empty and not implicit. A link is
-   * not.
-   */
   static boolean isObject(FileStatus status) {
-    return status.isDirectory()
-        ? (status.chunkCount() == 0 && !S3Attributes.isImplicit(status))
-            || S3Attributes.metadata(status).isPresent()
-        : !status.isSymlink();
+    return KeyVersions.isObject(status);
   }
 
   static boolean isObjectAt(String key, FileStatus status) {

@@ -1,11 +1,13 @@
 package io.leasefs.common.rpc.codec;
 
 import io.leasefs.common.api.KeyVersions;
+import io.leasefs.common.api.KeyVersions.Kind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.proto.v1.ListKeyVersionsRequest;
 import io.leasefs.proto.v1.ListKeyVersionsResponse;
+import io.leasefs.proto.v1.ListResponse;
 import java.util.Optional;
 
 /** Converts the messages of {@link KeyVersions}. */
@@ -16,6 +18,8 @@ public final class KeyVersionsCodec {
     var to =
         ListKeyVersionsRequest.newBuilder()
             .setFind(value.find())
+            .setObjects(value.listsObjects())
+            .setSkipUnreadable(value.kind() == Kind.READABLE_OBJECTS)
             .setPath(value.path().text())
             .setKeyPrefix(value.keyPrefix())
             .setDelimiter(value.delimiter())
@@ -37,12 +41,17 @@ public final class KeyVersionsCodec {
           .setReplacedMillis(version.replacedMillis());
     }
     value.next().ifPresent(to::setNext);
+    value
+        .objects()
+        .map(objects -> objects.stream().map(ProtoCodec::toProto).toList())
+        .ifPresent(entries -> to.setObjects(ListResponse.newBuilder().addAllEntries(entries)));
     return to.build();
   }
 
   public static KeyVersions.Query toModel(ListKeyVersionsRequest from) {
+    Kind objects = from.getSkipUnreadable() ? Kind.READABLE_OBJECTS : Kind.OBJECTS;
     return new KeyVersions.Query(
-        from.getFind(),
+        from.getFind() ? Kind.FIND : from.getObjects() ? objects : Kind.OLD_VERSIONS,
         new FilePath(from.getPath()),
         from.getKeyPrefix(),
         from.getDelimiter(),
@@ -56,7 +65,11 @@ public final class KeyVersionsCodec {
     return new KeyVersions.Page(
         from.getVersionsList().stream().map(KeyVersionsCodec::toModel).toList(),
         from.getPrefixesList(),
-        from.hasNext() ? Optional.of(from.getNext()) : Optional.empty());
+        from.hasNext() ? Optional.of(from.getNext()) : Optional.empty(),
+        ProtoCodec.optional(
+            from.hasObjects(),
+            from.getObjects(),
+            objects -> objects.getEntriesList().stream().map(ProtoCodec::toModel).toList()));
   }
 
   private static ObjectVersion toModel(ListKeyVersionsResponse.Version from) {

@@ -20,10 +20,11 @@ import io.leasefs.master.state.trash.Trash;
 import java.util.List;
 import java.util.Optional;
 
-/** Answers one query for the versions in a bucket that a caller may see. */
+/** Answers one query for the objects or versions in a bucket that a caller may see. */
 public final class KeyVersionReads {
 
   private final Namespace namespace;
+  private final FileReads files;
   private final KeptEntries kept;
   private final FileAccess access;
   private final PageWork work = new PageWork();
@@ -31,6 +32,7 @@ public final class KeyVersionReads {
 
   public KeyVersionReads(Namespace namespace, FileReads files, FileAccess access) {
     this.namespace = namespace;
+    this.files = files;
     this.kept = namespace.trash.kept;
     this.access = access;
     this.page = new KeyVersionPageBuilder(namespace, files, access, work);
@@ -48,6 +50,9 @@ public final class KeyVersionReads {
     Inode.Directory bucket = namespace.lookup.requireDirectory(path);
     if (bucket.parent != namespace.lookup.root()) {
       throw BucketTable.notABucket(path);
+    }
+    if (query.listsObjects()) {
+      return new ObjectReads(namespace.lookup, files, access, query).page();
     }
     checkListable(bucket, query);
     return list(
