@@ -100,7 +100,7 @@ final class FaultInjector {
   private static final int AT_ONCE = 2;
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
-  /** How long a run may be extended, in lease TTLs, until every kind has been injected. */
+  /** How long an extended run waits, in lease TTLs, for the next kind of its first round. */
   private static final int MAX_EXTENSION_TTLS = 40;
 
   /** How often a server is asked to revert its faults when a restart would discard its samples. */
@@ -124,6 +124,7 @@ final class FaultInjector {
   private List<Kind> kinds;
   private Rounds<Kind> rounds;
   private int healAttempts = 1;
+  private long lastFaultNanos = System.nanoTime();
 
   /** {@code story} receives a line for each fault, from any thread. */
   FaultInjector(
@@ -166,8 +167,9 @@ final class FaultInjector {
     long nextFault = kinds.isEmpty() ? endNanos : System.nanoTime();
     while (true) {
       long now = System.nanoTime();
-      long untilNanos =
-          rounds.hasEveryItemRun() ? endNanos : endNanos + MAX_EXTENSION_TTLS * terms.ttlNanos();
+      long extension =
+          Math.max(0, lastFaultNanos - endNanos) + MAX_EXTENSION_TTLS * terms.ttlNanos();
+      long untilNanos = rounds.hasEveryItemRun() ? endNanos : endNanos + extension;
       boolean due = nextFault - now <= 0 && !healings.hasRunFor(0);
       if (now - untilNanos >= 0 || !unhealed().isEmpty()) {
         return;
@@ -324,6 +326,7 @@ final class FaultInjector {
   }
 
   private void recordFault(Kind kind, String server, String more) {
+    lastFaultNanos = System.nanoTime();
     counts.merge(kind, 1, Integer::sum);
     var _ = rounds.done(kind);
     story.accept(kind.text() + " " + server + more);
