@@ -11,6 +11,7 @@ import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.lookup.Lookups;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
@@ -37,6 +38,11 @@ public final class InternalAccess {
 
   public static Lookups lookups(LeaseFs client) {
     return client.lookups;
+  }
+
+  /** See {@link io.leasefs.client.meta.MasterRouter#unusable}. */
+  public static CompletableFuture<LeaseFsException> unusable(LeaseFs client) {
+    return client.files.router().unusable();
   }
 
   public static FileContext files(LeaseFs client) {

@@ -187,8 +187,7 @@ public final class LeaseFs implements AutoCloseable {
             .cache()
             .map(cache -> new MetadataCache(edges, router, cache.name(), cache.maxEntries()))
             .orElse(null);
-    this.masters =
-        new MasterCalls(clock, router, smallFiles, config.clusterId(), config.masters().get(0));
+    this.masters = new MasterCalls(clock, router, smallFiles, config.clusterId());
     this.readers = new ReaderFactory(edges, masters, metadata, config.readMode(), timeoutNanos);
     this.lookups = new Lookups(masters, readers.lengths(), readers.metadata(config.readMode()));
     this.files =

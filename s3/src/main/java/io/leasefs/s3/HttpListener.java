@@ -93,6 +93,10 @@ final class HttpListener implements AutoCloseable {
     https.ifPresent(HttpsContext::reload);
   }
 
+  Optional<String> certificateExpiry() {
+    return https.flatMap(HttpsContext::expiry);
+  }
+
   URI endpoint() {
     return endpoint;
   }

@@ -161,7 +161,17 @@ public final class ClientService implements MasterApi {
     // MasterGroupServer adds the masters, as it adds the leader's address to a refusal.
     return contacts
         .announced(announcement)
-        .thenApply(nanos -> AnnounceResponse.newBuilder().setIntervalNanos(nanos).build());
+        .thenApply(nanos -> {
+          ClientKey key = new ClientKey(announcement.getClient());
+          if (!announcement.getClosing() && state.read(view -> view.evicted().contains(key))) {
+            throw EvictedClients.refusal(ErrorCode.FENCED, key);
+          }
+          String cluster = state.read(view -> view.clusterId().orElse(""));
+          return AnnounceResponse.newBuilder()
+              .setIntervalNanos(nanos)
+              .setClusterId(cluster)
+              .build();
+        });
   }
 
   @Override
