@@ -42,6 +42,9 @@ final class DeleteOperations {
     if (call.access().view(key.bucket()).isVersioned() && !key.isDirectory()) {
       return store.deleteVersion(key, condition, LockHeaders.bypasses(call, key, store));
     }
+    if (key.isDirectory() && LockHeaders.bypasses(call, key, store)) {
+      store.bypassRetention(key, condition);
+    }
     store.delete(key, condition);
     return Deletion.of(key);
   }

@@ -19,15 +19,18 @@ import java.util.stream.Stream;
 
 /** Verifies that a request was signed recently with a known key. Thread-safe. */
 public final class Authenticator {
-  private static final Duration MAX_SKEW = Duration.ofMinutes(15);
+  /** How far a client's clock may be from the gateway's. */
+  public static final Duration MAX_SKEW = Duration.ofMinutes(15);
+
   private static final String PAYLOAD_HASH = "x-amz-content-sha256";
 
   /**
    * A verified request's key, and its body, which is verified as it is read.
    *
    * @param accessKey empty if the request has no signature
+   * @param signed the epoch if the signature has no time, so that it exceeds every limit on its age
    */
-  public record Result(Optional<String> accessKey, Payload payload) {}
+  public record Result(Optional<String> accessKey, Instant signed, Payload payload) {}
 
   private final Map<String, String> secretKeys;
 
@@ -60,7 +63,7 @@ public final class Authenticator {
     if (request.parameter("AWSAccessKeyId").isPresent()) {
       return verifyVersion2(request, now);
     }
-    return new Result(Optional.empty(), Payload.unsigned(request));
+    return new Result(Optional.empty(), Instant.EPOCH, Payload.unsigned(request));
   }
 
   /**
@@ -85,6 +88,13 @@ public final class Authenticator {
       throw SignatureV4.mismatch("form");
     }
     return Optional.of(accessKey);
+  }
+
+  /** Like {@link Result#signed}, for a form that has been authenticated. */
+  public static Instant timeOfForm(Map<String, String> fields) {
+    return SignatureKind.ofForm(fields).equals(SignatureKind.FORM_V2)
+        ? Instant.EPOCH
+        : Timestamps.parseSignature(fields.getOrDefault("x-amz-date", "")).orElse(Instant.EPOCH);
   }
 
   private SignatureV4 formSigner(Map<String, String> fields, List<String> credential) {
@@ -131,6 +141,7 @@ public final class Authenticator {
     }
     return new Result(
         Optional.of(fields.accessKey()),
+        fields.time(),
         Payload.of(request, payloadHash, signer, fields.signature()));
   }
 
@@ -172,7 +183,7 @@ public final class Authenticator {
     if (expires == null || now.getEpochSecond() >= expires) {
       throw expired();
     }
-    return new Result(Optional.of(accessKey), Payload.unsigned(request));
+    return new Result(Optional.of(accessKey), Instant.EPOCH, Payload.unsigned(request));
   }
 
   private String secretKey(String accessKey) {

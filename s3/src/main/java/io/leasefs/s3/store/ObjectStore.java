@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.RetentionMode;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
@@ -18,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** The objects of a cluster as one identity sees them. It keeps no state. Thread-safe. */
@@ -157,7 +159,7 @@ public final class ObjectStore {
       throw S3Error.NOT_IMPLEMENTED.exception(
           "A key that ends in '/' cannot be written conditionally.");
     }
-    return publisher.putDirectory(key, metadata);
+    return publisher.putDirectory(key, metadata, condition.lock());
   }
 
   /** A missing object and a marker have none. Fails with NoSuchVersion. */
@@ -199,7 +201,8 @@ public final class ObjectStore {
    * {@link #stat} does.
    */
   public void setRetention(ObjectKey key, Optional<Retention> retention, boolean bypassGovernance) {
-    Optional<Retention> old = stat(key).status().objectLock().retention();
+    StoredObject object = stat(key);
+    Optional<Retention> old = object.status().objectLock().retention();
     if (!bypassGovernance
         && old.filter(
                 it -> it.mode() == RetentionMode.GOVERNANCE && it.until().isAfter(Instant.now()))
@@ -208,15 +211,42 @@ public final class ObjectStore {
       throw S3Error.ACCESS_DENIED.exception(
           "Changing the mode of a retention needs x-amz-bypass-governance-retention.");
     }
-    Lookups.runOn(
-        key,
-        () -> fs.versions().setRetention(key.path(), key.version(), retention, bypassGovernance));
+    changeLock(
+        key, object, id -> fs.versions().setRetention(key.path(), id, retention, bypassGovernance));
   }
 
   /** Fails as {@link #stat} does. */
   public void setLegalHold(ObjectKey key, boolean on) {
-    var _ = stat(key);
-    Lookups.runOn(key, () -> fs.versions().setLegalHold(key.path(), key.version(), on));
+    changeLock(key, stat(key), id -> fs.versions().setLegalHold(key.path(), id, on));
+  }
+
+  private void changeLock(
+      ObjectKey key, StoredObject object, Consumer<Optional<VersionId>> change) {
+    if (!key.isDirectory()) {
+      Lookups.runOn(key, () -> change.accept(key.version()));
+      return;
+    }
+    Lookups.runOn(
+        key,
+        () -> {
+          DirectoryLocks.change(fs, object.status(), change);
+          if (S3Attributes.metadata(object.status()).isEmpty()) {
+            // Otherwise it would cease to be an object with its first entry.
+            S3Attributes.setMetadata(fs, object.status(), object.metadata());
+          }
+        });
+  }
+
+  /** Ends a directory's governance retention before its deletion, unless it has a legal hold. */
+  public void bypassRetention(ObjectKey directory, DeleteCondition condition) {
+    if (lookup
+        .current(directory)
+        .map(FileStatus::objectLock)
+        .filter(lock -> lock.retention().isPresent() && !lock.legalHold())
+        .isPresent()) {
+      condition.check(stat(directory));
+      setRetention(directory, Optional.empty(), /* bypassGovernance= */ true);
+    }
   }
 
   /** Deletes an object if it exists. The objects below a directory stay. */

@@ -10,6 +10,7 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Error;
@@ -164,7 +165,7 @@ final class Publisher {
   }
 
   /** Stores the metadata of a key that ends in a slash. */
-  StoredObject putDirectory(ObjectKey key, ObjectMetadata metadata) {
+  StoredObject putDirectory(ObjectKey key, ObjectMetadata metadata, ObjectLock lock) {
     return inNearestDirectory(
         key,
         nearest -> {
@@ -173,6 +174,7 @@ final class Publisher {
               Lookups.find(fs, key.path())
                   .filter(FileStatus::isDirectory)
                   .orElseGet(() -> directories.create(nearest, path));
+          DirectoryLocks.add(fs, directory, lock);
           S3Attributes.setMetadata(fs, directory, metadata);
           return new StoredObject(key.text(), directory, metadata);
         });

@@ -198,14 +198,9 @@ public final class BucketVersions {
         why + "; copy it and delete the original");
   }
 
-  /** Visits the tree's directories, but neither its files nor its snapshots. */
   private boolean hasSettingWithin(Inode.Directory top) {
-    Traverser<Inode> directories =
-        Traverser.forTree(one ->
-            Iterables.filter(
-                ((Inode.Directory) one).subdirectories(), below -> !below.holdsSnapshots()));
     return Iterables.any(
-        directories.depthFirstPreOrder(top), one -> settings.isSetOn((Inode.Directory) one));
+        BucketTable.directoriesWithin(top), one -> settings.isSetOn((Inode.Directory) one));
   }
 
   /** Also checks that the bucket has room for all the entries that a rename adds. */
@@ -253,6 +248,9 @@ public final class BucketVersions {
   boolean remove(Inode entry, FilePath path, Successor successor, String user, long wallMillis) {
     if (buckets.isBucket(entry)) {
       checkEmpty(entry, path);
+    }
+    if (entry instanceof Inode.Directory directory) {
+      lockGuard.checkRemovable(directory, path);
     }
     Inode.Directory bucket = buckets.bucketOf(entry);
     if (bucket == null || core.tree.usage(entry).files() == 0) {
