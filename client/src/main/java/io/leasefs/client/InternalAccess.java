@@ -45,6 +45,10 @@ public final class InternalAccess {
     return client.files.router().unusable();
   }
 
+  public static LeasedReads leased(LeaseFs client) {
+    return client.leased;
+  }
+
   public static FileContext files(LeaseFs client) {
     return client.files;
   }

@@ -87,6 +87,7 @@ class FailingMasterTest {
           "deleteExpendable",
           "changePath",
           "writeFiles",
+          "cacheWriteFiles",
           "close",
           "cloneTree",
           "concat");

@@ -577,9 +577,10 @@ public final class MasterRouter {
     request.timed().next();
   }
 
-  /** Whether there is a cache session whose leases {@link #writeFiles} can release. */
-  public boolean releasesLeases() {
-    return cacheSession.get() != null;
+  /** Whether {@link #writeFiles} may have cache leases to release for this change. */
+  public boolean releasesLeases(SmallFiles.Change change) {
+    CacheSession cache = cacheSession.get();
+    return cache != null && cache.mayRelease(change);
   }
 
   /** Like {@link #change}, and releases the cache leases that are in the batch's way. */

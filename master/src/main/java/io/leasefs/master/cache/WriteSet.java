@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -238,6 +239,9 @@ final class WriteSet {
     if (view.exists(path) && view.stat(path).openWriters() == 0) {
       scopes.add(Scope.ofPath(path));
       reach.add(Scope.ofPath(path));
+      if (path.parent().isRoot()) {
+        scopes.add(Scope.ofPath(Caching.settingsOf(path)));
+      }
     }
   }
 

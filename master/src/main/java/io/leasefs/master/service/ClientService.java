@@ -113,7 +113,7 @@ public final class ClientService implements MasterApi {
     this.names = new NameFilter(state);
     this.contacts = new ClientContacts(loop);
     Layouts layouts = new Layouts(side, loop);
-    this.cacheLookups = new CacheLookups(loop, layouts);
+    this.cacheLookups = new CacheLookups(loop, layouts, signer);
     this.cacheReleases = new CacheReleases(loop, cacheLookups, ownership);
     this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
     this.changes = new ChangeService(loop);

@@ -111,6 +111,11 @@ public final class ObjectStore {
     return lookup.stat(key);
   }
 
+  /** Like {@link #stat}, for a caller that will not change the object. */
+  public StoredObject head(ObjectKey key) {
+    return lookup.head(key);
+  }
+
   /** Fails as {@link #stat} does. */
   public OpenObject open(ObjectKey key) {
     return lookup.open(key);
@@ -164,7 +169,7 @@ public final class ObjectStore {
 
   /** A missing object and a marker have none. Fails with NoSuchVersion. */
   public Tags tags(ObjectKey key) {
-    Optional<FileStatus> found = lookup.current(key);
+    Optional<FileStatus> found = lookup.leasedCurrent(key);
     if (found.isEmpty() && key.version().isPresent()) {
       found =
           Optional.of(lookup.version(key).orElseThrow(key::missing))

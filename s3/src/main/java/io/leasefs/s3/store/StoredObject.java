@@ -9,7 +9,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -32,7 +31,7 @@ public record StoredObject(
 
   /** Waits for the length of an open file, on which both the size and the ETag depend. */
   static StoredObject of(LeaseFs fs, String key, FileStatus found) {
-    return ContentEtags.apply(fs, List.of(withoutChecksum(fs, key, found))).getFirst();
+    return ContentEtags.apply(fs, withoutChecksum(fs, key, found));
   }
 
   /** Like {@link #of}, for a caller that applies {@link ContentEtags} to many objects at once. */
