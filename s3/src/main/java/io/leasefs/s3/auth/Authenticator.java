@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -33,6 +34,7 @@ public final class Authenticator {
   public record Result(Optional<String> accessKey, Instant signed, Payload payload) {}
 
   private final Map<String, String> secretKeys;
+  private final Map<String, SignatureV4> lastSigners = new ConcurrentHashMap<>();
 
   /** Takes the secret key of each access key. */
   public Authenticator(Map<String, String> secretKeys) {
@@ -120,8 +122,10 @@ public final class Authenticator {
 
   private Result verify(
       S3Request request, SignatureFields fields, String payloadHash, Instant now) {
+    String key = fields.accessKey();
     SignatureV4 signer =
-        new SignatureV4(secretKey(fields.accessKey()), fields.time(), fields.region());
+        new SignatureV4(secretKey(key), fields.time(), fields.region(), lastSigners.get(key));
+    lastSigners.put(key, signer);
     if (!signer.scope().equals(fields.scope())) {
       throw S3Error.AUTHORIZATION_HEADER_MALFORMED.exception(
           "The credential's scope must be " + signer.scope() + ".");
