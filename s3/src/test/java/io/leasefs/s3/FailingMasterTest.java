@@ -377,7 +377,9 @@ class FailingMasterTest {
     return Reflection.newProxy(
         MasterApi.class,
         (_, method, arguments) ->
-            !discardsPut(method.getName(), arguments) && fails.test(method.getName())
+            !method.getName().endsWith("CacheSession")
+                    && !discardsPut(method.getName(), arguments)
+                    && fails.test(method.getName())
                 ? CompletableFuture.failedFuture(failure)
                 : ignoresRequestForObjects && method.getName().equals("listKeyVersions")
                     ? real.listKeyVersions(

@@ -34,6 +34,9 @@ final class WriteSet {
   /** The paths that it names. */
   final List<FilePath> paths = new ArrayList<>();
 
+  /** The directories that only its preconditions name. Shared leases in them stay possible. */
+  final List<FilePath> required = new ArrayList<>();
+
   /** The paths by id that it names, wherever they lead by then. */
   final List<FilePath> anchored = new ArrayList<>();
 
@@ -74,7 +77,7 @@ final class WriteSet {
               && (kind instanceof PathChange.Require
                   || kind instanceof PathChange.RequireUnused
                   || kind instanceof PathChange.RequirePermissions)) {
-            reachesPath(view, path);
+            requires(view, path);
           } else if (change instanceof PathChange.At(_, PathChange.CopyVersion copy)
               && copy.entry() == 0) {
             reachesPath(view, copy.source());
@@ -176,6 +179,15 @@ final class WriteSet {
       case Touch.OfPath it -> reachesPath(view, it.path());
       case Touch.Writes it -> view.path(it.file()).ifPresent(path -> reachesPath(view, path));
       case Touch.Moves _, Touch.Extends _ -> {}
+    }
+  }
+
+  private void requires(StateView view, FilePath path) {
+    if (path.anchor().isEmpty() && view.exists(path) && view.stat(path).folder()) {
+      required.add(path);
+      reach.add(Scope.ofPath(path));
+    } else {
+      reachesPath(view, path);
     }
   }
 
