@@ -21,10 +21,13 @@ import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.Quota;
 import io.leasefs.s3.access.Account;
@@ -67,6 +70,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -111,7 +115,7 @@ class FailingMasterTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 300_000})
+  @ValueSource(ints = {1, 1_100_000})
   @Tag("slow")
   void aPutThatStopsAtAnyStepShowsNoDirectory(int size) {
     stopAtEachStep(
@@ -222,6 +226,70 @@ class FailingMasterTest {
     store.delete(new ObjectKey(new Bucket(bucket), "jobs/task"), DeleteCondition.NONE);
 
     assertThat(fs.list(jobs)).isExhausted();
+  }
+
+  @Test
+  void aPutNoticesEveryChangeOfADirectoryThatItHasUsedBefore() {
+    String directory = "/" + bucket + "/jobs";
+    Supplier<FileStatus> putAgain =
+        () -> {
+          // The second request leaves the directory known.
+          execute("PUT", directory + "/task", Map.of(), new byte[1]);
+          FileStatus stored = fs.stat(directory + "/task");
+          execute("PUT", directory + "/task", Map.of(), new byte[1]);
+          return stored;
+        };
+    assertThat(putAgain.get().mode()).isEqualTo(0644);
+
+    s3.deleteObject(request -> request.bucket(bucket).key("jobs/task"));
+    assertThat(fs.exists(directory)).isFalse();
+    assertThat(putAgain.get().mode()).isEqualTo(0644);
+
+    fs.setMode(directory, 0775);
+    fs.delete(directory + "/task", /* recursive= */ false, /* skipTrash= */ true);
+    assertThat(putAgain.get().mode()).isEqualTo(0664);
+
+    fs.apply(
+        List.of(
+            new PathChange.SetOwner(Optional.empty(), Optional.of("others"))
+                .at(FilePath.parse(directory + "/task"))));
+    assertThat(putAgain.get().mode()).isEqualTo(0644);
+
+    fs.setMode(directory + "/task", 0600);
+    assertThat(putAgain.get().mode()).isEqualTo(0600);
+
+    fs.delete(directory + "/task", /* recursive= */ false, /* skipTrash= */ true);
+    for (int replication : new int[] {0, 1, 0}) {
+      var defaults = new FileDefaults(replication, 0, FileDefaults.NONE.durability());
+      fs.apply(List.of(new PathChange.SetFileDefaults(defaults).at(FilePath.parse(directory))));
+      assertThat(putAgain.get().replication()).isEqualTo(replication == 0 ? 3 : replication);
+    }
+
+    fs.delete(directory, /* recursive= */ true, /* skipTrash= */ true);
+    put(bucket, "jobs", new byte[1]);
+    fs.setMode(directory, 0775);
+    assertThatThrownBy(putAgain::get).hasMessageContaining("is a file");
+  }
+
+  @Test
+  void aDirectoryThatWasCreatedWithItsObjectStaysAfterBothAreGivenAway() {
+    put(bucket, "jobs/task", new byte[1]);
+    var toBob = new PathChange.SetOwner(Optional.of("bob"), Optional.empty());
+    for (String path : List.of("", "/jobs", "/jobs/task")) {
+      fs.apply(List.of(toBob.at(FilePath.parse("/" + bucket + path))));
+    }
+
+    s3.deleteObject(request -> request.bucket(bucket).key("jobs/task"));
+
+    assertThat(fs.exists("/" + bucket + "/jobs")).isTrue();
+  }
+
+  @Test
+  @Tag("slow")
+  void aKeyCanNeedMoreNewDirectoriesThanABatchHasRoomFor() {
+    String key = "d/".repeat(260) + "key";
+    put(bucket, key, bytes(1, 1));
+    assertThat(get(bucket, key)).isEqualTo(bytes(1, 1));
   }
 
   @Test

@@ -135,7 +135,7 @@ class NotificationsTest {
     assertThat(last.get("configurationId").getAsString()).isEqualTo("hook");
     String first = field("sequencer");
 
-    put(bucket, "large", bytes(300_000, 1));
+    put(bucket, "large", bytes(1_100_000, 1));
     put(bucket, "large", bytes(300_001, 1));
     expect("Put large", "Put large");
     assertThat(field("size")).isEqualTo("300001");

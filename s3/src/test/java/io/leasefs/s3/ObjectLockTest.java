@@ -51,7 +51,7 @@ class ObjectLockTest {
 
   @Test
   void everyKindOfUploadLocksItsObject() {
-    for (int size : new int[] {1, 300_000}) {
+    for (int size : new int[] {1, 1_100_000}) {
       s3.putObject(
           it ->
               it.bucket(bucket)
@@ -63,7 +63,7 @@ class ObjectLockTest {
     }
     s3.copyObject(it ->
         it.sourceBucket(bucket)
-            .sourceKey("put300000")
+            .sourceKey("put1100000")
             .destinationBucket(bucket)
             .destinationKey("copy")
             .objectLockMode("GOVERNANCE")
@@ -73,7 +73,7 @@ class ObjectLockTest {
     postForm("form");
     postForm("folder/");
 
-    assertThat(List.of("put1", "put300000", "copy", "joined", "form", "folder"))
+    assertThat(List.of("put1", "put1100000", "copy", "joined", "form", "folder"))
         .allSatisfy(key -> assertThat(lockOf(key)).isEqualTo(both));
     HeadObjectResponse head = other.headObject(it -> it.bucket(bucket).key("joined"));
     assertThat(head.objectLockModeAsString()).isEqualTo("GOVERNANCE");

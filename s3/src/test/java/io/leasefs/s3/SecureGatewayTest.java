@@ -75,7 +75,7 @@ class SecureGatewayTest {
                       /* encryptedDisks= */ false));
           S3Client alice = TestGateways.client(gateway, keys.get(0)).build();
           S3Client bob = TestGateways.client(gateway, keys.get(1)).build()) {
-        for (int size : new int[] {1, 300_000}) {
+        for (int size : new int[] {1, 1_100_000, 300_000}) {
           RequestBody body = RequestBody.fromBytes(new byte[size]);
           alice.putObject(request -> request.bucket("home").key("a/key"), body);
           assertThat(admin.stat("/home/a/key").owner()).isEqualTo("alice");

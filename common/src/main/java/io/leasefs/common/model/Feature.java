@@ -19,7 +19,8 @@ public enum Feature {
   LOCK_FENCING(5, "fencing a mount that has lost its locks"),
   RELEASED_HOLDS(5, "recording that a legal hold is off"),
   DIRECTORY_LOCKS(5, "locking a directory that is an S3 object"),
-  SECOND_SITE_ADVICE(5, "naming the guide when a versioned bucket cannot be mirrored");
+  SECOND_SITE_ADVICE(5, "naming the guide when a versioned bucket cannot be mirrored"),
+  LARGE_PUTS(5, "storing a file of more than 256 KiB in one piece");
 
   private final int level;
   private final String description;

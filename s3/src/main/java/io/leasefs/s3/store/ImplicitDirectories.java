@@ -11,6 +11,7 @@ import io.leasefs.s3.protocol.S3Error;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,13 +38,29 @@ final class ImplicitDirectories {
 
   /** Returns the deepest existing directory above a key. Fails with NoSuchBucket or KeyConflict. */
   FileStatus nearest(ObjectKey key) {
+    return nearest(key, path -> Lookups.find(fs, path));
+  }
+
+  FileStatus nearest(ObjectKey key, Function<String, Optional<FileStatus>> find) {
     for (FilePath path = key.parent(); !path.parent().isRoot(); path = path.parent()) {
-      Optional<FileStatus> found = Lookups.find(fs, path.text());
+      Optional<FileStatus> found = find.apply(path.text());
       if (found.isPresent()) {
         return requireDirectory(found.get());
       }
     }
     return Lookups.requireBucket(fs, key.bucket());
+  }
+
+  /** The changes of an atomic group that does what {@link #create} does. */
+  List<PathChange.At> toCreate(FileStatus existing, FilePath path) {
+    List<PathChange.At> changes = new ArrayList<>();
+    int mode = InheritedModes.directoryIn(existing);
+    for (FilePath at = path;
+        at.text().length() > existing.path().text().length();
+        at = at.parent()) {
+      changes.addAll(0, Staging.toCreate(at, mode, S3Attributes.ofCreatedDirectory(user)));
+    }
+    return changes;
   }
 
   private static FileStatus requireDirectory(FileStatus status) {
@@ -104,7 +121,7 @@ final class ImplicitDirectories {
   private static boolean wasCreatedFor(FileStatus parent, FileStatus entry) {
     return parent.createdMillis() == entry.createdMillis()
         && parent.owner().equals(entry.owner())
-        && !S3Attributes.isCreated(parent)
+        && S3Attributes.creator(parent).isEmpty()
         && (entry.isDirectory()
             ? S3Attributes.isCreated(entry)
             : S3Attributes.metadata(entry).filter(it -> !it.etag().contains("-")).isPresent());

@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The objects of a cluster as one identity sees them. It keeps no state. Thread-safe. */
+/** The objects of a cluster as one identity sees them. It keeps only hints. Thread-safe. */
 public final class ObjectStore {
   private final LeaseFs fs;
   private final String user;
@@ -133,7 +133,8 @@ public final class ObjectStore {
   }
 
   /**
-   * Stores a copy of a non-empty object that shares its chunks if it can.
+   * Stores a copy of a non-empty object that shares its chunks, if it is not small and they can be
+   * shared.
    *
    * @param ownPrefix the directory above the key inside which the copy is prepared
    */

@@ -15,7 +15,6 @@ import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.Tags;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -181,15 +180,20 @@ final class S3Attributes {
   /** Whether a gateway created a directory, and it has not been given to another user since. */
   static boolean isCreated(FileStatus directory) {
     return directory.isDirectory()
-        && directory
-            .details()
-            .xattrs()
-            .get(IMPLICIT)
-            .filter(mark ->
-                directory.owner().isEmpty()
-                    ? new String(mark, ISO_8859_1).startsWith(CREATOR)
-                    : Arrays.equals(mark, createdBy(directory.owner())))
+        && creator(directory)
+            .filter(user -> directory.owner().isEmpty() || user.equals(directory.owner()))
             .isPresent();
+  }
+
+  /** The user for whom a gateway created a directory, if it has recorded that. */
+  static Optional<String> creator(FileStatus directory) {
+    return directory
+        .details()
+        .xattrs()
+        .get(IMPLICIT)
+        .map(mark -> new String(mark, ISO_8859_1))
+        .filter(mark -> mark.startsWith(CREATOR))
+        .map(mark -> mark.substring(CREATOR.length()));
   }
 
   /** Whether an older gateway marked a directory, which says nothing about its creator. */
