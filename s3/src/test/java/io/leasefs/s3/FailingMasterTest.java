@@ -69,8 +69,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -226,6 +228,43 @@ class FailingMasterTest {
     store.delete(new ObjectKey(new Bucket(bucket), "jobs/task"), DeleteCondition.NONE);
 
     assertThat(fs.list(jobs)).isExhausted();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void putsAndSmallCopiesNeedFewCalls(boolean versioned) {
+    if (versioned) {
+      s3.putBucketVersioning(
+          request -> request.bucket(bucket).versioningConfiguration(it -> it.status("Enabled")));
+    }
+    put(bucket, "old/source", bytes(4096, 1));
+    byte[] small = bytes(4096, 2);
+    byte[] large = bytes(1 << 20, 3);
+    Map<String, String> copy = Map.of("x-amz-copy-source", bucket + "/old/source");
+    String old = "/" + bucket + "/old/";
+
+    assertCallsEach(1, i -> execute("PUT", "/" + bucket + "/" + i, Map.of(), small));
+    assertCallsEach(1, i -> execute("PUT", old + i, Map.of(), small));
+    assertCallsEach(1, i -> execute("PUT", old + i, Map.of(), small));
+    assertCallsEach(2, i -> execute("PUT", old + "large" + i, Map.of(), large));
+    assertCallsEach(2, i -> execute("PUT", old + "copy" + i, copy, new byte[0]));
+    assertCallsEach(3, i -> execute("PUT", old + "new" + i + "/new/key", Map.of(), small));
+
+    assertThat(get(bucket, "old/large1")).isEqualTo(large);
+    assertThat(get(bucket, "old/copy1")).isEqualTo(bytes(4096, 1));
+    assertThat(get(bucket, "old/new1/new/key")).isEqualTo(small);
+    assertFails("NoSuchKey", () -> get(bucket, "old/new1/new/"));
+  }
+
+  /** Leaves out a first request, and tolerates a few calls for reservations and the session. */
+  private void assertCallsEach(int calls, IntConsumer request) {
+    int requests = 8;
+    request.accept(0);
+    List<String> made = new CopyOnWriteArrayList<>();
+    fails = method -> !method.matches("(renew|announce|report).*") && !made.add(method);
+    IntStream.rangeClosed(1, requests).forEach(request);
+    fails = _ -> false;
+    assertThat(made).hasSizeBetween(requests, requests * calls + 4);
   }
 
   @Test
