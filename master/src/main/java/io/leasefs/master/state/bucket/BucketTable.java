@@ -95,6 +95,10 @@ public final class BucketTable {
     return !isEmpty() && (path.isRoot() || top(path) != null);
   }
 
+  public List<Inode> all() {
+    return rows.keySet().stream().map(core.lookup::known).toList();
+  }
+
   /** The ids of the buckets that have object lock. */
   List<Long> withObjectLock() {
     return rows.entrySet().stream()
