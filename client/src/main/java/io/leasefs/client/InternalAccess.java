@@ -1,6 +1,7 @@
 package io.leasefs.client;
 
 import io.leasefs.client.activity.ActivityMeter;
+import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.NamespaceClient;
@@ -26,6 +27,10 @@ public final class InternalAccess {
   /** Creates one of several clients that share a heap. The caller counts it in that memory. */
   public static LeaseFs connect(LeaseFsConfig config, Patience patience, SharedMemory memory) {
     return LeaseFs.connect(config, patience, memory);
+  }
+
+  public static MasterCalls masters(LeaseFs client) {
+    return client.masters;
   }
 
   public static NamespaceClient namespace(LeaseFs client) {

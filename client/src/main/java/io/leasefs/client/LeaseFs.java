@@ -126,7 +126,7 @@ public final class LeaseFs implements AutoCloseable {
   private final Announcer announcer;
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
-  private final MasterCalls masters;
+  final MasterCalls masters;
   private final ReaderFactory readers;
   final Lookups lookups;
   private final WriterFactory writers;

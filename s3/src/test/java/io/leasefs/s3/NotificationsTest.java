@@ -300,7 +300,7 @@ class NotificationsTest {
     store.cursors(directory).save("hook", events.cursor());
     assertThat(events.await(Duration.ZERO)).isFalse();
 
-    assertThat(expirations.delete(expirations.objects("", "", 1).objects().getFirst())).isTrue();
+    assertThat(expirations.delete(expirations.objects("", "", 1).objects())).hasSize(1);
     assertThat(events.await(Duration.ofSeconds(60))).isTrue();
     events.drain(directory, _ -> true, event -> seen.add(event.type() + " " + event.key()));
     assertThat(seen).containsExactly("DELETE old");

@@ -1,6 +1,5 @@
 package io.leasefs.client.blocking;
 
-import com.google.common.collect.Lists;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
@@ -10,6 +9,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -123,9 +123,20 @@ public final class MasterCalls {
 
   /** Splits changes into batches that the master accepts. */
   public static List<List<SmallFiles.Change>> batches(List<SmallFiles.Change> changes) {
-    int longest = changes.stream().mapToInt(SmallFiles.Change::pathChars).max().orElse(1);
-    return Lists.partition(
-        changes, Math.min(SmallFiles.MAX_BATCH, SmallFiles.MAX_BATCH_PATH_CHARS / longest));
+    List<List<SmallFiles.Change>> batches = new ArrayList<>();
+    int members = SmallFiles.MAX_BATCH;
+    int chars = 0;
+    for (SmallFiles.Change change : changes) {
+      members += change.members().size();
+      chars += change.pathChars();
+      if (members > SmallFiles.MAX_BATCH || chars > SmallFiles.MAX_BATCH_PATH_CHARS) {
+        batches.add(new ArrayList<>());
+        members = change.members().size();
+        chars = change.pathChars();
+      }
+      batches.get(batches.size() - 1).add(change);
+    }
+    return batches;
   }
 
   /** Sends one batch, and returns the outcome of each change, which succeeds or fails by itself. */

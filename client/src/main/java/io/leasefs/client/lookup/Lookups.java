@@ -132,7 +132,8 @@ public final class Lookups {
         page.versions(),
         page.prefixes(),
         page.next(),
-        page.objects().map(objects -> lengths.completeAll(objects, IfUnavailable.SKIP)));
+        page.objects().map(objects -> lengths.completeAll(objects, IfUnavailable.SKIP)),
+        page.found());
   }
 
   public Stream<Trashed> trashEntries() {

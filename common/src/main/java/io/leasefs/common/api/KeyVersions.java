@@ -8,6 +8,8 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.common.model.Xattrs;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -75,6 +77,7 @@ public final class KeyVersions {
    * @param cursor empty, or a {@link Page#next}, which overrides {@code afterKey} and {@code
    *     version}. It stays valid if the last listed version is deleted.
    * @param limit the most versions, objects and prefixes together
+   * @param names if a find has any, it asks for these instead
    */
   @Internal
   public record Query(
@@ -85,9 +88,22 @@ public final class KeyVersions {
       String afterKey,
       Optional<VersionId> version,
       String cursor,
-      int limit) {
+      int limit,
+      List<Name> names) {
     public static Query find(FilePath key, Optional<VersionId> version) {
-      return new Query(Kind.FIND, key, "", "", "", version, "", 1);
+      return new Query(Kind.FIND, key, "", "", "", version, "", 1, List.of());
+    }
+
+    /** Its path is above or below every name, and tells the master whose changes to wait for. */
+    public static Query findAll(List<Name> names) {
+      FilePath top =
+          Collections.max(names, Comparator.comparingInt(it -> it.path.text().length())).path;
+      for (Name name : names) {
+        while (!name.path.isWithin(top) && !top.isWithin(name.path)) {
+          top = top.parent();
+        }
+      }
+      return new Query(Kind.FIND, top, "", "", "", Optional.empty(), "", 1, List.copyOf(names));
     }
 
     public static Query list(
@@ -98,7 +114,15 @@ public final class KeyVersions {
         Optional<VersionId> afterVersion,
         int limit) {
       return new Query(
-          Kind.OLD_VERSIONS, bucket, keyPrefix, delimiter, afterKey, afterVersion, "", limit);
+          Kind.OLD_VERSIONS,
+          bucket,
+          keyPrefix,
+          delimiter,
+          afterKey,
+          afterVersion,
+          "",
+          limit,
+          List.of());
     }
 
     public static Query objects(
@@ -108,7 +132,8 @@ public final class KeyVersions {
         String delimiter,
         String afterKey,
         int limit) {
-      return new Query(kind, bucket, keyPrefix, delimiter, afterKey, Optional.empty(), "", limit);
+      return new Query(
+          kind, bucket, keyPrefix, delimiter, afterKey, Optional.empty(), "", limit, List.of());
     }
 
     public boolean find() {
@@ -127,9 +152,21 @@ public final class KeyVersions {
 
     /** The query for the page after one with this {@link Page#next}. */
     public Query continued(String next, int newLimit) {
-      return new Query(kind, path, keyPrefix, delimiter, afterKey, version, next, newLimit);
+      return new Query(kind, path, keyPrefix, delimiter, afterKey, version, next, newLimit, names);
     }
   }
+
+  /** A version of a key in any bucket. Without a version, whatever has the path, or the marker. */
+  @Internal
+  public record Name(FilePath path, Optional<VersionId> version) {}
+
+  /**
+   * The answer for a {@link Name}.
+   *
+   * @param denial why the caller may not look it up, or empty
+   */
+  @Internal
+  public record Found(Optional<ObjectVersion> version, String denial) {}
 
   /**
    * A part of a listing. Even an empty one may have a successor.
@@ -138,21 +175,25 @@ public final class KeyVersions {
    * @param prefixes the common prefixes of keys, each of which ends with the delimiter
    * @param objects in the byte order of their keys. It is absent unless they were asked for, and in
    *     the reply of a master of release 0.7, which takes such a query for one of old versions.
+   * @param found the answers for the first names of the query; none from a master of release 0.7
    */
   @Internal
   public record Page(
       List<ObjectVersion> versions,
       List<String> prefixes,
       Optional<String> next,
-      Optional<List<FileStatus>> objects) {
+      Optional<List<FileStatus>> objects,
+      List<Found> found) {
     public Page {
       versions = List.copyOf(versions);
       prefixes = List.copyOf(prefixes);
+      found = List.copyOf(found);
     }
 
     /** The reply to a find. */
     public static Page of(Optional<ObjectVersion> found) {
-      return new Page(found.stream().toList(), List.of(), Optional.empty(), Optional.empty());
+      return new Page(
+          found.stream().toList(), List.of(), Optional.empty(), Optional.empty(), List.of());
     }
   }
 }

@@ -639,7 +639,8 @@ public final class ClientService implements MasterApi {
     Function<StateView, KeyVersions.Page> reads = view -> view.keyVersions(query, caller);
     return query.listsObjects()
         ? requests.lookUpUnderLease(Scope.ofSubtree(query.directory()), reads)
-        : requests.lookUp(new Scope(query.path(), !query.find()), reads);
+        : requests.lookUp(
+            new Scope(query.path(), !query.find() || !query.names().isEmpty()), reads);
   }
 
   @Override

@@ -113,15 +113,6 @@ final class ObjectLookup {
     return ask(key).filter(found -> key.version().map(found.id()::equals).orElse(true));
   }
 
-  /**
-   * Whether the key has the file id of the version "null". The master accepts that id too, but the
-   * gateway must not, or a request could avoid a policy's condition on the version id.
-   */
-  boolean isAliasOfNull(ObjectKey key) {
-    return key.version().filter(id -> !id.isNull()).isPresent()
-        && ask(key).filter(found -> found.id().isNull()).isPresent();
-  }
-
   Optional<ObjectVersion> ask(ObjectKey key) {
     return key.isDirectory()
         ? Optional.empty()

@@ -24,11 +24,13 @@ import java.util.function.Supplier;
 
 /** The objects of a cluster as one identity sees them. It keeps only hints. Thread-safe. */
 public final class ObjectStore {
+  static final String KEEPS_CHANGING =
+      "The object is being written, or keeps being changed by other requests. Try again.";
+
   private final LeaseFs fs;
   private final String user;
   private final ObjectLookup lookup;
   private final ObjectDeletion deletion;
-  private final VersionDeletion versionDeletion;
   private final Publisher publisher;
   private final ImplicitDirectories directories;
 
@@ -42,9 +44,8 @@ public final class ObjectStore {
 
     this.directories = new ImplicitDirectories(fs, user);
     this.publisher = new Publisher(fs, directories, skipTrash);
-    this.deletion = new ObjectDeletion(fs, directories, skipTrash);
     this.lookup = new ObjectLookup(fs);
-    this.versionDeletion = new VersionDeletion(fs, lookup, directories);
+    this.deletion = new ObjectDeletion(fs, lookup, directories, skipTrash);
   }
 
   public String user() {
@@ -243,51 +244,12 @@ public final class ObjectStore {
         });
   }
 
-  /** Ends a directory's governance retention before its deletion, unless it has a legal hold. */
-  public void bypassRetention(ObjectKey directory, DeleteCondition condition) {
-    if (lookup
-        .current(directory)
-        .map(FileStatus::objectLock)
-        .filter(lock -> lock.retention().isPresent() && !lock.legalHold())
-        .isPresent()) {
-      condition.check(stat(directory));
-      setRetention(directory, Optional.empty(), /* bypassGovernance= */ true);
-    }
-  }
-
-  /** Deletes an object if it exists. The objects below a directory stay. */
-  public void delete(ObjectKey key, DeleteCondition condition) {
-    var _ = repeat(() -> Optional.of(key).filter(_ -> tryDelete(key, condition)));
-  }
-
-  /**
-   * Deletes the version that a key of a versioned bucket names, or else adds a delete marker.
-   *
-   * @param key does not name a directory, which has no versions
-   */
-  public Deletion deleteVersion(
-      ObjectKey key, DeleteCondition condition, boolean bypassGovernance) {
-    return repeat(() -> versionDeletion.attempt(key, condition, bypassGovernance));
-  }
-
-  private boolean tryDelete(ObjectKey key, DeleteCondition condition) {
-    Optional<FileStatus> found = lookup.current(key);
-    if (found.isEmpty()) {
-      Lookups.requireBucket(fs, key.bucket());
-      return true;
-    }
-    if (condition.isNone()) {
-      deletion.delete(found.get());
-      return true;
-    }
-    StoredObject object = lookup.readable(key, found.get());
-    condition.check(object);
-    return deletion.deleteIfUnchanged(object.status());
+  /** Deletes the objects that exist, in few requests. The objects below a directory stay. */
+  public List<Outcome<Deletion>> delete(List<DeleteRequest> requests) {
+    return deletion.delete(requests);
   }
 
   private static <T> T repeat(Supplier<Optional<T>> change) {
-    return GuardedChanges.repeat(
-        change,
-        "The object is being written, or keeps being changed by other requests. Try again.");
+    return GuardedChanges.repeat(change, KEEPS_CHANGING);
   }
 }

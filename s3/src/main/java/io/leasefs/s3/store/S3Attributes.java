@@ -9,7 +9,6 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileDetails;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Exception;
@@ -32,7 +31,8 @@ final class S3Attributes {
   private static final String BUCKET = "s3.bucket";
   private static final String IMPLICIT = Changes.IMPLICIT_MARK;
   private static final String CREATOR = "creator=";
-  private static final String KEPT = "kept";
+
+  static final Xattrs OF_KEPT_DIRECTORY = Xattrs.NONE.with(IMPLICIT, "kept".getBytes(ISO_8859_1));
 
   /** Stands for the content of a staged file whose version is not known yet. */
   private static final String PLANNED = "planned";
@@ -122,7 +122,7 @@ final class S3Attributes {
       }
     }
     if (!isImplicit(directory)) {
-      changes.add(set(Xattrs.NONE.with(IMPLICIT, KEPT.getBytes(ISO_8859_1))));
+      changes.add(set(OF_KEPT_DIRECTORY));
     }
     return changes;
   }
@@ -140,10 +140,6 @@ final class S3Attributes {
     if (status.details().xattrs().names().contains(TAGS)) {
       remove(fs, status.path().text(), TAGS);
     }
-  }
-
-  static void removeMetadata(LeaseFs fs, String path) {
-    remove(fs, path, OBJECT);
   }
 
   private static void remove(LeaseFs fs, String path, String name) {
@@ -173,10 +169,6 @@ final class S3Attributes {
     return Xattrs.NONE.with(IMPLICIT, createdBy(creator));
   }
 
-  static void setCreated(LeaseFs fs, FileStatus directory) {
-    fs.setXattr(FilePath.ofId(directory.id()).text(), IMPLICIT, createdBy(directory.owner()));
-  }
-
   /** Whether a gateway created a directory, and it has not been given to another user since. */
   static boolean isCreated(FileStatus directory) {
     return directory.isDirectory()
@@ -204,10 +196,6 @@ final class S3Attributes {
 
   private static byte[] createdBy(String user) {
     return (CREATOR + user).getBytes(ISO_8859_1);
-  }
-
-  static void setImplicit(LeaseFs fs, String path) {
-    fs.setXattr(path, IMPLICIT, KEPT.getBytes(ISO_8859_1));
   }
 
   static boolean hasForeign(FileStatus directory) {

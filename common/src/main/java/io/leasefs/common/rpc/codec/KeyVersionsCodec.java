@@ -27,25 +27,36 @@ public final class KeyVersionsCodec {
             .setCursor(value.cursor())
             .setLimit(value.limit());
     value.version().map(VersionId::text).ifPresent(to::setVersion);
+    for (KeyVersions.Name name : value.names()) {
+      var one = to.addNamesBuilder().setPath(name.path().text());
+      name.version().map(VersionId::text).ifPresent(one::setVersion);
+    }
     return to.build();
   }
 
   public static ListKeyVersionsResponse toProto(KeyVersions.Page value) {
     var to = ListKeyVersionsResponse.newBuilder().addAllPrefixes(value.prefixes());
-    for (ObjectVersion version : value.versions()) {
-      to.addVersionsBuilder()
-          .setStatus(ProtoCodec.toProto(version.status()))
-          .setId(version.id().text())
-          .setMarker(version.marker())
-          .setLatest(version.latest())
-          .setReplacedMillis(version.replacedMillis());
-    }
+    value.versions().forEach(version -> to.addVersions(toProto(version)));
     value.next().ifPresent(to::setNext);
     value
         .objects()
         .map(objects -> objects.stream().map(ProtoCodec::toProto).toList())
         .ifPresent(entries -> to.setObjects(ListResponse.newBuilder().addAllEntries(entries)));
+    for (KeyVersions.Found found : value.found()) {
+      var one = to.addFoundBuilder().setDenial(found.denial());
+      found.version().map(KeyVersionsCodec::toProto).ifPresent(one::setVersion);
+    }
     return to.build();
+  }
+
+  private static ListKeyVersionsResponse.Version toProto(ObjectVersion value) {
+    return ListKeyVersionsResponse.Version.newBuilder()
+        .setStatus(ProtoCodec.toProto(value.status()))
+        .setId(value.id().text())
+        .setMarker(value.marker())
+        .setLatest(value.latest())
+        .setReplacedMillis(value.replacedMillis())
+        .build();
   }
 
   public static KeyVersions.Query toModel(ListKeyVersionsRequest from) {
@@ -58,7 +69,14 @@ public final class KeyVersionsCodec {
         from.getAfterKey(),
         ProtoCodec.optional(from.hasVersion(), from.getVersion(), VersionId::parse),
         from.getCursor(),
-        from.getLimit());
+        from.getLimit(),
+        from.getNamesList().stream().map(KeyVersionsCodec::toModel).toList());
+  }
+
+  private static KeyVersions.Name toModel(ListKeyVersionsRequest.Name from) {
+    return new KeyVersions.Name(
+        new FilePath(from.getPath()),
+        ProtoCodec.optional(from.hasVersion(), from.getVersion(), VersionId::parse));
   }
 
   public static KeyVersions.Page toModel(ListKeyVersionsResponse from) {
@@ -69,7 +87,14 @@ public final class KeyVersionsCodec {
         ProtoCodec.optional(
             from.hasObjects(),
             from.getObjects(),
-            objects -> objects.getEntriesList().stream().map(ProtoCodec::toModel).toList()));
+            objects -> objects.getEntriesList().stream().map(ProtoCodec::toModel).toList()),
+        from.getFoundList().stream().map(KeyVersionsCodec::toModel).toList());
+  }
+
+  private static KeyVersions.Found toModel(ListKeyVersionsResponse.Found from) {
+    return new KeyVersions.Found(
+        ProtoCodec.optional(from.hasVersion(), from.getVersion(), KeyVersionsCodec::toModel),
+        from.getDenial());
   }
 
   private static ObjectVersion toModel(ListKeyVersionsResponse.Version from) {

@@ -61,7 +61,7 @@ final class ObjectReads {
       step(levels.getFirst());
     }
     Optional<String> next = isFull() ? Optional.of(position) : Optional.empty();
-    return new Page(List.of(), prefixes, next, Optional.of(objects));
+    return new Page(List.of(), prefixes, next, Optional.of(objects), List.of());
   }
 
   /** One item more than a page of S3 tells a gateway whether that page is the last. */
