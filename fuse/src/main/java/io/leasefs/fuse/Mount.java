@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -55,7 +54,6 @@ public final class Mount implements AutoCloseable {
   /** Closes the parts, the last one first. Guarded by this. */
   private final Closer parts;
 
-  private final CompletableFuture<Void> unusable;
   private volatile boolean detached;
 
   private Mount(
@@ -81,7 +79,6 @@ public final class Mount implements AutoCloseable {
     parts.register(fs::close);
     InternalAccess.files(fs).router().limitFirstContact(start.timeout());
     connect(fs);
-    this.unusable = InternalAccess.unusable(fs).thenAccept(waits::unusable);
     FileStatus directory = rootDirectory(fs, options.root());
     this.root = directory.path();
     Optional<Identity> identity = LeaseFs.join(fs.admin().identities().whoAmI());
@@ -149,11 +146,6 @@ public final class Mount implements AutoCloseable {
   /** How many requests of each kind, such as LOOKUP, the kernel has sent. */
   public Map<String, Long> requestCounts() {
     return session.requestCounts();
-  }
-
-  /** Whether its client has been evicted or has met another cluster, which is final. */
-  public boolean isUnusable() {
-    return unusable.isDone();
   }
 
   public boolean isMounted() {

@@ -20,6 +20,7 @@ final class Accounts {
   private final Map<String, Account> accounts = new LinkedHashMap<>();
   private final Authenticator authenticator;
   private final SettingsReader settings;
+  private final LeaseFs anyClient;
   private final LeaseFs ownClient;
 
   Accounts(
@@ -44,6 +45,7 @@ final class Accounts {
             keys.stream().collect(Collectors.toMap(AccessKey::id, AccessKey::secret)));
     settings = new SettingsReader(List.copyOf(users.values()), accounts);
     ownClient = Objects.requireNonNull(users.get(Optional.empty())).client();
+    anyClient = users.values().iterator().next().client();
   }
 
   Authenticator authenticator() {
@@ -58,9 +60,9 @@ final class Accounts {
     return settings;
   }
 
-  /** The clients of the keys or, if there are none, the gateway's own. */
-  List<LeaseFs> servingClients() {
-    return accounts.isEmpty() ? List.of(ownClient) : clients();
+  /** The client of the first key or, if there is none, the gateway's own. */
+  LeaseFs anyClient() {
+    return anyClient;
   }
 
   /** The client with the gateway's own identity. */

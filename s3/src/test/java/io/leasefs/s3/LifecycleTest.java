@@ -145,9 +145,11 @@ class LifecycleTest {
         it.bucket(bucket)
             .key("b")
             .tagging(tags -> tags.tagSet(Tag.builder().key("keep").value("").build())));
-    assertThat(expirations.delete(listed.subList(0, 3))).containsExactly(listed.get(2));
+    assertThat(listed.subList(0, 3))
+        .extracting(expirations::delete)
+        .containsExactly(false, false, true);
     expireAtOnce(s3, bucket, "other rules/");
-    assertThat(expirations.delete(listed.subList(3, 4))).isEmpty();
+    assertThat(expirations.delete(listed.get(3))).isFalse();
     assertThat(keys(bucket, "")).containsExactly("a", "b", "d");
   }
 

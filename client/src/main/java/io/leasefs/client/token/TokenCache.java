@@ -1,7 +1,6 @@
 package io.leasefs.client.token;
 
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.edge.MemoryShare;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.ChunkTokens.Token;
@@ -18,11 +17,7 @@ import org.jspecify.annotations.Nullable;
  * background, so a running transfer does not wait for the master. Thread-safe; never blocks.
  */
 final class TokenCache {
-  /** As many as a gateway caches files. */
-  static final int MAX_ENTRIES = 32_768;
-
-  /** The limit for a client with little memory. */
-  private static final int MIN_ENTRIES = 4096;
+  static final int MAX_ENTRIES = 4096;
 
   private static final class Entry {
     @Nullable Token token;
@@ -32,7 +27,6 @@ final class TokenCache {
 
   private final Function<Request, CompletableFuture<Token>> master;
   private final LongSupplier nanos;
-  private final MemoryShare memory;
 
   // These and all entries are guarded by this.
   private final Map<Request, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
@@ -40,9 +34,7 @@ final class TokenCache {
   /** Its token covers a whole reservation, and so usually the next batch too. */
   private Entry lastStore = new Entry();
 
-  TokenCache(
-      Function<Request, CompletableFuture<Token>> master, LongSupplier nanos, MemoryShare memory) {
-    this.memory = memory;
+  TokenCache(Function<Request, CompletableFuture<Token>> master, LongSupplier nanos) {
     this.master = master;
     this.nanos = nanos;
   }
@@ -75,12 +67,6 @@ final class TokenCache {
     return result;
   }
 
-  synchronized void put(Request request, Token token, long requestedAt) {
-    Entry entry = entry(request);
-    entry.token = token;
-    entry.requestedAt = requestedAt;
-  }
-
   /** Drops the token, because a chunkserver has refused it. */
   synchronized void invalidate(Request request) {
     entry(request).token = null;
@@ -92,7 +78,7 @@ final class TokenCache {
       return lastStore;
     }
     Entry entry = entries.computeIfAbsent(request, absent -> new Entry());
-    while (entries.size() > Math.max(MIN_ENTRIES, memory.of(MAX_ENTRIES))) {
+    if (entries.size() > MAX_ENTRIES) {
       entries.remove(entries.keySet().iterator().next());
     }
     if (store) {

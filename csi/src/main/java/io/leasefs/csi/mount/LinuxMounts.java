@@ -48,11 +48,6 @@ public final class LinuxMounts implements HostMounts {
       }
 
       @Override
-      public boolean isUnusable() {
-        return mount.isUnusable();
-      }
-
-      @Override
       public void flush() {
         mount.flush();
       }

@@ -275,7 +275,8 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   }
 
   private void every(long millis, Runnable task) {
-    PeriodicTask.start(timer, millis, () -> withReference(task));
+    var _ =
+        timer.scheduleWithFixedDelay(() -> withReference(task), 0, millis, TimeUnit.MILLISECONDS);
   }
 
   /** Does nothing once the session has been freed. */

@@ -53,10 +53,7 @@ public final class BucketAudit {
                     CompletableFuture.allOf(
                         forAll(
                             buckets.modeled,
-                            bucket ->
-                                bucket
-                                    .check(requests, KeyVersions.MAX_PAGE, true)
-                                    .thenCompose(_ -> bucket.checkObjects(requests))),
+                            bucket -> bucket.check(requests, KeyVersions.MAX_PAGE, true)),
                         forAll(
                             buckets.locks.inForce(),
                             lock -> ObjectLockWorkload.read(requests, lock)))),

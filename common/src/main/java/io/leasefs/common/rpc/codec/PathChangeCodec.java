@@ -56,7 +56,6 @@ public final class PathChangeCodec {
     } else if (value instanceof PathChange.RequirePermissions require) {
       to.getRequirePermissionsBuilder()
           .setMode(require.mode())
-          .setOfNewFile(require.ofNewFile())
           .setAccess(AclCodec.toProto(require.acl().access()))
           .setDefaults(AclCodec.toProto(require.acl().defaults()));
     } else if (value instanceof PathChange.Mkdir mkdir) {
@@ -202,8 +201,7 @@ public final class PathChangeCodec {
   private static PathChange toModel(PathChangeProto.RequirePermissions from) {
     return new PathChange.RequirePermissions(
         from.getMode(),
-        new Acl(AclCodec.toModel(from.getAccess()), AclCodec.toModel(from.getDefaults())),
-        from.getOfNewFile());
+        new Acl(AclCodec.toModel(from.getAccess()), AclCodec.toModel(from.getDefaults())));
   }
 
   private static PathChange toModel(PathChangeProto.SetAcl from) {

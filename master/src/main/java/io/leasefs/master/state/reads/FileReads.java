@@ -151,17 +151,16 @@ public final class FileReads {
 
   private VersionDetails versions(Inode.Directory directory) {
     Versioning versioning = namespace.buckets.of(directory);
-    ObjectLock lock = namespace.objectLocks.shown(directory);
-    return versioning.isOff() && lock.equals(ObjectLock.NONE)
+    return versioning.isOff()
         ? VersionDetails.NONE
-        : new VersionDetails(VersionId.NULL, lock, versioning);
+        : new VersionDetails(VersionId.NULL, ObjectLock.NONE, versioning);
   }
 
   /** A file in a snapshot has another file id, which names no version. */
   private VersionDetails versions(Inode.File file) {
     boolean named = file.attributes.named() && !namespace.snapshots.isReadOnly(file);
     ObjectLock lock = namespace.objectLocks.shown(file);
-    return named || !lock.equals(ObjectLock.NONE)
+    return named || !lock.isNone()
         ? new VersionDetails(
             named ? namespace.versionNumbers.idOf(file) : VersionId.NULL, lock, Versioning.OFF)
         : VersionDetails.NONE;

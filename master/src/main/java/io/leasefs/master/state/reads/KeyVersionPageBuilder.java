@@ -47,7 +47,7 @@ final class KeyVersionPageBuilder {
   }
 
   Page build(Optional<String> nextCursor) {
-    return new Page(versions, prefixes, nextCursor, Optional.empty(), List.of());
+    return new Page(versions, prefixes, nextCursor);
   }
 
   void addCommonPrefix(String keyPrefix) {
