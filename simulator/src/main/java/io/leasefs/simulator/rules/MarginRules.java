@@ -169,14 +169,19 @@ final class MarginRules {
     return false;
   }
 
-  /** Counts the other replicas outside the log that have the logged seal. */
+  /**
+   * Counts the other replicas outside the log that have the logged seal. After the restore of a
+   * backup, one of them can be on the server of a member that it has replaced.
+   */
   private long formerReplicas(
       ChunkEntry entry, ReplicaName except, Predicate<ReplicaName> deleted) {
     ChunkHandle chunk = entry.handle();
+    List<ReplicaName> members =
+        entry.active().members().stream().map(one -> ReplicaName.of(one, chunk)).toList();
     return cluster.servers.entrySet().stream()
         .filter(one -> !one.getKey().equals(except.server()))
-        .filter(one -> entry.active().memberAt(one.getKey()).isEmpty())
         .flatMap(one -> ReplicaProbe.find(one.getValue(), chunk).stream())
+        .filter(copy -> !members.contains(ReplicaName.of(copy.core().self(), chunk)))
         .filter(copy -> copy.core().report().seal().equals(entry.seal()))
         .filter(copy -> !deleted.test(ReplicaName.of(copy.core().self(), chunk)))
         .count();
