@@ -5,6 +5,7 @@ The argument is the source tree.
 
 import concurrent.futures
 import contextlib
+import datetime
 import http.server
 import json
 import os
@@ -20,6 +21,7 @@ import tempfile
 import threading
 import time
 import unittest
+import unittest.mock
 import urllib.request
 
 import boto3
@@ -172,6 +174,11 @@ def start_minio():
     raise RuntimeError("MinIO did not start")
 
 
+def documented_commands(page):
+    text = (SOURCE / "docs/using" / page).read_text()
+    return text.split("s3-check runs this block")[1].split("```")[1].removeprefix("sh")
+
+
 class Clients(unittest.TestCase):
     def test_trees_round_trip_while_a_primary_is_killed(self):
         expected = files_in(tree)
@@ -203,8 +210,7 @@ class Clients(unittest.TestCase):
         run("mc", "ilm", "rule", "add", "--expire-days", "30", "minio/data")
         run("mc", "anonymous", "set", "download", "minio/data/public")
 
-        page = (SOURCE / "docs/using/s3.md").read_text()
-        commands = page.split("s3-check runs this block")[1].split("```")[1].removeprefix("sh")
+        commands = documented_commands("s3.md")
         # mc reports some failures only on standard error.
         moved = subprocess.run(["bash", "-eo", "pipefail", "-c", commands], cwd=scratch, capture_output=True)
         self.assertEqual((moved.returncode, moved.stderr.decode()), (0, ""))
@@ -221,6 +227,39 @@ class Clients(unittest.TestCase):
         run("mc", "mirror", "--preserve", "leasefs/data", scratch / "mirror")
         self.assertTrue(files_in(scratch / "mirror") == objects, "the mirror differs")
         run("mc", "rb", "--force", "leasefs/data")
+
+    def test_the_documented_copy_to_a_second_site(self):
+        self.enterContext(unittest.mock.patch.dict(os.environ, LEASEFS_CONFIG=str(scratch / "dr.yaml")))
+        events = serve("mini", "--name", "dr", "--temporary", "--nodes", "1", "--replication", "1", "--s3")
+        second = next(event["s3"] for event in events if "s3" in event)
+        for remote, url in (("MAIN", endpoint), ("DR", second)):
+            os.environ.update({name.replace("LEASEFS", remote): url if name.endswith("ENDPOINT") else value
+                               for name, value in os.environ.items() if name.startswith("RCLONE_CONFIG_LEASEFS_")})
+        plain.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
+        until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)
+        backup = {"index": b"good", "packs/1": b"pack"}
+        for key, body in backup.items():
+            plain.put_object(Bucket="vault", Key=key, Body=body, ObjectLockMode="COMPLIANCE",
+                             ObjectLockRetainUntilDate=until)
+        commands = documented_commands("versioning.md").splitlines()
+        run("bash", "-ec", "\n".join(commands))
+        copied = datetime.datetime.now(datetime.timezone.utc).isoformat()
+
+        plain.put_object(Bucket="vault", Key="index", Body=b"encrypted")
+        plain.delete_object(Bucket="vault", Key="packs/1")
+        plain.put_object(Bucket="vault", Key="packs", Body=b"a file in place of the directory")
+        run("bash", "-ec", "\n".join(commands[-2:]))
+
+        dr = connect(second)
+        versions = dr.list_object_versions(Bucket="vault")["Versions"]
+        self.assertEqual([version["Key"] for version in versions], ["index", "index", "packs", "packs/1"])
+        for version in versions:
+            with self.assertRaisesRegex(botocore.exceptions.ClientError, "AccessDenied"):
+                dr.delete_object(Bucket="vault", Key=version["Key"], VersionId=version["VersionId"],
+                                 BypassGovernanceRetention=True)
+        run("leasefs", "--context", "dr", "restore", "/vault", "--at", copied, "--yes")
+        run("rclone", "sync", "dr:vault", scratch / "vault")
+        self.assertEqual(files_in(scratch / "vault"), backup)
 
     def test_mc_undoes_changes_and_locks_versions(self):
         key = "leasefs/versions/key"

@@ -9,9 +9,13 @@ import io.leasefs.client.buffer.AppendPermits;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.write.UnclosedWriters;
 import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.common.api.Internal;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.Feature;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
@@ -33,6 +37,7 @@ public final class BulkWriter implements AutoCloseable {
   public static final int MAX_FILE_BYTES = SmallFiles.MAX_FILE_BYTES;
 
   private static final long MAX_PENDING_BYTES = 16L << 20;
+  private static final long LEVEL_CHECK_NANOS = 60_000_000_000L;
 
   /** {@code started} completes just before a put's callbacks run, {@code finished} just after. */
   private record Pending(
@@ -47,6 +52,8 @@ public final class BulkWriter implements AutoCloseable {
   private final AppendPermits permits = new AppendPermits(MAX_PENDING_BYTES);
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
+  private volatile FeatureLevel level;
+  private volatile long levelNanos;
 
   BulkWriter(
       LeaseFs files,
@@ -58,6 +65,8 @@ public final class BulkWriter implements AutoCloseable {
     this.masters = masters;
     this.smallFiles = smallFiles;
     this.cluster = files.greeting();
+    this.level = cluster.featureLevel();
+    this.levelNanos = masters.nanos();
     this.callbacks = callbacks;
     this.openWriters = openWriters;
   }
@@ -101,7 +110,10 @@ public final class BulkWriter implements AutoCloseable {
     Pending put = new Pending(length, new CompletableFuture<>(), new CompletableFuture<>());
     pending.add(put);
     CompletableFuture<FileStatus> written =
-        Futures.start(() -> start(path, content, options, replace, modifiedMillis, publish));
+        Futures.start(() -> {
+          checkLength(path, length);
+          return start(List.of(), path, content, options, replace, modifiedMillis, publish);
+        });
     CompletableFuture<FileStatus> result = new CompletableFuture<>();
     Futures.onDone(
         written,
@@ -110,7 +122,16 @@ public final class BulkWriter implements AutoCloseable {
     return result;
   }
 
+  private static void checkLength(String path, int length) {
+    if (length > MAX_FILE_BYTES) {
+      throw invalid(
+          path + ": " + length + " bytes exceed the bulk limit of " + MAX_FILE_BYTES,
+          "write it with LeaseFs.put");
+    }
+  }
+
   private CompletableFuture<FileStatus> start(
+      List<PathChange.At> before,
       String path,
       ByteBuffer content,
       CreateOptions options,
@@ -121,12 +142,6 @@ public final class BulkWriter implements AutoCloseable {
     if (closed) {
       throw invalid(path + ": the bulk writer is closed");
     }
-    if (content.remaining() > MAX_FILE_BYTES) {
-      throw invalid(
-          path + ": " + content.remaining() + " bytes exceed the bulk limit of " + MAX_FILE_BYTES,
-          "write it with LeaseFs.put");
-    }
-
     SmallFiles.Create file =
         options.request(path).withDefaults(cluster.replication(), cluster.chunkBytes());
     int length = content.remaining();
@@ -134,8 +149,39 @@ public final class BulkWriter implements AutoCloseable {
         .activity()
         .write(
             path,
-            () -> smallFiles.put(file, content, replace, modifiedMillis, publish),
+            () ->
+                smallFiles.put(
+                    before, file, content, replace, modifiedMillis, publish, /* synced= */ false),
             status -> length);
+  }
+
+  /**
+   * Whether the cluster has a feature. While it does not, this asks the master once a minute, so
+   * that a service need not restart after an upgrade is finalized.
+   */
+  @Internal
+  public boolean supports(Feature feature) {
+    if (!level.has(feature) && masters.nanos() - levelNanos > LEVEL_CHECK_NANOS) {
+      levelNanos = masters.nanos();
+      level = Waits.join(masters.router().currentGreeting()).featureLevel();
+    }
+    return level.has(feature);
+  }
+
+  /**
+   * Writes a file and waits for it, in one atomic group with the changes that precede it. The
+   * caller keeps the group within the limits of a batch, and checks that the cluster {@link
+   * #supports} its members and content of more than {@link #MAX_FILE_BYTES}.
+   */
+  @Internal
+  public FileStatus putAfter(
+      List<PathChange.At> before,
+      String path,
+      ByteBuffer content,
+      CreateOptions options,
+      boolean replace,
+      PublishOptions publish) {
+    return Waits.change(start(before, path, content, options, replace, Optional.empty(), publish));
   }
 
   private void deliver(Pending put, Runnable complete) {

@@ -1,6 +1,7 @@
 package io.leasefs.client;
 
 import io.leasefs.client.activity.ActivityMeter;
+import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.NamespaceClient;
@@ -8,8 +9,10 @@ import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.RangeSession;
+import io.leasefs.client.lookup.Lookups;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
@@ -26,12 +29,29 @@ public final class InternalAccess {
     return LeaseFs.connect(config, patience, memory);
   }
 
+  public static MasterCalls masters(LeaseFs client) {
+    return client.masters;
+  }
+
   public static NamespaceClient namespace(LeaseFs client) {
     return client.namespace;
   }
 
   public static ActivityMeter activity(LeaseFs client) {
     return client.activity();
+  }
+
+  public static Lookups lookups(LeaseFs client) {
+    return client.lookups;
+  }
+
+  /** See {@link io.leasefs.client.meta.MasterRouter#unusable}. */
+  public static CompletableFuture<LeaseFsException> unusable(LeaseFs client) {
+    return client.files.router().unusable();
+  }
+
+  public static LeasedReads leased(LeaseFs client) {
+    return client.leased;
   }
 
   public static FileContext files(LeaseFs client) {

@@ -29,6 +29,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
+import io.leasefs.client.read.AsyncReader;
 import io.leasefs.client.read.DataBytes;
 import io.leasefs.client.read.ReaderFactory;
 import io.leasefs.client.retry.RetryPolicy;
@@ -125,11 +126,16 @@ public final class LeaseFs implements AutoCloseable {
   private final Announcer announcer;
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
-  private final MasterCalls masters;
+  final MasterCalls masters;
   private final ReaderFactory readers;
-  private final Lookups lookups;
+  final Lookups lookups;
   private final WriterFactory writers;
   private final @Nullable MetadataCache metadata;
+
+  /** The same as {@link #metadata}, or else a cache only for {@link #leased}. */
+  private final MetadataCache leases;
+
+  final LeasedReads leased;
   private final LockClient locks;
   private final StreamBuffers buffers;
   private final Callbacks callbacks = new Callbacks();
@@ -187,10 +193,15 @@ public final class LeaseFs implements AutoCloseable {
             .cache()
             .map(cache -> new MetadataCache(edges, router, cache.name(), cache.maxEntries()))
             .orElse(null);
-    this.masters =
-        new MasterCalls(clock, router, smallFiles, config.clusterId(), config.masters().get(0));
+    this.masters = new MasterCalls(clock, router, smallFiles, config.clusterId());
     this.readers = new ReaderFactory(edges, masters, metadata, config.readMode(), timeoutNanos);
     this.lookups = new Lookups(masters, readers.lengths(), readers.metadata(config.readMode()));
+    String holder = "s3 " + ProcessHandle.current().pid() + "@" + LocalHost.name();
+    this.leases = metadata != null ? metadata : MetadataCache.selective(edges, router, holder);
+    MetadataCache usable = config.readMode() == ReadMode.STRICT ? null : leases;
+    this.leased =
+        new LeasedReads(
+            masters, usable, path -> reader(readers.open(path, config.readMode(), usable)));
     this.files =
         new FileContext(
             openFiles,
@@ -548,8 +559,11 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file for reading with the given consistency instead of the configured one. */
   public FileReader open(String path, ReadMode mode) {
-    return new FileReader(
-        counted(path, () -> readers.open(path, mode)), buffers.reads(), config.readAheadParts());
+    return reader(counted(path, () -> readers.open(path, mode)));
+  }
+
+  private FileReader reader(AsyncReader opened) {
+    return new FileReader(opened, buffers.reads(), config.readAheadParts());
   }
 
   /** Returns the use of the metadata cache; all zero without {@link LeaseFsConfig#withCache}. */
@@ -576,7 +590,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file by its id, which recalls no delegation. The path is only for messages. */
   public FileReader open(FileId file, FilePath path) {
-    return new FileReader(readers.byId(file, path), buffers.reads(), config.readAheadParts());
+    return reader(readers.byId(file, path));
   }
 
   // names ------------------------------------------------------------------------------------
@@ -1113,9 +1127,7 @@ public final class LeaseFs implements AutoCloseable {
       return;
     }
     Futures.ignore(locks.close());
-    if (metadata != null) {
-      metadata.close().join();
-    }
+    leases.close().join();
     session.stop();
     CompletableFuture.allOf(reporter.close(), announcer.close()).join();
     router.close();

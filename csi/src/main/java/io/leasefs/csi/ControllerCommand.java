@@ -1,5 +1,6 @@
 package io.leasefs.csi;
 
+import io.leasefs.client.InternalAccess;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.csi.rpc.DriverSocket;
 import io.leasefs.csi.volume.VolumeStore;
@@ -29,6 +30,7 @@ final class ControllerCommand extends DriverCommand {
   @Override
   void serve(Path socket) throws IOException, InterruptedException {
     VolumeStore store = new VolumeStore(client(), root.layout());
+    exitOn(InternalAccess.unusable(client()));
     try (var _ = DriverSocket.controller(socket, store)) {
       announce();
       while (true) {

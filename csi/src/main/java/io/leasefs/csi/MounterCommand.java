@@ -40,7 +40,10 @@ final class MounterCommand extends DriverCommand {
   @Override
   void serve(Path socket) throws IOException, InterruptedException {
     VolumeLayout layout = root.layout();
-    VolumeRoots roots = new VolumeRoots(client());
+    // Reports wrong settings now. The mounter never exits for a client: all pods would lose their
+    // volumes.
+    var _ = usableClient();
+    VolumeRoots roots = new VolumeRoots(this::usableClient);
     Path directory = localPath(state).toFile().getCanonicalFile().toPath();
     int maxVolumes = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_VOLUME);
     try (StagedTable table = StagedTable.open(directory);

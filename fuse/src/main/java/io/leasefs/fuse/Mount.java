@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -54,6 +55,7 @@ public final class Mount implements AutoCloseable {
   /** Closes the parts, the last one first. Guarded by this. */
   private final Closer parts;
 
+  private final CompletableFuture<Void> unusable;
   private volatile boolean detached;
 
   private Mount(
@@ -79,6 +81,7 @@ public final class Mount implements AutoCloseable {
     parts.register(fs::close);
     InternalAccess.files(fs).router().limitFirstContact(start.timeout());
     connect(fs);
+    this.unusable = InternalAccess.unusable(fs).thenAccept(waits::unusable);
     FileStatus directory = rootDirectory(fs, options.root());
     this.root = directory.path();
     Optional<Identity> identity = LeaseFs.join(fs.admin().identities().whoAmI());
@@ -146,6 +149,11 @@ public final class Mount implements AutoCloseable {
   /** How many requests of each kind, such as LOOKUP, the kernel has sent. */
   public Map<String, Long> requestCounts() {
     return session.requestCounts();
+  }
+
+  /** Whether its client has been evicted or has met another cluster, which is final. */
+  public boolean isUnusable() {
+    return unusable.isDone();
   }
 
   public boolean isMounted() {

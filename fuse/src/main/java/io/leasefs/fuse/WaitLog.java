@@ -111,6 +111,13 @@ final class WaitLog implements Patience {
     }
   }
 
+  /** Called at most once. An eviction has its own line. */
+  void unusable(LeaseFsException reason) {
+    if (reason.code() == ErrorCode.WRONG_CLUSTER) {
+      write("wrong cluster", ": " + reason.getMessage() + ". Calls fail until you mount again");
+    }
+  }
+
   private void heardFrom(ServerAddress master) {
     answeredNanos = nanos.getAsLong();
     if (lost) {

@@ -35,6 +35,9 @@ final class AccountTable implements AutoCloseable {
   private final SharedMemory memory = new SharedMemory(Runtime.getRuntime().maxMemory());
   private volatile Accounts current;
 
+  /** Completes when a client has been evicted or has met another cluster. */
+  final CompletableFuture<LeaseFsException> unusable = new CompletableFuture<>();
+
   // Guarded by this.
   private final Map<Optional<Credentials>, User> users = new HashMap<>();
   private final Map<User, ObjectStore> stores = new HashMap<>();
@@ -120,6 +123,7 @@ final class AccountTable implements AutoCloseable {
             cluster.credentials().map(AccountTable::identityOf),
             InternalAccess.connect(cluster, Patience.UNTIL_THE_LIMIT, memory));
     InternalAccess.activity(user.client()).leaveCountingToFrontEnd();
+    var _ = InternalAccess.unusable(user.client()).thenAccept(unusable::complete);
     memory.addClient();
     return user;
   }

@@ -20,7 +20,6 @@ final class Accounts {
   private final Map<String, Account> accounts = new LinkedHashMap<>();
   private final Authenticator authenticator;
   private final SettingsReader settings;
-  private final LeaseFs anyClient;
   private final LeaseFs ownClient;
 
   Accounts(
@@ -45,7 +44,6 @@ final class Accounts {
             keys.stream().collect(Collectors.toMap(AccessKey::id, AccessKey::secret)));
     settings = new SettingsReader(List.copyOf(users.values()), accounts);
     ownClient = Objects.requireNonNull(users.get(Optional.empty())).client();
-    anyClient = users.values().iterator().next().client();
   }
 
   Authenticator authenticator() {
@@ -60,9 +58,9 @@ final class Accounts {
     return settings;
   }
 
-  /** The client of the first key or, if there is none, the gateway's own. */
-  LeaseFs anyClient() {
-    return anyClient;
+  /** The clients of the keys or, if there are none, the gateway's own. */
+  List<LeaseFs> servingClients() {
+    return accounts.isEmpty() ? List.of(ownClient) : clients();
   }
 
   /** The client with the gateway's own identity. */

@@ -1,37 +1,62 @@
 package io.leasefs.s3;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.server.admin.Health;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Reports whether a master answers. At most one lookup is in progress. Thread-safe. */
+/**
+ * Reports whether a master answers any of the clients, so that one user's expired certificate does
+ * not take the gateway from the others. At most one lookup is in progress. Thread-safe.
+ */
 final class ClusterProbe {
   private static final long WAIT_MILLIS = 2000;
+  private static final Health SILENT = unreachable("no master has answered within 2 s");
 
-  private final Supplier<LeaseFs> fs;
-  private CompletableFuture<Boolean> lookup = CompletableFuture.completedFuture(false);
+  private final Supplier<List<LeaseFs>> clients;
+  private CompletableFuture<Health> lookup = CompletableFuture.completedFuture(SILENT);
 
-  ClusterProbe(Supplier<LeaseFs> fs) {
-    this.fs = fs;
+  /** The position of the client that is tried first. Only the lookup in progress uses it. */
+  private int next;
+
+  ClusterProbe(Supplier<List<LeaseFs>> clients) {
+    this.clients = clients;
   }
 
   Health health() {
-    boolean serving =
-        current()
-            .exceptionally(_ -> false)
-            .completeOnTimeout(false, WAIT_MILLIS, TimeUnit.MILLISECONDS)
-            .join();
-    return new Health(serving, serving ? "serving" : "unreachable", Map.of());
+    return current()
+        .exceptionally(bug -> unreachable(bug.toString()))
+        .completeOnTimeout(SILENT, WAIT_MILLIS, TimeUnit.MILLISECONDS)
+        .join();
   }
 
-  private synchronized CompletableFuture<Boolean> current() {
+  private synchronized CompletableFuture<Health> current() {
     if (lookup.isDone()) {
-      lookup =
-          CompletableFuture.supplyAsync(() -> fs.get().exists("/"), Thread::startVirtualThread);
+      lookup = CompletableFuture.supplyAsync(this::lookUp, Thread::startVirtualThread);
     }
     return lookup;
+  }
+
+  private Health lookUp() {
+    List<LeaseFs> all = clients.get();
+    Health failed = SILENT;
+    for (int tried = 0; tried < all.size(); tried++, next++) {
+      next %= all.size();
+      try {
+        var _ = all.get(next).exists("/");
+        return new Health(/* serving= */ true, "serving", Map.of());
+      } catch (LeaseFsException e) {
+        failed = unreachable(String.valueOf(e.getMessage()));
+      }
+    }
+    return failed;
+  }
+
+  private static Health unreachable(String problem) {
+    return Health.failing("unreachable", problem);
   }
 }

@@ -24,7 +24,7 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 final class HttpListener implements AutoCloseable {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
-  /** A request holds up to half a MiB of buffers. */
+  /** A request holds up to half a MiB of buffers. Larger ones have a limit of their own. */
   private static final int MAX_THREADS = Math.clamp(HEAP_BYTES / (3 << 19), 32, 256);
 
   /** A client that listens for events keeps its thread. */
@@ -91,6 +91,10 @@ final class HttpListener implements AutoCloseable {
 
   void reloadCertificate() {
     https.ifPresent(HttpsContext::reload);
+  }
+
+  Optional<String> certificateExpiry() {
+    return https.flatMap(HttpsContext::expiry);
   }
 
   URI endpoint() {

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,15 +25,21 @@ final class HttpsContext {
     static Source read(HttpsCertificate files) {
       return new Source(Pem.read(files.chain()), Pem.read(files.key()));
     }
+
+    Instant validUntil() {
+      return chain.certificates().getFirst().getNotAfter().toInstant();
+    }
   }
 
   private final HttpsCertificate files;
   private final SslContextFactory.Server factory = new SslContextFactory.Server();
   private Source current;
+  private volatile Instant validUntil;
 
   HttpsContext(HttpsCertificate files) {
     this.files = files;
     current = Source.read(files);
+    validUntil = current.validUntil();
     factory.setKeyStore(keyStore(current));
     factory.setKeyStorePassword(PASSWORD);
   }
@@ -40,10 +48,20 @@ final class HttpsContext {
     return factory;
   }
 
+  /** Present if clients refuse the certificate in use because it has expired. */
+  Optional<String> expiry() {
+    return Optional.of(validUntil)
+        .filter(Instant.now()::isAfter)
+        .map(end -> "the certificate " + files.chain() + " expired at " + end);
+  }
+
   /** Gives new connections the files' present certificate, or fails if it is not valid now. */
   synchronized void reload() {
     Source next = Source.read(files);
     if (next.equals(current)) {
+      if (expiry().isPresent()) {
+        throw LeaseFsException.invalid(expiry().orElseThrow());
+      }
       return;
     }
     KeyStore store = keyStore(next);
@@ -54,6 +72,7 @@ final class HttpsContext {
       throw unusable(next, e);
     }
     current = next;
+    validUntil = next.validUntil();
     LOG.info("HTTPS certificate reloaded cert={}", files.chain());
   }
 

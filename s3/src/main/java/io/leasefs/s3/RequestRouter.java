@@ -91,7 +91,12 @@ final class RequestRouter {
         exchange.readUnauthenticated(
             body -> UploadForm.read(post.header("content-type").orElse(""), body));
     FormUpload upload = new FormUpload(post, form, accounts.authenticator(), Instant.now());
-    Authorizer admitted = admit(post, upload.accessKey(), SignatureKind.ofForm(form.fields()));
+    Authorizer admitted =
+        admit(
+            post,
+            upload.accessKey(),
+            SignatureKind.ofForm(form.fields()),
+            Authenticator.timeOfForm(form.fields()));
     label = "PostObject";
     return upload.execute(
         admitted,
@@ -103,7 +108,8 @@ final class RequestRouter {
   private S3Response runOperation(S3Request signed) {
     Instant arrival = Instant.now();
     Authenticator.Result caller = accounts.authenticator().authenticate(signed, arrival);
-    Authorizer admitted = admit(signed, caller.accessKey(), SignatureKind.of(signed));
+    Authorizer admitted =
+        admit(signed, caller.accessKey(), SignatureKind.of(signed), caller.signed());
     S3Request merged = signed.withQueryHeaders();
     Operation operation = Operation.of(merged, admitted.isAnonymous());
     label = operation.label();
@@ -135,11 +141,12 @@ final class RequestRouter {
     if (services.stopping().getAsBoolean()) {
       throw S3Error.SERVICE_UNAVAILABLE.exception("The gateway is stopping.");
     }
-    Optional<String> key = accounts.authenticator().authenticate(signed, arrival).accessKey();
-    return admit(signed, key, SignatureKind.of(signed));
+    Authenticator.Result caller = accounts.authenticator().authenticate(signed, arrival);
+    return admit(signed, caller.accessKey(), SignatureKind.of(signed), caller.signed());
   }
 
-  private Authorizer admit(S3Request parsed, Optional<String> accessKey, SignatureKind signature) {
+  private Authorizer admit(
+      S3Request parsed, Optional<String> accessKey, SignatureKind signature, Instant signedAt) {
     if (accessKey.isEmpty() && !services.config().allowAnonymous()) {
       throw S3Error.ACCESS_DENIED.exception(
           "The request is not signed. Configure an access key and a secret key."
@@ -155,7 +162,9 @@ final class RequestRouter {
               ConditionKey.AUTH_TYPE,
               signature.place(),
               ConditionKey.SIGNATURE_VERSION,
-              signature.version()));
+              signature.version(),
+              ConditionKey.SIGNATURE_AGE,
+              Long.toString(System.currentTimeMillis() - signedAt.toEpochMilli())));
     }
     access = admitted;
     return admitted;

@@ -21,6 +21,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -87,7 +89,19 @@ public final class S3Gateway implements AutoCloseable {
             .start(() -> expireUploads(accounts, config.uploadExpiry()));
     stops.push(expiry::interrupt);
     follow(new Reloader("HTTPS certificate", listener::reloadCertificate));
-    health = new ClusterProbe(() -> accounts.current().anyClient())::health;
+    ClusterProbe probe = new ClusterProbe(() -> accounts.current().servingClients());
+    health = () -> ownFault().orElseGet(probe::health);
+  }
+
+  private Optional<Health> ownFault() {
+    return unusable().isDone()
+        ? Optional.of(Health.failing("unusable", String.valueOf(unusable().join().getMessage())))
+        : listener.certificateExpiry().map(problem -> Health.failing("expired", problem));
+  }
+
+  /** Completes with the reason when only a new gateway can work, as after an eviction. */
+  public CompletableFuture<LeaseFsException> unusable() {
+    return accounts.unusable;
   }
 
   /** Fails if the cluster does not answer, or a port or a certificate cannot be used. */

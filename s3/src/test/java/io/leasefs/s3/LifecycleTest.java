@@ -145,11 +145,9 @@ class LifecycleTest {
         it.bucket(bucket)
             .key("b")
             .tagging(tags -> tags.tagSet(Tag.builder().key("keep").value("").build())));
-    assertThat(listed.subList(0, 3))
-        .extracting(expirations::delete)
-        .containsExactly(false, false, true);
+    assertThat(expirations.delete(listed.subList(0, 3))).containsExactly(listed.get(2));
     expireAtOnce(s3, bucket, "other rules/");
-    assertThat(expirations.delete(listed.get(3))).isFalse();
+    assertThat(expirations.delete(listed.subList(3, 4))).isEmpty();
     assertThat(keys(bucket, "")).containsExactly("a", "b", "d");
   }
 

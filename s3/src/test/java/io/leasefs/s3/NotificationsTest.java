@@ -135,7 +135,7 @@ class NotificationsTest {
     assertThat(last.get("configurationId").getAsString()).isEqualTo("hook");
     String first = field("sequencer");
 
-    put(bucket, "large", bytes(300_000, 1));
+    put(bucket, "large", bytes(1_100_000, 1));
     put(bucket, "large", bytes(300_001, 1));
     expect("Put large", "Put large");
     assertThat(field("size")).isEqualTo("300001");
@@ -300,7 +300,7 @@ class NotificationsTest {
     store.cursors(directory).save("hook", events.cursor());
     assertThat(events.await(Duration.ZERO)).isFalse();
 
-    assertThat(expirations.delete(expirations.objects("", "", 1).objects().getFirst())).isTrue();
+    assertThat(expirations.delete(expirations.objects("", "", 1).objects())).hasSize(1);
     assertThat(events.await(Duration.ofSeconds(60))).isTrue();
     events.drain(directory, _ -> true, event -> seen.add(event.type() + " " + event.key()));
     assertThat(seen).containsExactly("DELETE old");

@@ -51,7 +51,7 @@ class ObjectLockTest {
 
   @Test
   void everyKindOfUploadLocksItsObject() {
-    for (int size : new int[] {1, 300_000}) {
+    for (int size : new int[] {1, 1_100_000}) {
       s3.putObject(
           it ->
               it.bucket(bucket)
@@ -63,7 +63,7 @@ class ObjectLockTest {
     }
     s3.copyObject(it ->
         it.sourceBucket(bucket)
-            .sourceKey("put300000")
+            .sourceKey("put1100000")
             .destinationBucket(bucket)
             .destinationKey("copy")
             .objectLockMode("GOVERNANCE")
@@ -71,8 +71,9 @@ class ObjectLockTest {
             .objectLockLegalHoldStatus("ON"));
     uploadInParts("joined");
     postForm("form");
+    postForm("folder/");
 
-    assertThat(List.of("put1", "put300000", "copy", "joined", "form"))
+    assertThat(List.of("put1", "put1100000", "copy", "joined", "form", "folder"))
         .allSatisfy(key -> assertThat(lockOf(key)).isEqualTo(both));
     HeadObjectResponse head = other.headObject(it -> it.bucket(bucket).key("joined"));
     assertThat(head.objectLockModeAsString()).isEqualTo("GOVERNANCE");
@@ -116,7 +117,7 @@ class ObjectLockTest {
       conditions += ", ['starts-with', '$" + fields.get(i) + "', '']";
     }
     fields.addAll(Forms.signed(TestGateways.KEY, until.toString(), conditions));
-    byte[] body = Forms.body("name", new byte[1], fields);
+    byte[] body = Forms.body("name", new byte[key.endsWith("/") ? 0 : 1], fields);
     TestGateways.unsigned(
         TestGateways.gateway, "POST", "/" + bucket, body, "Content-Type", Forms.TYPE);
   }
@@ -165,6 +166,104 @@ class ObjectLockTest {
     hold("OFF");
     delete(s3, version, false);
     s3.deleteBucket(it -> it.bucket(bucket));
+  }
+
+  @Test
+  void aHoldIsShownAsOffOnlyIfSomebodyHasSetIt() {
+    TestGateways.put(bucket, "key", new byte[1]);
+    assertThat(shownHold()).isNull();
+    hold("ON");
+    hold("OFF");
+    assertThat(shownHold()).isEqualTo("OFF");
+    for (int size : new int[] {1, 300_000}) {
+      s3.putObject(
+          it -> it.bucket(bucket).key("key").objectLockLegalHoldStatus("OFF"),
+          RequestBody.fromBytes(new byte[size]));
+      assertThat(shownHold()).isEqualTo("OFF");
+    }
+  }
+
+  private String shownHold() {
+    return other.headObject(it -> it.bucket(bucket).key("key")).objectLockLegalHoldStatusAsString();
+  }
+
+  @Test
+  void aLockedFolderStaysAnObject() {
+    fs.mkdirs("/" + bucket + "/a");
+    s3.putObjectRetention(it ->
+        it.bucket(bucket).key("a/").retention(to -> to.mode("GOVERNANCE").retainUntilDate(until)));
+    assertFails("AccessDenied", () -> s3.deleteObject(it -> it.bucket(bucket).key("a/")));
+    TestGateways.put(bucket, "a/b", new byte[1]);
+    assertFails("AccessDenied", () -> s3.deleteObject(it -> it.bucket(bucket).key("a/")));
+    assertThat(other.headObject(it -> it.bucket(bucket).key("a/")).objectLockRetainUntilDate())
+        .isEqualTo(until);
+
+    s3.deleteObject(it -> it.bucket(bucket).key("a/").bypassGovernanceRetention(true));
+    assertFails("NoSuchKey", () -> other.getObject(it -> it.bucket(bucket).key("a/")));
+  }
+
+  @Test
+  void aPolicyLimitsTheModeAndLengthOfLocks() {
+    String deny =
+        "{'Effect': 'Deny', 'Principal': '*', 'Resource': 'ARN/*', 'Action': 's3:PutObject*', 'Condition': {%s}}";
+    TestGateways.setPolicy(
+        s3,
+        bucket,
+        String.join(
+            ",",
+            deny.formatted("'NumericGreaterThan': {'s3:object-lock-remaining-retention-days': 2}"),
+            deny.formatted("'StringEquals': {'s3:object-lock-mode': 'COMPLIANCE'}"),
+            deny.formatted("'StringEquals': {'s3:object-lock-legal-hold': 'OFF'}")));
+
+    assertFails("AccessDenied", () -> putLocked(s3, "COMPLIANCE"));
+    String version = putLocked(s3, "GOVERNANCE");
+    retain(version, "GOVERNANCE", until.plusSeconds(60), false);
+    assertFails(
+        "AccessDenied", () -> retain(version, "GOVERNANCE", until.plusSeconds(3600), false));
+    assertFails("AccessDenied", () -> retain(version, "COMPLIANCE", until.plusSeconds(60), true));
+    hold("ON");
+    assertFails("AccessDenied", () -> hold("OFF"));
+  }
+
+  @Test
+  void aPolicyThatDemandsALockAdmitsEveryWayToSetIt() {
+    TestGateways.setPolicy(
+        s3,
+        bucket,
+        "{'Effect': 'Deny', 'Principal': '*', 'Resource': 'ARN/*', 'Action': ['s3:PutObject', 's3:PutObjectRetention'],"
+            + " 'Condition': {'StringNotEquals': {'s3:object-lock-mode': 'GOVERNANCE'}}}");
+
+    assertFails("AccessDenied", () -> TestGateways.put(bucket, "key", new byte[1]));
+    uploadInParts("key");
+    retain(null, "GOVERNANCE", until.plusSeconds(1), false);
+    assertFails("AccessDenied", () -> retain(null, null, null, true));
+  }
+
+  @Test
+  void aPolicyCanDemandCreateOnlyUploadsAndFreshSignatures() throws IOException {
+    String deny =
+        "{'Effect': 'Deny', 'Principal': '*', 'Resource': 'ARN/*', 'Action': 's3:%s', 'Condition': {%s}}";
+    TestGateways.setPolicy(
+        s3,
+        bucket,
+        String.join(
+            ",",
+            deny.formatted(
+                "PutObject",
+                "'Null': {'s3:if-none-match': true}, 'Bool': {'s3:ObjectCreationOperation': true}"),
+            deny.formatted("GetObject", "'NumericGreaterThan': {'s3:signatureAge': 600000}"),
+            deny.formatted("DeleteObject", "'NumericLessThan': {'s3:signatureAge': 600000}")));
+    String path = "/" + bucket + "/key";
+
+    assertThat(RawRequest.put(path).header("if-none-match", "other").send(""))
+        .contains("AccessDenied");
+    assertThat(RawRequest.put(path).header("if-none-match", "*").send(""))
+        .startsWith("HTTP/1.1 200");
+    assertThat(s3.createMultipartUpload(it -> it.bucket(bucket).key("key")).uploadId())
+        .isNotEmpty();
+    assertFails("AccessDenied", () -> uploadInParts("key"));
+    assertThat(s3.headObject(it -> it.bucket(bucket).key("key")).contentLength()).isZero();
+    assertFails("AccessDenied", () -> s3.deleteObject(it -> it.bucket(bucket).key("key")));
   }
 
   @Test
@@ -254,8 +353,7 @@ class ObjectLockTest {
             RawRequest.put(path).header(mode, "governance").header(date, until),
             RawRequest.put(path).header(mode, "GOVERNANCE").header(date, "tomorrow"),
             RawRequest.put(path).header(mode, "GOVERNANCE").header(date, "2020-01-01T00:00:00Z"),
-            RawRequest.put(path).header("x-amz-object-lock-legal-hold", "yes"),
-            RawRequest.put(path + "/").header(mode, "GOVERNANCE").header(date, until))) {
+            RawRequest.put(path).header("x-amz-object-lock-legal-hold", "yes"))) {
       assertThat(request.send("")).startsWith("HTTP/1.1 400");
     }
     assertThat(TestGateways.entries(bucket)).isZero();

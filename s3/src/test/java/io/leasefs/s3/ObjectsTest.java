@@ -76,7 +76,7 @@ class ObjectsTest {
 
   @Test
   void anEditThroughTheFileSystemChangesTheEtagAndDropsTheChecksum() throws IOException {
-    for (int size : new int[] {10, 300_000}) {
+    for (int size : new int[] {10, 300_000, 1_100_000}) {
       byte[] content = bytes(size, 1);
       String before = put(bucket, "edited", content);
       try (var channel = fs.newByteChannel("/" + bucket + "/edited")) {
@@ -309,7 +309,7 @@ class ObjectsTest {
   void aFileAndADirectoryCannotShareAName() {
     put(bucket, "file", new byte[1]);
     put(bucket, "directory/x", new byte[1]);
-    for (int size : new int[] {1, 300_000}) {
+    for (int size : new int[] {1, 1_100_000}) {
       for (String key : List.of("file/x", "file/x/y", "directory")) {
         assertFails("KeyConflict", () -> put(bucket, key, new byte[size]));
       }
@@ -395,7 +395,7 @@ class ObjectsTest {
         it -> it.bucket(bucket).key("small").acl("private"), RequestBody.fromBytes(new byte[1]));
     s3.putObject(
         it -> it.bucket(bucket).key("large").acl("private"),
-        RequestBody.fromBytes(new byte[300 << 10]));
+        RequestBody.fromBytes(new byte[1100 << 10]));
     s3.copyObject(it ->
         it.sourceBucket(bucket)
             .sourceKey("open")
@@ -424,11 +424,11 @@ class ObjectsTest {
   @Test
   void aReplacementNeverWidensPermissions() {
     String path = "/" + bucket + "/key";
-    put(bucket, "source", new byte[1]);
+    put(bucket, "source", new byte[300 << 10]);
     for (Runnable replace :
         List.<Runnable>of(
             () -> put(bucket, "key", new byte[1]),
-            () -> put(bucket, "key", new byte[300 << 10]),
+            () -> put(bucket, "key", new byte[1100 << 10]),
             () ->
                 s3.copyObject(it ->
                     it.sourceBucket(bucket)
@@ -460,7 +460,7 @@ class ObjectsTest {
   @Test
   @Tag("slow")
   void oneOfSixteenConditionalWritersWinsThroughTwoGateways() throws Exception {
-    for (int size : new int[] {100, 300_000}) {
+    for (int size : new int[] {100, 1_100_000}) {
       String key = "race/" + size;
       String created = race(key, size, 0, request -> request.ifNoneMatch("*"));
       assertThat(race(key, size, 100, request -> request.ifMatch(created))).isNotEqualTo(created);

@@ -10,9 +10,15 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.server.certs.CertificateAuthority;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLSocket;
@@ -99,23 +105,7 @@ class ReloadTest {
     Credentials served = authority.issue(new Identity("old", Role.MASTER));
     Credentials renewed = authority.issue(new Identity("new", Role.MASTER));
     Tls client = Tls.load(authority.issue(new Identity("client", Role.USER)));
-    ServerAddress free = new ServerAddress("127.0.0.1", 0);
-    try (S3Gateway gateway =
-        S3Gateway.start(
-            new GatewayConfig(
-                TestGateways.cluster.clientConfig(),
-                List.of(TestGateways.KEY),
-                free,
-                free,
-                Optional.of(new HttpsCertificate(served.cert(), served.key())),
-                "",
-                Duration.ofDays(1),
-                false,
-                false,
-                Duration.ofDays(1),
-                /* privateBuckets= */ false,
-                TrustedProxies.NONE,
-                /* encryptedDisks= */ false))) {
+    try (S3Gateway gateway = startWith(served)) {
       Files.write(served.cert(), Files.readAllBytes(renewed.cert()));
       gateway.reload();
       assertThat(subject(gateway, client)).contains("CN=old");
@@ -124,6 +114,52 @@ class ReloadTest {
       gateway.reload();
       assertThat(subject(gateway, client)).contains("CN=new");
     }
+  }
+
+  @Test
+  void isUnhealthyUntilAnExpiredCertificateIsRenewed() throws IOException {
+    CertificateAuthority authority = CertificateAuthority.create(directory);
+    Identity name = new Identity("gateway", Role.MASTER);
+    Instant now = Instant.now();
+    Credentials served =
+        authority.issue(name, List.of("127.0.0.1"), now.minusSeconds(60), now.minusSeconds(30));
+    Credentials renewed = authority.issue(name);
+    try (S3Gateway gateway = startWith(served)) {
+      assertThat(health(gateway)).contains("\"expired\"", served.cert() + " expired at ");
+
+      Files.write(served.cert(), Files.readAllBytes(renewed.cert()));
+      Files.write(served.key(), Files.readAllBytes(renewed.key()));
+      gateway.reload();
+      assertThat(health(gateway)).doesNotContain("expired");
+    }
+  }
+
+  private static String health(S3Gateway gateway) throws IOException {
+    URI uri = URI.create("http://" + gateway.adminAddress() + "/health");
+    var call = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+    try (InputStream body =
+        call.getResponseCode() == 200 ? call.getInputStream() : call.getErrorStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  private static S3Gateway startWith(Credentials served) {
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    return S3Gateway.start(
+        new GatewayConfig(
+            TestGateways.cluster.clientConfig(),
+            List.of(TestGateways.KEY),
+            free,
+            free,
+            Optional.of(new HttpsCertificate(served.cert(), served.key())),
+            "",
+            Duration.ofDays(1),
+            false,
+            false,
+            Duration.ofDays(1),
+            /* privateBuckets= */ false,
+            TrustedProxies.NONE,
+            /* encryptedDisks= */ false));
   }
 
   private static String subject(S3Gateway gateway, Tls client) throws IOException {

@@ -2,11 +2,15 @@ package io.leasefs.s3;
 
 import static io.leasefs.s3.TestGateways.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
@@ -71,7 +75,7 @@ class SecureGatewayTest {
                       /* encryptedDisks= */ false));
           S3Client alice = TestGateways.client(gateway, keys.get(0)).build();
           S3Client bob = TestGateways.client(gateway, keys.get(1)).build()) {
-        for (int size : new int[] {1, 300_000}) {
+        for (int size : new int[] {1, 1_100_000, 300_000}) {
           RequestBody body = RequestBody.fromBytes(new byte[size]);
           alice.putObject(request -> request.bucket("home").key("a/key"), body);
           assertThat(admin.stat("/home/a/key").owner()).isEqualTo("alice");
@@ -113,6 +117,16 @@ class SecureGatewayTest {
             .extracting(entry -> entry.path().name())
             .containsExactly("a", "copy", "joined");
 
+        readsTakeOneCall(
+            cluster.clientConfig().withCredentials(keys.get(1).identity().orElseThrow()));
+        admin.setMode("/home/a", 0700);
+        assertFails(
+            "AccessDenied",
+            () -> bob.getObjectAsBytes(request -> request.bucket("home").key("a/key")));
+        admin.setMode("/home/a", 0711);
+        assertFails("NoSuchKey", () -> bob.headObject(request -> request.bucket("home").key("a")));
+        admin.setMode("/home/a", 0755);
+        bob.headObject(request -> request.bucket("home").key("a/key"));
         admin.setMode("/home/a/key", 0600);
         assertFails(
             "AccessDenied",
@@ -130,7 +144,23 @@ class SecureGatewayTest {
             () -> alice.createBucket(it -> it.bucket("locked").objectLockEnabledForBucket(true)));
         assertThat(admin.entries("/")).noneMatch(entry -> entry.path().name().equals("locked"));
         alice.createBucket(it -> it.bucket("locked"));
+
+        bob.headObject(it -> it.bucket("home").key("copy"));
+        LeaseFs.join(admin.admin().identities().setRevoked("bob", true));
+        assertThatThrownBy(() -> bob.headObject(it -> it.bucket("home").key("copy")))
+            .hasMessageContaining("403");
       }
+    }
+  }
+
+  private static void readsTakeOneCall(LeaseFsConfig config) {
+    try (CountedReader reader = new CountedReader(config)) {
+      ObjectKey key = new ObjectKey(new Bucket("home"), "a/key");
+      assertThat(reader.view(key.bucket()).directory()).isPresent();
+      var _ = reader.takeCalls();
+      assertThat(reader.get(key)).hasSize(300_000);
+      assertThat(reader.get(key)).hasSize(300_000);
+      assertThat(reader.takeCalls()).containsExactly("cacheLookup");
     }
   }
 

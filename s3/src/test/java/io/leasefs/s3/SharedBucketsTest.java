@@ -99,7 +99,7 @@ class SharedBucketsTest {
     alice = TestGateways.client(gateway, accessKeys.get(0)).build();
     bob = TestGateways.client(gateway, accessKeys.get(1)).build();
     directory("/public", "alice", "", 0755);
-    store(alice, Method.SMALL, "public", "source");
+    store(alice, Method.LARGE, "public", "source");
     admin.setMode("/public/source", 0444);
   }
 
@@ -180,7 +180,7 @@ class SharedBucketsTest {
   void neitherTheMaskOfADirectoryNorTheAclOfASourceOpensAnObject() {
     directory("/masked", "alice", "data", 0755);
     admin.setAcl("/masked", Acl.parse("u::rwx,u:carol:rwx,g::rx,o::rx"));
-    store(alice, Method.SMALL, "masked", "a");
+    store(alice, Method.LARGE, "masked", "a");
     assertThat(admin.stat("/masked/a").mode()).isEqualTo(0644);
 
     admin.setAcl("/masked/a", Acl.parse("u::rw,u:carol:rw,g::-,o::-"));
@@ -344,7 +344,7 @@ class SharedBucketsTest {
       case SMALL, LARGE ->
           client.putObject(
               request -> request.bucket(bucket).key(key),
-              RequestBody.fromBytes(new byte[method == Method.SMALL ? 1 : 300_000]));
+              RequestBody.fromBytes(new byte[method == Method.SMALL ? 1 : 1_100_000]));
       case COPY ->
           client.copyObject(request ->
               request
@@ -359,7 +359,7 @@ class SharedBucketsTest {
             client
                 .uploadPart(
                     request -> request.bucket(bucket).key(key).uploadId(id).partNumber(1),
-                    RequestBody.fromBytes(new byte[300_000]))
+                    RequestBody.fromBytes(new byte[1_100_000]))
                 .eTag();
         client.completeMultipartUpload(request ->
             request

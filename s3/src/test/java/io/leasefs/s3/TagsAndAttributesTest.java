@@ -33,7 +33,7 @@ class TagsAndAttributesTest {
   private final String bucket = newBucket();
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 300_000})
+  @ValueSource(ints = {0, 1, 1_100_000})
   void tagsBelongToOneVersionAndItsCopies(int size) {
     s3.putObject(
         it -> it.bucket(bucket).key("a").tagging(TEAM), RequestBody.fromBytes(bytes(size, 1)));

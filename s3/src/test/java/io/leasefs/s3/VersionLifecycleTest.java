@@ -107,9 +107,9 @@ class VersionLifecycleTest {
     Expirations expirations = expirations();
     List<Expirations.Listed> listed = expirations.versions("", "", Optional.empty(), 10);
 
-    assertThat(expirations.deleteOld(listed.getFirst().version(), 0)).isFalse();
+    assertThat(expirations.deleteOld(expired(listed.getFirst()))).isEmpty();
     bucket.delete("key", marker);
-    assertThat(expirations.deleteOld(listed.getLast().version(), 0)).isFalse();
+    assertThat(expirations.deleteOld(expired(listed.getLast()))).isEmpty();
     assertThat(bucket.ids()).containsExactly(id);
   }
 
@@ -122,7 +122,7 @@ class VersionLifecycleTest {
 
     bucket.delete("key", second);
     String third = bucket.put("key", "3");
-    assertThat(expirations.deleteOld(listed.getLast().version(), 0)).isFalse();
+    assertThat(expirations.deleteOld(expired(listed.getLast()))).isEmpty();
     assertThat(bucket.ids()).containsExactly(third, id);
   }
 
@@ -148,6 +148,10 @@ class VersionLifecycleTest {
 
     assertThat(run(OLD + MARKERS, FAR_FUTURE)).isEqualTo(1);
     assertThat(bucket.ids()).containsExactly(current);
+  }
+
+  private static List<Expirations.Expired> expired(Expirations.Listed listed) {
+    return List.of(new Expirations.Expired(listed.version(), 0));
   }
 
   private Expirations expirations() {

@@ -160,7 +160,7 @@ class VersioningTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, 300_000})
+  @ValueSource(ints = {3, 1_100_000})
   void anOldVersionHasItsOwnTagsAndCanBeCopiedOverItsKey(int size) {
     byte[] content = bytes(size, 1);
     var old = s3.putObject(it -> it.bucket(name).key("key"), RequestBody.fromBytes(content));

@@ -16,6 +16,7 @@ import io.leasefs.chunkserver.store.directory.DiskRecord;
 import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.JournalHeader;
+import io.leasefs.chunkserver.store.journal.SparseWrites;
 import io.leasefs.chunkserver.store.journal.UnreadableJournalException;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.DiskReport;
@@ -45,6 +46,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -526,25 +528,69 @@ public final class ChunkStore {
   }
 
   /**
-   * Stores sealed chunks with one write; throws ALREADY_EXISTS if the store has any of them.
+   * Stores sealed chunks with one write to a pack; throws ALREADY_EXISTS if the store has any of
+   * them.
    *
    * @param force whether to wait for an fsync, which concurrent calls share
    */
   public CompletableFuture<List<ReplicaReport>> storeWhole(List<WholeChunk> batch, boolean force)
       throws IOException {
-    List<PackRecord> records = Loops.map(batch, chunk -> chunk.toRecord(member(chunk.replica())));
+    List<PackRecord> records = Loops.map(batch, this::recordOf);
     List<ChunkHandle> handles = Loops.map(batch, chunk -> chunk.spec().handle());
+    List<WholeChunk> large =
+        batch.stream().filter(chunk -> chunk.content().remaining() > MAX_PACKED_BYTES).toList();
     reserve(handles);
-    return packs
-        .append(records, force)
+    return (large.isEmpty() ? appendWhole(records, force) : appendAfterDataFiles(records, large))
         .whenComplete((entries, failure) -> {
           if (failure == null) {
             entries.forEach(packs::publish);
           }
-          health.packWritten(failure);
           release(handles);
         })
         .thenApply(this::reports);
+  }
+
+  private PackRecord recordOf(WholeChunk chunk) {
+    return chunk.toRecord(member(chunk.replica()), MAX_PACKED_BYTES);
+  }
+
+  private CompletableFuture<List<PackEntry>> appendWhole(List<PackRecord> records, boolean force) {
+    return packs.append(records, force).whenComplete((_, failure) -> health.packWritten(failure));
+  }
+
+  /**
+   * A record must not be durable before its data file, and the file keeps the marker of a copy
+   * until its record is durable. Both are therefore fsynced, whatever the durability.
+   */
+  private CompletableFuture<List<PackEntry>> appendAfterDataFiles(
+      List<PackRecord> records, List<WholeChunk> large) {
+    return CompletableFuture.runAsync(() -> large.forEach(this::writeDataFile), with.executor())
+        .thenCompose(_ -> appendWhole(records, /* force= */ true))
+        .whenComplete(
+            (_, failure) -> large.forEach(one -> endDataFile(one.spec().handle(), failure)));
+  }
+
+  private void writeDataFile(WholeChunk chunk) {
+    ChunkHandle handle = chunk.spec().handle();
+    try (DiskFile data = files.beginCopy(handle)) {
+      SparseWrites.write(data, chunk.content(), 0);
+      data.force();
+      files.forceDirectory(handle);
+    } catch (IOException e) {
+      health.creationFailed(e, handle);
+      throw new CompletionException(e);
+    }
+  }
+
+  private void endDataFile(ChunkHandle handle, @Nullable Throwable failure) {
+    try {
+      if (failure != null) {
+        deleteFiles(handle, /* withData= */ true);
+      }
+      files.endCopy(handle);
+    } catch (IOException e) {
+      LOG.warn("files stay until the next start chunk={} error={}", handle, e.getMessage());
+    }
   }
 
   /**
@@ -553,7 +599,7 @@ public final class ChunkStore {
    */
   public CompletableFuture<PackEntry> stageWhole(WholeChunk chunk) throws IOException {
     beginStaging(chunk.spec().handle());
-    return appendDurably(chunk.toRecord(member(chunk.replica())));
+    return appendDurably(recordOf(chunk));
   }
 
   /** Makes a staged record the chunk's replica. */

@@ -29,6 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SealedStoreTest {
   private static final String PACK = "packs/00000001.pack";
@@ -196,6 +198,35 @@ class SealedStoreTest {
             assertThat(store.count()).isEqualTo(1);
           });
     }
+  }
+
+  @Test
+  void aLargeChunkThatArrivesWholeIsDurableOnceStoredAndElseWholeOrAbsent() throws IOException {
+    List<WholeChunk> batch = List.of(chunk(1, ChunkStore.MAX_PACKED_BYTES + 1), chunk(2, 100));
+    List<WholeChunk> stored = new ArrayList<>();
+    crashEverywhere(
+        stored::clear,
+        () -> {
+          put(batch, false);
+          stored.addAll(batch);
+          assertThat(first().isPacked()).isFalse();
+          assertThat(fixture.disk.isDead() || !fixture.disk.exists("chunks/01/1.copy.new"))
+              .isTrue();
+        },
+        () -> {
+          assertHolds(store, stored);
+          assertHolds(
+              store, batch.stream().filter(one -> store.contains(one.spec().handle())).toList());
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {".data", ".pack"})
+  void aLargeChunkThatCannotBeSyncedLeavesNoFile(String failing) {
+    fixture.disk.failForces(failing, 1);
+    assertThatThrownBy(() -> put(List.of(chunk(1, 300_000)), true)).isInstanceOf(IOException.class);
+    assertThat(store.contains(FIRST)).isFalse();
+    assertThat(fixture.disk.names()).noneMatch(name -> name.startsWith("chunks/01/"));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.output.StandardOutput;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.meta.MasterRouter;
@@ -77,6 +78,7 @@ public abstract class BaseCommand implements Callable<Integer> {
   private int runUntil(Cancellation current) {
     try {
       int exit = run();
+      current.checkNoFault();
       if (client != null) {
         client.close();
       }
@@ -140,6 +142,14 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** Whether SIGINT and SIGTERM interrupt {@link #run}, so that it can clean up and report. */
   protected boolean handlesSignals() {
     return false;
+  }
+
+  /**
+   * Interrupts {@link #run} and fails the command when this fault occurs or a thread dies, so that
+   * a supervisor can restart a service that no longer works.
+   */
+  protected final void exitOn(CompletableFuture<LeaseFsException> fault) {
+    Objects.requireNonNull(cancellation).onFault(fault);
   }
 
   /** Keeps signals and the deadline from interrupting the rest of {@link #run}. */
@@ -309,6 +319,16 @@ public abstract class BaseCommand implements Callable<Integer> {
       client = settings().connect(this::clientConfig, this::note, acceptsStaleLookups());
     }
     return client;
+  }
+
+  /** Like {@link #client}, but replaces one that has been evicted or has met another cluster. */
+  protected final synchronized LeaseFs usableClient() {
+    if (client != null && InternalAccess.unusable(client).isDone()) {
+      warn("replacing the client: " + InternalAccess.unusable(client).join().getMessage());
+      abandon(client);
+      client = null;
+    }
+    return client();
   }
 
   /** Waits for a result, up to the timeout. */

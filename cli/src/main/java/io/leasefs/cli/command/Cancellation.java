@@ -5,7 +5,10 @@ import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
@@ -15,9 +18,13 @@ final class Cancellation implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Thread hook = new Thread(this::onSignal, "signal");
   private final Duration cleanUpLimit;
+  private final Deque<Runnable> restorations = new ArrayDeque<>();
   private volatile boolean signalled;
   private boolean finishing;
   private @Nullable LeaseFsException reason;
+
+  /** Fails the command even if it takes the interruption for a regular end, as a service does. */
+  private volatile @Nullable LeaseFsException fault;
 
   Cancellation(Duration cleanUpLimit) {
     this.cleanUpLimit = cleanUpLimit;
@@ -48,6 +55,38 @@ final class Cancellation implements AutoCloseable {
     boolean _ = Uninterruptibles.awaitUninterruptibly(closed, cleanUpLimit);
   }
 
+  /** Fails the command with this fault, or when an {@link Error} ends any thread. */
+  void onFault(CompletableFuture<LeaseFsException> coming) {
+    var _ = coming.thenAccept(this::fail);
+    Thread.UncaughtExceptionHandler printer = Thread.getDefaultUncaughtExceptionHandler();
+    restorations.push(() -> Thread.setDefaultUncaughtExceptionHandler(printer));
+    Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> {
+      if (printer != null) {
+        printer.uncaughtException(thread, thrown);
+      }
+      if (thrown instanceof Error) {
+        fail(
+            new LeaseFsException(
+                ErrorCode.INTERNAL, "thread " + thread.getName() + " died: " + thrown));
+      }
+    });
+  }
+
+  /** Interrupts the command once, unless it is already stopping. */
+  private synchronized void fail(LeaseFsException why) {
+    if (reason == null && !finishing) {
+      fault = why;
+      cancel(why);
+    }
+  }
+
+  void checkNoFault() {
+    LeaseFsException found = fault;
+    if (found != null) {
+      throw found;
+    }
+  }
+
   private synchronized void cancel(LeaseFsException why) {
     if (closed.getCount() > 0 && !finishing) {
       reason = why;
@@ -74,6 +113,7 @@ final class Cancellation implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed.countDown();
+    restorations.forEach(Runnable::run);
     boolean _ = Thread.interrupted();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);

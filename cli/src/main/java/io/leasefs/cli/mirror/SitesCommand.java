@@ -5,6 +5,7 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Settings;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.ErrorReason;
@@ -86,6 +87,9 @@ abstract class SitesCommand extends BaseCommand {
         LeaseFs.connect(
             cluster.commandConfig().withShortLived(false), cluster.masterWait(this::note));
     clients.add(client);
+    exitOn(
+        InternalAccess.unusable(client)
+            .thenApply(why -> why.saying(typed + ": " + why.getMessage())));
     List<String> masters = cluster.masters().stream().map(ServerAddress::toString).toList();
     locations.add(typed + " is at " + String.join(",", masters));
     namesContext |= colon > 0;

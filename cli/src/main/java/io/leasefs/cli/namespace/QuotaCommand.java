@@ -38,6 +38,7 @@ import picocli.CommandLine.Parameters;
         """
         Bytes are counted before replication, and files include directories. Retained bytes are those
         that the trash, snapshots and deleted open files keep; they have their own limit.
+        Without it, the old versions of a bucket may take as many bytes as its files may.
 
         Examples:
           leasefs mkdir -p /projects

@@ -54,6 +54,9 @@ final class RetentionCommand extends CommandGroup {
     if (time.toSeconds() < 1 || time.toNanosPart() != 0) {
       throw invalid(option + ": must be a whole number of seconds, at least 1", "such as 30d");
     }
+    if (DurationText.parseCapped(text, time.plusSeconds(1)).compareTo(time) > 0) {
+      throw invalid(option + ": must be at most " + DurationText.print(time));
+    }
     return time;
   }
 
@@ -78,7 +81,7 @@ final class RetentionCommand extends CommandGroup {
       Map<String, Object> object =
           Json.object("path", path, "versionId", status.versionId().text());
       object.putAll(VersionFields.of(lock));
-      String state = lock.equals(ObjectLock.NONE) ? "not locked" : VersionFields.cell(lock);
+      String state = lock.isNone() ? "not locked" : VersionFields.cell(lock);
       return done(object, Printable.of(path) + ": " + state);
     }
   }

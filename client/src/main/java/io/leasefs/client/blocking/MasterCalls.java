@@ -1,18 +1,15 @@
 package io.leasefs.client.blocking;
 
-import com.google.common.collect.Lists;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
-import io.leasefs.common.model.ServerAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,22 +27,16 @@ public final class MasterCalls {
   private final Clock clock;
   private final MasterRouter router;
   private final SmallFileClient smallFiles;
-  private final Optional<String> clusterId;
-  private final ServerAddress firstMaster;
   private volatile boolean greeted;
   private volatile boolean clusterIdChecked;
 
   public MasterCalls(
-      Clock clock,
-      MasterRouter router,
-      SmallFileClient smallFiles,
-      Optional<String> clusterId,
-      ServerAddress firstMaster) {
+      Clock clock, MasterRouter router, SmallFileClient smallFiles, Optional<String> clusterId) {
     this.clock = clock;
     this.router = router;
     this.smallFiles = smallFiles;
-    this.clusterId = clusterId;
-    this.firstMaster = firstMaster;
+    this.clusterIdChecked = clusterId.isEmpty();
+    clusterId.ifPresent(router::expectCluster);
   }
 
   /** Returns the router, for requests that need no {@link #beforeRequest}. */
@@ -56,20 +47,9 @@ public final class MasterCalls {
   /** Fails if the cluster is too old, and with WRONG_CLUSTER if another id is configured. */
   public Greeting greeting() {
     Greeting greeting = Waits.join(router.greeting());
-    checkClusterId(greeting);
+    clusterIdChecked = true;
     greeted = true;
     return greeting;
-  }
-
-  private void checkClusterId(Greeting greeting) {
-    if (clusterId.isPresent() && !clusterId.get().equals(greeting.clusterId())) {
-      throw new LeaseFsException(
-          ErrorCode.WRONG_CLUSTER,
-          "the master at %s belongs to cluster %s, not %s"
-              .formatted(firstMaster, greeting.clusterId(), clusterId.get()),
-          "check the master address and the configured cluster id");
-    }
-    clusterIdChecked = true;
   }
 
   /** This client's time, in milliseconds since the epoch. */
@@ -110,8 +90,9 @@ public final class MasterCalls {
    * finished. It needs a leader only to verify a configured cluster id.
    */
   public void beforeAdminRequest() {
-    if (clusterId.isPresent() && !clusterIdChecked) {
-      checkClusterId(Waits.join(router.currentGreeting()));
+    if (!clusterIdChecked) {
+      Greeting unused = Waits.join(router.currentGreeting());
+      clusterIdChecked = true;
     }
     Waits.join(smallFiles.flushCloses());
   }
@@ -142,9 +123,20 @@ public final class MasterCalls {
 
   /** Splits changes into batches that the master accepts. */
   public static List<List<SmallFiles.Change>> batches(List<SmallFiles.Change> changes) {
-    int longest = changes.stream().mapToInt(SmallFiles.Change::pathChars).max().orElse(1);
-    return Lists.partition(
-        changes, Math.min(SmallFiles.MAX_BATCH, SmallFiles.MAX_BATCH_PATH_CHARS / longest));
+    List<List<SmallFiles.Change>> batches = new ArrayList<>();
+    int members = SmallFiles.MAX_BATCH;
+    int chars = 0;
+    for (SmallFiles.Change change : changes) {
+      members += change.members().size();
+      chars += change.pathChars();
+      if (members > SmallFiles.MAX_BATCH || chars > SmallFiles.MAX_BATCH_PATH_CHARS) {
+        batches.add(new ArrayList<>());
+        members = change.members().size();
+        chars = change.pathChars();
+      }
+      batches.get(batches.size() - 1).add(change);
+    }
+    return batches;
   }
 
   /** Sends one batch, and returns the outcome of each change, which succeeds or fails by itself. */

@@ -80,7 +80,9 @@ public final class NamespaceClient {
   public CompletableFuture<Optional<FileStatus>> apply(List<PathChange.At> changes) {
     Preconditions.checkArgument(!changes.isEmpty(), "no changes");
     PathChange last = changes.get(changes.size() - 1).change();
-    if (changes.size() == 1 && SingleChangeRpcs.canSend(last) && !router.releasesLeases()) {
+    if (changes.size() == 1
+        && SingleChangeRpcs.canSend(last)
+        && !router.releasesLeases(changes.get(0))) {
       return smallFiles.flushCloses().thenCompose(closed -> rpcs.send(changes.get(0)));
     }
     return atomically(changes)

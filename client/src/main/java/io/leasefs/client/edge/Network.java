@@ -2,6 +2,7 @@ package io.leasefs.client.edge;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.edge.Scheduler;
@@ -29,6 +30,9 @@ public interface Network {
   default DirectReads directReads() {
     return DirectReads.NONE;
   }
+
+  /** Takes a token for reading that came with a lookup, which was sent at this time. */
+  default void useReadToken(ChunkTokens.Token token, long requestedAt) {}
 
   /** Returns a view of the timer that is slower while this network's threads are overloaded. */
   default Scheduler paced(Scheduler timer) {

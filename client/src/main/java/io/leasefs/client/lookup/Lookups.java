@@ -7,6 +7,7 @@ import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.read.FileLengths;
 import io.leasefs.client.read.FileLengths.IfUnavailable;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
@@ -116,6 +117,23 @@ public final class Lookups {
 
   public Iterator<FileStatus> list(String path) {
     return new Listing(path);
+  }
+
+  /** One page of a bucket's objects, with their lengths as {@link #list} has them. */
+  public KeyVersions.Page objects(KeyVersions.Query query) {
+    String path = query.directory().text();
+    KeyVersions.Page page =
+        masters
+            .router()
+            .activity()
+            .callInDirectory(
+                path, () -> masters.ask("list " + path, master -> master.listKeyVersions(query)));
+    return new KeyVersions.Page(
+        page.versions(),
+        page.prefixes(),
+        page.next(),
+        page.objects().map(objects -> lengths.completeAll(objects, IfUnavailable.SKIP)),
+        page.found());
   }
 
   public Stream<Trashed> trashEntries() {

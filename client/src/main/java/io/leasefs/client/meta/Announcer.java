@@ -9,13 +9,15 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.rpc.codec.ClientsCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.proto.v1.AnnounceRequest;
+import io.leasefs.proto.v1.AnnounceResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps this client in the leader's list of clients. It announces the client shortly after the
  * router has found a leader, and then as often as that leader asks. A client that is closed sooner,
- * as a short command's is, sends nothing. Each answer tells the router the group's present masters.
+ * as a short command's is, sends nothing. Each answer tells the router the group's present masters,
+ * and lets even an idle client find out that it is {@link MasterRouter#unusable}.
  *
  * <p>Thread-safe; never blocks.
  */
@@ -84,12 +86,18 @@ public final class Announcer {
       underWay = true;
     }
     Futures.onDone(
-        router.askQuietly("announce the client", master -> master.announce(announcement().build())),
-        answer -> {
-          router.learn(answer.getMastersList().stream().map(ProtoCodec::toModel).toList());
-          ended(true, Math.max(answer.getIntervalNanos(), FIRST_ANNOUNCEMENT_NANOS));
-        },
+        router
+            .askQuietly("announce the client", master -> master.announce(announcement().build()))
+            .thenApply(this::accept),
+        interval -> ended(true, Math.max(interval, FIRST_ANNOUNCEMENT_NANOS)),
         failure -> ended(false, RETRY_NANOS));
+  }
+
+  /** Returns the time until the next announcement. */
+  private long accept(AnnounceResponse answer) {
+    router.checkCluster(answer.getClusterId());
+    router.learn(answer.getMastersList().stream().map(ProtoCodec::toModel).toList());
+    return answer.getIntervalNanos();
   }
 
   private synchronized void ended(boolean answered, long nextNanos) {

@@ -34,6 +34,13 @@ final class CacheSession {
    */
   record Entry(Optional<FileLayout> found, boolean located, long fetchedNanos) {
     static final Entry ABSENT = new Entry(Optional.empty(), false, 0);
+
+    /** An estimate of the memory of the parts that can be large. */
+    int bytes() {
+      return found
+          .map(it -> CHUNK_BYTES * it.chunks().size() + it.status().details().xattrs().sizeBytes())
+          .orElse(0);
+    }
   }
 
   /** What is known of a leased directory besides its status. */
@@ -42,9 +49,15 @@ final class CacheSession {
     final SiblingLookups lookups = new SiblingLookups();
   }
 
+  private static final int CHUNK_BYTES = 512;
+
+  /** A selective cache takes larger entries only while it has this much room for each entry. */
+  private static final long SMALL_BYTES = 1024;
+
   final Caching.Session id;
 
   private final int maxNames;
+  private final boolean selective;
   private final Clock clock;
   private final Consumer<FilePath> dropped;
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
@@ -57,16 +70,19 @@ final class CacheSession {
   private final LentNames lent;
   private long releases;
   private int names;
+  private long bytes;
   private long revocations;
   private boolean ended;
 
   CacheSession(
       Caching.Session id,
       int maxNames,
+      boolean selective,
       Clock clock,
       SendTime requested,
       Consumer<FilePath> dropped) {
     this.maxNames = maxNames;
+    this.selective = selective;
     this.id = id;
     this.releases = id.releases();
     this.dropped = dropped;
@@ -164,24 +180,33 @@ final class CacheSession {
         });
   }
 
+  /** Whether this change should go through {@link #writeFiles}. */
+  synchronized boolean mayRelease(SmallFiles.Change change) {
+    return !selective || !inTheWay(new AffectedPaths(List.of(change), pathsById)).isEmpty();
+  }
+
   /**
    * Drops the entries that are in the way of these changes. Returns null if there are none, or if a
    * lent name needs them. The master then revokes them.
    */
   synchronized Caching.@Nullable Release release(List<SmallFiles.Change> changes) {
     AffectedPaths affected = new AffectedPaths(changes, pathsById);
-    List<FilePath> released =
-        Stream.concat(affected.modified.stream(), affected.replaced.stream().flatMap(this::tree))
-            .filter(path -> entries.containsKey(path.text()))
-            .distinct()
-            .limit(Caching.Release.MAX_PATHS)
-            .toList();
+    List<FilePath> released = inTheWay(affected);
     if (released.isEmpty() || loanWaitNanos(released) > 0) {
       return null;
     }
     released.forEach(this::remove);
     releases++;
-    return new Caching.Release(asking(), released, List.copyOf(affected.modified));
+    return new Caching.Release(
+        asking(), released, selective ? List.of() : List.copyOf(affected.modified));
+  }
+
+  private List<FilePath> inTheWay(AffectedPaths affected) {
+    return Stream.concat(affected.modified.stream(), affected.replaced.stream().flatMap(this::tree))
+        .filter(path -> entries.containsKey(path.text()))
+        .distinct()
+        .limit(Caching.Release.MAX_PATHS)
+        .toList();
   }
 
   private Stream<FilePath> tree(FilePath top) {
@@ -207,9 +232,15 @@ final class CacheSession {
       return false;
     }
     if (located || !entries.containsKey(path.text())) {
-      entries.put(path.text(), new Entry(reply.found(), located, clock.nanos()));
+      Entry entry = new Entry(reply.found(), located, clock.nanos());
+      int more = entry.bytes() - entries.getOrDefault(path.text(), Entry.ABSENT).bytes();
+      if (selective && more > SMALL_BYTES && bytes + more > maxNames * SMALL_BYTES) {
+        return false;
+      }
+      bytes += more;
+      entries.put(path.text(), entry);
       sortedPaths.add(path.text());
-      reply.found().ifPresent(found -> pathsById.put(found.file(), path));
+      reply.found().ifPresent(found -> pathsById.put(found.file(), found.status().path()));
     }
     return true;
   }
@@ -232,7 +263,7 @@ final class CacheSession {
   /** Counts an entry that was fetched on its own, under the current lease of its directory. */
   synchronized void countLookup(FilePath path) {
     String parent = path.parent().text();
-    if (entries.containsKey(parent)) {
+    if (!selective && entries.containsKey(parent)) {
       directories.computeIfAbsent(parent, text -> new Directory()).lookups.count(path.name());
     }
   }
@@ -259,7 +290,8 @@ final class CacheSession {
     if (entry != null) {
       sortedPaths.remove(path.text());
       lent.leaseEnded(path);
-      entry.found().ifPresent(found -> pathsById.remove(found.file(), path));
+      bytes -= entry.bytes();
+      entry.found().ifPresent(found -> pathsById.remove(found.file(), found.status().path()));
     }
     dropped.accept(path);
   }

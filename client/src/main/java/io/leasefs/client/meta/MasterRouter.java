@@ -73,6 +73,7 @@ public final class MasterRouter {
       Set.of(ErrorCode.TIMED_OUT, ErrorCode.UNREACHABLE, ErrorCode.OUTCOME_UNKNOWN);
 
   private final KnownMasters known;
+  private final ClientStanding standing;
   private final List<ServerAddress> masters;
   private final ClientId client;
   private final ClientEdges edges;
@@ -118,16 +119,24 @@ public final class MasterRouter {
       ClientEdges edges,
       RetryPolicy policy,
       long timeoutNanos) {
-    this(new KnownMasters(masters), new RequestIds(client), edges, policy, timeoutNanos);
+    this(
+        new KnownMasters(masters),
+        new ClientStanding(),
+        new RequestIds(client),
+        edges,
+        policy,
+        timeoutNanos);
   }
 
   private MasterRouter(
       KnownMasters known,
+      ClientStanding standing,
       RequestIds ids,
       ClientEdges edges,
       RetryPolicy policy,
       long timeoutNanos) {
     this.known = known;
+    this.standing = standing;
     this.masters = known.listed();
     this.client = ids.client();
     this.edges = edges;
@@ -174,7 +183,7 @@ public final class MasterRouter {
   }
 
   private MasterRouter child(RequestIds other) {
-    MasterRouter child = new MasterRouter(known, other, edges, policy, timeoutNanos);
+    MasterRouter child = new MasterRouter(known, standing, other, edges, policy, timeoutNanos);
     child.current = current;
     child.patience = patience;
     child.description = description;
@@ -226,7 +235,28 @@ public final class MasterRouter {
   /** Asks a master, because the feature level may have risen. It accepts a cluster of any age. */
   public CompletableFuture<Greeting> currentGreeting() {
     // Its time is mostly that of connecting, which must not make an idle client look active.
-    return poll("the cluster", 0, this::greet);
+    return poll("the cluster", 0, this::greet)
+        .thenApply(told -> {
+          checkCluster(told.clusterId());
+          return told;
+        });
+  }
+
+  /** Refuses any other cluster. By default, the client belongs to the first that answers. */
+  public void expectCluster(String id) {
+    standing.clusterId.set(id);
+  }
+
+  void checkCluster(String named) {
+    standing.checkCluster(current, named);
+  }
+
+  /**
+   * Completes with the reason when this client has been evicted, or has met another cluster. Only a
+   * new client can then make changes. Dependent actions must not block.
+   */
+  public CompletableFuture<LeaseFsException> unusable() {
+    return standing.unusable;
   }
 
   private CompletableFuture<Greeting> greet(MasterApi master) {
@@ -547,9 +577,10 @@ public final class MasterRouter {
     request.timed().next();
   }
 
-  /** Whether there is a cache session whose leases {@link #writeFiles} can release. */
-  public boolean releasesLeases() {
-    return cacheSession.get() != null;
+  /** Whether {@link #writeFiles} may have cache leases to release for this change. */
+  public boolean releasesLeases(SmallFiles.Change change) {
+    CacheSession cache = cacheSession.get();
+    return cache != null && cache.mayRelease(change);
   }
 
   /** Like {@link #change}, and releases the cache leases that are in the batch's way. */
@@ -703,6 +734,13 @@ public final class MasterRouter {
         end(closedFailure());
         return;
       }
+      LeaseFsException wrong = standing.otherCluster;
+      if (wrong != null) {
+        // The pause keeps a caller that repeats its request from spinning.
+        LeaseFsException failure = inDoubt ? outcomeUnknown(wrong) : wrong;
+        edges.scheduler().after(policy.firstPauseNanos(), () -> end(failure));
+        return;
+      }
       ServerAddress asked = target;
       attemptBegun = edges.clock().nanos();
       long remaining = deadline - attemptBegun;
@@ -801,6 +839,7 @@ public final class MasterRouter {
       }
       if (failure.reason() == ErrorReason.CLIENT_EVICTED) {
         patience.evicted(failure);
+        standing.unusable.complete(failure.hinting("a restarted program is a new client"));
       }
       failures++;
       inDoubt |= !inconclusive.isEmpty() && NO_REPLY.contains(failure.code());

@@ -45,10 +45,13 @@ public final class MetadataCache {
 
   private static final long CLOSE_NANOS = 1_000_000_000L;
 
+  private static final int SELECTIVE_ENTRIES = 32_768;
+
   private final ClientEdges edges;
   private final MasterRouter router;
   private final String name;
   private final int maxEntries;
+  private final boolean selective;
   private final LongAdder hits = new LongAdder();
   private final LongAdder misses = new LongAdder();
   private final List<Consumer<FilePath>> listeners = new CopyOnWriteArrayList<>();
@@ -61,6 +64,20 @@ public final class MetadataCache {
   private long usedNanos;
 
   public MetadataCache(ClientEdges edges, MasterRouter router, String name, int maxEntries) {
+    this(edges, router, name, maxEntries, /* selective= */ false);
+  }
+
+  /**
+   * A cache that leases only the paths that it is asked for: neither their siblings, nor what its
+   * client has changed. Writers then meet as few leases as possible.
+   */
+  public static MetadataCache selective(ClientEdges edges, MasterRouter router, String name) {
+    return new MetadataCache(edges, router, name, SELECTIVE_ENTRIES, /* selective= */ true);
+  }
+
+  private MetadataCache(
+      ClientEdges edges, MasterRouter router, String name, int maxEntries, boolean selective) {
+    this.selective = selective;
     this.edges = edges;
     this.router = router;
     this.name = name;
@@ -117,6 +134,19 @@ public final class MetadataCache {
   /** Like {@link MasterApi#stat}. */
   public CompletableFuture<FileStatus> stat(FilePath path) {
     return lookUp("stat " + path, path, 0, FileLayout::status, master -> master.stat(path));
+  }
+
+  /**
+   * See {@link Caching#settingsOf}. It also fails if the master is too old, so a failure says
+   * nothing about the directory.
+   */
+  public CompletableFuture<FileStatus> settings(FilePath directory) {
+    return lookUp(
+        "stat " + directory,
+        Caching.settingsOf(directory),
+        Caching.SETTINGS,
+        FileLayout::status,
+        master -> master.stat(directory));
   }
 
   /** The first page of a file's layout. A directory either fails or has no chunks. */
@@ -291,7 +321,7 @@ public final class MetadataCache {
 
   private @Nullable Entry usable(FilePath path, int maxChunks) {
     Entry entry = cached(path.text());
-    if (entry != null && (maxChunks == 0 || hasLocations(entry))) {
+    if (entry != null && (maxChunks <= 0 || hasLocations(entry))) {
       return entry;
     }
     CacheSession session = current;
@@ -322,9 +352,11 @@ public final class MetadataCache {
   private CompletableFuture<Optional<FileLayout>> fetch(
       String what, CacheSession session, FilePath path, int maxChunks) {
     Caching.Session asked = session.asking();
+    long askedAt = edges.clock().nanos();
     return router
         .ask(what, master -> master.cacheLookup(asked, path, maxChunks))
         .thenApply(reply -> {
+          reply.readToken().ifPresent(token -> edges.network().useReadToken(token, askedAt));
           // A listing would not bring the chunks that a known entry has always lacked.
           Entry known = session.get(path.text());
           if (session.put(asked, path, reply, maxChunks > 0)
@@ -355,7 +387,12 @@ public final class MetadataCache {
         open -> {
           CacheSession session =
               new CacheSession(
-                  open.reply(), capacity, edges.clock(), open.requested(), this::dropped);
+                  open.reply(),
+                  capacity,
+                  selective,
+                  edges.clock(),
+                  open.requested(),
+                  this::dropped);
           current = session;
           renew(session, 0);
           result.complete(Optional.of(session));

@@ -112,7 +112,10 @@ public final class DirectCursor implements AutoCloseable {
       return 0;
     }
     int before = target.position();
-    long readAheadBytes = Math.min(maxReadAheadBytes, (at - runStart) / Frame.PIECE * Frame.PIECE);
+    // A caller that takes a short range in a few large pieces gets it with one request.
+    boolean whole = limit - at <= ReadWindow.PART && target.remaining() >= ReadWindow.PART / 4;
+    long runBytes = (at - runStart) / Frame.PIECE * Frame.PIECE;
+    long readAheadBytes = Math.min(maxReadAheadBytes, whole ? ReadWindow.PART : runBytes);
     ServerAddress server = current.replica().address();
     try {
       if (buffered) {

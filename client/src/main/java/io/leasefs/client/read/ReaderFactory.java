@@ -44,13 +44,18 @@ public final class ReaderFactory {
   }
 
   public AsyncReader open(String path, ReadMode mode) {
-    masters.beforeRequest();
-    AsyncReader reader =
-        Waits.join(AsyncReader.open(FilePath.parse(path), source(mode, timeoutNanos), mode));
+    AsyncReader reader = open(path, mode, metadata(mode));
     if (prefetcher != null && mode != ReadMode.STRICT) {
       reader.openedAs().ifPresent(prefetcher::opened);
     }
     return reader;
+  }
+
+  /** Opens a file with another cache than that of the other readers, or with none. */
+  public AsyncReader open(String path, ReadMode mode, @Nullable MetadataCache cache) {
+    masters.beforeRequest();
+    return Waits.join(
+        AsyncReader.open(FilePath.parse(path), source(mode, timeoutNanos, cache), mode));
   }
 
   /** Returns a reader that starts with a new layout. */
@@ -104,6 +109,11 @@ public final class ReaderFactory {
   }
 
   private AsyncReader.Source source(ReadMode mode, long timeoutNanos) {
+    return source(mode, timeoutNanos, metadata(mode));
+  }
+
+  private AsyncReader.Source source(
+      ReadMode mode, long timeoutNanos, @Nullable MetadataCache cache) {
     long cachedNanos = mode == ReadMode.STRICT ? 0 : masters.greeting().leaseTtlNanos();
     return new AsyncReader.Source(
         edges,
@@ -113,6 +123,6 @@ public final class ReaderFactory {
         RetryPolicy.DEFAULT,
         cachedNanos,
         timeoutNanos,
-        metadata(mode));
+        cache);
   }
 }

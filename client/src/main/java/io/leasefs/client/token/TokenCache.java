@@ -1,6 +1,7 @@
 package io.leasefs.client.token;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.edge.MemoryShare;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.ChunkTokens.Token;
@@ -17,7 +18,11 @@ import org.jspecify.annotations.Nullable;
  * background, so a running transfer does not wait for the master. Thread-safe; never blocks.
  */
 final class TokenCache {
-  static final int MAX_ENTRIES = 4096;
+  /** As many as a gateway caches files. */
+  static final int MAX_ENTRIES = 32_768;
+
+  /** The limit for a client with little memory. */
+  private static final int MIN_ENTRIES = 4096;
 
   private static final class Entry {
     @Nullable Token token;
@@ -27,6 +32,7 @@ final class TokenCache {
 
   private final Function<Request, CompletableFuture<Token>> master;
   private final LongSupplier nanos;
+  private final MemoryShare memory;
 
   // These and all entries are guarded by this.
   private final Map<Request, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
@@ -34,7 +40,9 @@ final class TokenCache {
   /** Its token covers a whole reservation, and so usually the next batch too. */
   private Entry lastStore = new Entry();
 
-  TokenCache(Function<Request, CompletableFuture<Token>> master, LongSupplier nanos) {
+  TokenCache(
+      Function<Request, CompletableFuture<Token>> master, LongSupplier nanos, MemoryShare memory) {
+    this.memory = memory;
     this.master = master;
     this.nanos = nanos;
   }
@@ -67,6 +75,12 @@ final class TokenCache {
     return result;
   }
 
+  synchronized void put(Request request, Token token, long requestedAt) {
+    Entry entry = entry(request);
+    entry.token = token;
+    entry.requestedAt = requestedAt;
+  }
+
   /** Drops the token, because a chunkserver has refused it. */
   synchronized void invalidate(Request request) {
     entry(request).token = null;
@@ -78,7 +92,7 @@ final class TokenCache {
       return lastStore;
     }
     Entry entry = entries.computeIfAbsent(request, absent -> new Entry());
-    if (entries.size() > MAX_ENTRIES) {
+    while (entries.size() > Math.max(MIN_ENTRIES, memory.of(MAX_ENTRIES))) {
       entries.remove(entries.keySet().iterator().next());
     }
     if (store) {

@@ -22,7 +22,8 @@ public final class TokenNetwork implements Network {
     this.tokens =
         new TokenCache(
             request -> router.ask(request.toString(), master -> master.chunkToken(request)),
-            edges.clock()::nanos);
+            edges.clock()::nanos,
+            edges.memory());
   }
 
   /** Returns the same edges with their network wrapped. */
@@ -64,6 +65,11 @@ public final class TokenNetwork implements Network {
         .directReads()
         .withAccessTokens(
             chunk -> tokens.get(new Request(Access.READ, chunk)).thenApply(Token::text));
+  }
+
+  @Override
+  public void useReadToken(Token token, long requestedAt) {
+    tokens.put(new Request(Access.READ, token.chunks().first()), token, requestedAt);
   }
 
   @Override

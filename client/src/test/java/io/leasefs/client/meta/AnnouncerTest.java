@@ -11,6 +11,7 @@ import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
@@ -18,6 +19,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.proto.v1.AnnounceRequest;
 import io.leasefs.proto.v1.AnnounceResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -124,6 +126,40 @@ class AnnouncerTest {
     statAndWait(40);
     assertThat(announcer.close()).isCompleted();
     assertThat(heard).containsExactly("m1", "m1");
+  }
+
+  @Test
+  void anIdleClientLearnsOfItsEvictionAndCanStillRead() {
+    statAndWait(3);
+    assertThat(router.unusable()).isNotDone();
+    answer =
+        failedFuture(new LeaseFsException(ErrorCode.FENCED, ErrorReason.CLIENT_EVICTED, "evicted"));
+    time.pass(40 * SECOND);
+    assertThat(router.unusable())
+        .isCompletedWithValueMatching(why -> why.code() == ErrorCode.FENCED);
+    statAndWait(1);
+  }
+
+  @Test
+  void noRequestGoesToAnotherClusterOnceItHasAnswered() {
+    // The empty id is that of a master of release 0.7.
+    for (String cluster : List.of("one", "", "one", "two")) {
+      assertThat(router.unusable()).isNotDone();
+      answer =
+          completedFuture(
+              AnnounceResponse.newBuilder()
+                  .setIntervalNanos(40 * SECOND)
+                  .setClusterId(cluster)
+                  .build());
+      statAndWait(40);
+    }
+    assertThat(router.unusable()).isDone();
+    var request = router.forSpareClient().ask("stat", master -> master.stat(FilePath.ROOT));
+    time.pass(SECOND);
+    assertThat(request)
+        .failsWithin(Duration.ZERO)
+        .withThrowableThat()
+        .withMessageContaining("m1:9000 belongs to cluster two, not one");
   }
 
   @Test

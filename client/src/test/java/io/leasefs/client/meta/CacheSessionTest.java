@@ -15,9 +15,11 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.Xattrs;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +38,7 @@ class CacheSessionTest {
                 /* cooperative= */ false,
                 /* knowsAcls= */ false),
             100,
+            /* selective= */ false,
             clock,
             now,
             path -> {});
@@ -92,7 +95,30 @@ class CacheSessionTest {
     assertThat(session.get("/d")).isNotNull();
   }
 
+  @Test
+  void aSelectiveCacheBoundsTheMemoryOfLargeEntries() {
+    CacheSession session = session(10, /* selective= */ true);
+    Xattrs large = Xattrs.NONE.with("user.large", new byte[4000]);
+    Predicate<String> keepsLarge =
+        path -> {
+          FileStatus status = leased(path).found().orElseThrow().status();
+          FileStatus grown = status.withDetails(status.details().withXattrs(large));
+          var found = Optional.of(new FileLayout(status.id(), grown, List.of(), true));
+          return session.put(
+              session.asking(), status.path(), new Caching.Lookup(found, true, 0), false);
+        };
+
+    assertThat(Stream.of("/a", "/b", "/c").filter(keepsLarge)).containsExactly("/a", "/b");
+    assertThat(session.put(session.asking(), new FilePath("/d"), leased("/d"), false)).isTrue();
+    session.remove(new FilePath("/a"));
+    assertThat(keepsLarge.test("/c")).isTrue();
+  }
+
   private static CacheSession session(int maxNames) {
+    return session(maxNames, /* selective= */ false);
+  }
+
+  private static CacheSession session(int maxNames, boolean selective) {
     Clock clock = new NanoTimeClock();
     Caching.Session id =
         new Caching.Session(
@@ -102,7 +128,7 @@ class CacheSessionTest {
             1,
             /* cooperative= */ false,
             /* knowsAcls= */ false);
-    return new CacheSession(id, maxNames, clock, SendTime.now(clock), path -> {});
+    return new CacheSession(id, maxNames, selective, clock, SendTime.now(clock), path -> {});
   }
 
   private static Caching.Listing listing(String directory, String... names) {
@@ -146,7 +172,9 @@ class CacheSessionTest {
             0,
             /* cooperative= */ false,
             /* knowsAcls= */ false);
-    CacheSession session = new CacheSession(id, 100, clock, now, path -> dropped.add(path.text()));
+    CacheSession session =
+        new CacheSession(
+            id, 100, /* selective= */ false, clock, now, path -> dropped.add(path.text()));
     for (String path : List.of("/revoked", "/forgotten", "/kept")) {
       session.put(
           session.asking(),

@@ -2,6 +2,7 @@ package io.leasefs.client.token;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.edge.MemoryShare;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
@@ -44,7 +45,8 @@ class TokenRenewalTest {
             fetches.add(fetch);
             return fetch;
           },
-          () -> now);
+          () -> now,
+          MemoryShare.FULL);
   private final FrameStream stream =
       new TokenFrameStream(server(), cache, named -> answers.add(named.answer()), reason -> {});
 

@@ -178,6 +178,7 @@ final class S3Command extends BaseCommand {
                   "admin", gateway.adminAddress().toString()),
               "S3 endpoint: %s\nhealth and metrics: http://%s/"
                   .formatted(gateway.endpoint(), gateway.adminAddress()));
+      exitOn(gateway.unusable());
       try {
         new CountDownLatch(1).await();
       } catch (InterruptedException signalled) {

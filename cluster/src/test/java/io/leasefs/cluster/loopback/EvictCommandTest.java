@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** What {@code leasefs client evict} and an evicted mount say about lost writes. */
+/** What {@code leasefs client evict} and the clients that it evicts report. */
 @Tag("slow")
 @Timeout(180)
 class EvictCommandTest {
@@ -91,9 +92,30 @@ class EvictCommandTest {
         .noneMatch(line -> line.contains(FilePath.HIDDEN_PREFIX));
   }
 
+  @Test
+  void anEvictedMirrorExits() throws Exception {
+    run("mkdir", "/source").mustBe(0);
+    var mirror =
+        new FutureTask<>(() -> run("mirror", "run", "/source", "/standby", "--every", "1h"));
+    Thread thread = Thread.ofPlatform().daemon().start(mirror);
+    try {
+      new Waiting("the mirror in the list", 120_000_000_000L)
+          .until(() -> idOf("mirror run").isPresent());
+      run("client", "evict", idOf("mirror run").orElseThrow(), "--yes").mustBe(0);
+      CommandLineRun ended = mirror.get().mustBe(8);
+      assertThat(ended.err()).contains("has evicted this client");
+    } finally {
+      thread.interrupt();
+    }
+  }
+
   private Optional<String> mountId() {
+    return idOf(mountPoint.toString());
+  }
+
+  private Optional<String> idOf(String program) {
     return run("client", "ls").mustBe(0).outLines().stream()
-        .filter(row -> row.contains(mountPoint.toString()))
+        .filter(row -> row.contains(program))
         .map(row -> row.substring(0, ClientKey.DIGITS))
         .findFirst();
   }

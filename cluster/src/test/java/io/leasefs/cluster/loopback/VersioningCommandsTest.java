@@ -285,6 +285,7 @@ class VersioningCommandsTest {
     run("versioning enable --retain none /locked").mustBe(0);
     put("/locked/f", "free");
     run("retention set --for 1h --mode compliance /locked/f").mustFail(2, "nobody can undo");
+    run("retention set --for 99999999999d /locked/f").mustFail(2, "at most");
     run("retention set --for 0 /locked/f").mustFail(2, "at least 1");
     fs.delete("/locked/f");
 

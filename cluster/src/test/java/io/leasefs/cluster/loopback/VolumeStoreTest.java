@@ -239,7 +239,7 @@ class VolumeStoreTest {
         IntStream.range(0, 210)
             .mapToObj(i -> new PathChange.Mkdir(false, 0700).at(db.child("d" + i)))
             .toList());
-    VolumeRoots roots = new VolumeRoots(fs);
+    VolumeRoots roots = new VolumeRoots(() -> fs);
 
     roots.shareWith("/v/a", "2000");
     assertThat(fs.entries(db.text()))
@@ -259,7 +259,7 @@ class VolumeStoreTest {
   void fsGroupGivesNothingToTheUsersThatAnAclNames() {
     fs.setAcl("/v/a/f", Acl.parse("u::rw,u:alice:rw,g::-,m::r,o::-"));
 
-    new VolumeRoots(fs).shareWith("/v/a", "2000");
+    new VolumeRoots(() -> fs).shareWith("/v/a", "2000");
     assertThat(fs.stat("/v/a/f").acl()).isEqualTo(Acl.parse("u::rw,u:alice:r,g::rw,m::rw,o::-"));
   }
 

@@ -19,7 +19,21 @@ public final class Caching {
 
   private static final long MAX_POLL_NANOS = 1_000_000_000L;
 
+  /** In place of a number of chunks, says that the path is a result of {@link #settingsOf}. */
+  public static final int SETTINGS = -1;
+
   private Caching() {}
+
+  /**
+   * The path under which the settings of a top-level directory are leased: its status, except for
+   * the times and counts that change with its entries. The path is below the directory, so its
+   * lease ends when the directory is removed, but not when an entry is. A master of release 0.7
+   * answers that it does not exist.
+   */
+  @Internal
+  public static FilePath settingsOf(FilePath directory) {
+    return directory.child(FilePath.HIDDEN_PREFIX + "settings");
+  }
 
   /**
    * A cache session, valid only at the leader that opened it.
@@ -85,18 +99,32 @@ public final class Caching {
    *     writer, fencing token, quota, snapshot or hidden entry can make a change fail, except as
    *     the conditions say.
    * @param revocations the session's count at the time; a later one may have overtaken this reply
+   * @param readToken in secure mode, for the first chunk of {@code found}
    */
   public record Lookup(
       Optional<FileLayout> found,
       boolean leased,
       long revocations,
-      List<Delegating.Condition> conditions) {
+      List<Delegating.Condition> conditions,
+      Optional<ChunkTokens.Token> readToken) {
     public Lookup {
       conditions = List.copyOf(conditions);
     }
 
+    public Lookup(
+        Optional<FileLayout> found,
+        boolean leased,
+        long revocations,
+        List<Delegating.Condition> conditions) {
+      this(found, leased, revocations, conditions, Optional.empty());
+    }
+
     public Lookup(Optional<FileLayout> found, boolean leased, long revocations) {
       this(found, leased, revocations, List.of());
+    }
+
+    public Lookup with(Optional<FileLayout> layout, Optional<ChunkTokens.Token> token) {
+      return new Lookup(layout, leased, revocations, conditions, token);
     }
   }
 

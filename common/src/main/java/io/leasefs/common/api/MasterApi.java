@@ -267,7 +267,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   /** The changes below a directory after a cursor. It may wait for the first one. */
   CompletableFuture<Following.Page> followChanges(Following.Query query);
 
-  /** One version of a key, or one page of a bucket's old versions, as the caller may see them. */
+  /** One version of a key, or one page of a bucket's objects or old versions. */
   CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query);
 
   /** The CRC32C of files, which depends only on their content. It needs feature level 4. */

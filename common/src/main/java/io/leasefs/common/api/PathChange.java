@@ -67,9 +67,16 @@ public sealed interface PathChange {
   /**
    * A precondition that fails like {@link Require} unless the path has this mode and this ACL, as a
    * status shows them. Needs feature level 5.
+   *
+   * @param ofNewFile whether they are those of a file that is about to take the path. The path may
+   *     then be free. What is there must also have the group of its directory, as that file will.
    */
   @Internal
-  record RequirePermissions(int mode, Acl acl) implements PathChange {
+  record RequirePermissions(int mode, Acl acl, boolean ofNewFile) implements PathChange {
+    public RequirePermissions(int mode, Acl acl) {
+      this(mode, acl, /* ofNewFile= */ false);
+    }
+
     @Override
     public int pathChars() {
       return acl.sizeBytes();

@@ -12,6 +12,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -51,6 +52,9 @@ public final class SmallFiles {
 
   /** The most content in one request to a chunkserver. */
   public static final int MAX_BATCH_BYTES = 1 << 20;
+
+  /** The largest content of a {@link Put} with {@link Feature#LARGE_PUTS}. */
+  public static final int MAX_PUT_BYTES = MAX_BATCH_BYTES;
 
   /** The limit on the sum of {@link Change#pathChars} in one request to the master. */
   public static final int MAX_BATCH_PATH_CHARS = 128 << 10;
@@ -356,7 +360,7 @@ public final class SmallFiles {
     long bytes = 0;
     for (Chunk chunk : chunks) {
       ChunkHandle handle = chunk.spec().handle();
-      requireRange("length of a small chunk", chunk.content().remaining(), 1, MAX_FILE_BYTES);
+      requireRange("length of a small chunk", chunk.content().remaining(), 1, MAX_PUT_BYTES);
       bytes += chunk.content().remaining();
       ChunkOrigin origin = chunk.spec().origin();
       if (!origin.isEmpty()

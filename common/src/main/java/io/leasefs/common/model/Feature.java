@@ -16,7 +16,12 @@ public enum Feature {
   CHANGE_TIMES(5, "change times that tell restored and open files from their earlier copies"),
   KEPT_CONTENT(5, "keeping the former content of a file that is changed in place"),
   PRIVATE_LINKS(5, "refusing a restored hard link that more users could reach"),
-  LOCK_FENCING(5, "fencing a mount that has lost its locks");
+  VERSION_QUOTAS(5, "quotas that limit old versions and refuse no deletion"),
+  LOCK_FENCING(5, "fencing a mount that has lost its locks"),
+  RELEASED_HOLDS(5, "recording that a legal hold is off"),
+  DIRECTORY_LOCKS(5, "locking a directory that is an S3 object"),
+  SECOND_SITE_ADVICE(5, "naming the guide when a versioned bucket cannot be mirrored"),
+  LARGE_PUTS(5, "storing a file of more than 256 KiB in one piece");
 
   private final int level;
   private final String description;

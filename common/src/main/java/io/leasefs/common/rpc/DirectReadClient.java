@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import com.google.common.primitives.Ints;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.model.ServerAddress;
@@ -28,7 +29,15 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class DirectReadClient implements DirectReads, AutoCloseable {
+  /** To one server. */
   public static final int MAX_CONNECTIONS = 32;
+
+  /**
+   * To all servers. A pool with fewer connections than its busy servers need together keeps
+   * replacing them. Their buffers take about a 32nd of the heap's size.
+   */
+  private static final int MAX_TOTAL =
+      Ints.constrainToRange((int) (Runtime.getRuntime().maxMemory() >> 23), MAX_CONNECTIONS, 128);
 
   private static final int MAX_SERVERS = 4_096;
 
@@ -49,9 +58,9 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   public DirectReadClient(Channels channels, Function<ServerAddress, RemoteChunkServer> servers) {
     this.channels = channels;
     this.servers = servers;
-    this.buffers = BufferPool.direct(DirectReadConnection.BUFFER_BYTES, MAX_CONNECTIONS);
+    this.buffers = BufferPool.direct(DirectReadConnection.BUFFER_BYTES, MAX_TOTAL);
     this.negotiations = new ConcurrentHashMap<>();
-    this.pool = new ConnectionPool<>(channels, MAX_CONNECTIONS, MAX_CONNECTIONS);
+    this.pool = new ConnectionPool<>(channels, MAX_CONNECTIONS, MAX_TOTAL);
     this.roundTripNanos = new AtomicLong();
     this.background = new BackgroundReads(this);
     this.tokens = NO_TOKENS;

@@ -10,6 +10,9 @@ public interface HostMounts {
   interface FuseMount {
     boolean isServed();
 
+    /** Whether it has been evicted or has met another cluster, so that its changes fail. */
+    boolean isUnusable();
+
     /** Sends the buffered changes, and fails if any were lost. */
     void flush();
 

@@ -48,6 +48,11 @@ public final class LinuxMounts implements HostMounts {
       }
 
       @Override
+      public boolean isUnusable() {
+        return mount.isUnusable();
+      }
+
+      @Override
       public void flush() {
         mount.flush();
       }

@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * that started without it would write to the node's disk.
  *
  * <p>A session cannot change its options, and a running container cannot change its session. New
- * options therefore get a new session, and the replaced one stays until its pods are gone.
+ * options therefore get a new session, and the replaced one stays until its pods are gone. So does
+ * an evicted session: the pods that the eviction was meant to stop must not get a new one.
  *
  * <p>No mounted path is ever accessed: that would fail if its session is dead, and block during an
  * outage.
@@ -240,24 +241,26 @@ public final class Mounter implements AutoCloseable {
     }
   }
 
-  /** Records the options, and frees the staging path if they need another session. */
+  /** Records the options, and frees the staging path if the next pod needs another session. */
   private StagedVolume changeFlags(StagedVolume volume, MountFlags flags) throws IOException {
-    if (volume.flags().equals(flags)) {
-      return volume;
-    }
     String id = volume.id();
     HostMounts.FuseMount session = sessions.get(id);
-    if (session != null && session.isServed() && !volume.flags().sharesSessionWith(flags)) {
+    if (session != null
+        && session.isServed()
+        && (session.isUnusable() || !volume.flags().sharesSessionWith(flags))) {
       if (replacedOf(id).size() >= MAX_REPLACED_PER_VOLUME) {
         throw outOfOrder(
             id
-                + " is in use with too many earlier mount options; delete its oldest pods on this node");
+                + " is in use with too many earlier mount options, or was evicted too often; delete its oldest pods on this node");
       }
       Optional<String> device = host.deviceAt(volume.stagingPath());
       session.unmount();
       replaced.add(new Replaced(id, session, device, volume.targets().keySet()));
       sessions.remove(id);
       endUnusedSessions(id);
+    }
+    if (volume.flags().equals(flags)) {
+      return volume;
     }
     StagedVolume changed = volume.withFlags(flags);
     table.put(changed);

@@ -3,10 +3,11 @@ package io.leasefs.csi.volume;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import java.util.function.Supplier;
 
 /** What a node does with the root directory of a volume, without going through its mount. */
 public final class VolumeRoots {
-  private final LeaseFs fs;
+  private final Supplier<LeaseFs> clients;
   private final KeyedLocks locks = new KeyedLocks();
 
   /** A number of bytes or files. */
@@ -20,19 +21,21 @@ public final class VolumeRoots {
   /** The use of a volume, before replication. */
   public record Statistics(Amount bytes, Amount files) {}
 
-  public VolumeRoots(LeaseFs fs) {
-    this.fs = fs;
+  public VolumeRoots(Supplier<LeaseFs> clients) {
+    this.clients = clients;
   }
 
   /** Applies a pod's fsGroup to the whole volume, unless its root directory has it already. */
   public void shareWith(String directory, String group) {
     try (var _ = locks.lock(directory)) {
+      LeaseFs fs = clients.get();
       new GroupAccess(fs, group).grant(fs.stat(directory));
     }
   }
 
   /** Counts the lengths of files, without the room that writers have reserved in the quota. */
   public Statistics statistics(String directory) {
+    LeaseFs fs = clients.get();
     long freeBytes = LeaseFs.join(fs.admin().space()).freeBytes();
     QuotaUsage usage = fs.quota(directory);
     return new Statistics(

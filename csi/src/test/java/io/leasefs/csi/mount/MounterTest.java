@@ -13,9 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,6 +82,21 @@ class MounterTest {
     mounter.remount();
     assertThat(host.devices.get(target)).isNotEqualTo(dead).isEqualTo(host.devices.get(staging));
     assertThat(host.events).endsWith("open", "bind ro");
+  }
+
+  @Test
+  void onlyNewPodsGetANewSessionAfterAnEviction() throws IOException {
+    String evicted = host.devices.get(target);
+    host.evicted.add(evicted);
+    mounter.remount();
+    Path next = home.resolve("next");
+    mounter.publish("v", staging, next, PLAIN, false);
+    mounter.remount();
+    assertThat(host.devices.get(next)).isNotNull().isNotEqualTo(evicted);
+    assertThat(host.devices).containsEntry(target, evicted);
+    assertThat(host.events).doesNotContain("close");
+    mounter.unpublish("v", target);
+    assertThat(host.events).endsWith("close");
   }
 
   @Test
@@ -207,6 +224,7 @@ class MounterTest {
   private static final class FakeHost implements HostMounts {
     final Map<Path, String> devices = new HashMap<>();
     final List<String> events = new ArrayList<>();
+    final Set<String> evicted = new HashSet<>();
     boolean outage;
 
     @Override
@@ -218,6 +236,11 @@ class MounterTest {
         @Override
         public boolean isServed() {
           return device.equals(devices.get(mountPoint));
+        }
+
+        @Override
+        public boolean isUnusable() {
+          return evicted.contains(device);
         }
 
         @Override

@@ -2,10 +2,10 @@ package io.leasefs.fuse.fs;
 
 import io.leasefs.common.model.FileId;
 import io.leasefs.fuse.kernel.KernelCache;
+import io.leasefs.fuse.kernel.PeriodicTask;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -35,12 +35,8 @@ final class InodeEvictor implements AutoCloseable {
   }
 
   void start(LongSupplier heapBytes) {
-    var _ =
-        timer.scheduleWithFixedDelay(
-            () -> evictAbove(heapBytes.getAsLong() / HEAP_BYTES_PER_INODE),
-            TICK_MILLIS,
-            TICK_MILLIS,
-            TimeUnit.MILLISECONDS);
+    PeriodicTask.start(
+        timer, TICK_MILLIS, () -> evictAbove(heapBytes.getAsLong() / HEAP_BYTES_PER_INODE));
   }
 
   void evictAbove(long limit) {

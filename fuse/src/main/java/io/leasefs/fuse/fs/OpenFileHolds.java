@@ -9,13 +9,13 @@ import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
+import io.leasefs.fuse.kernel.PeriodicTask;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,8 +49,7 @@ final class OpenFileHolds implements AutoCloseable {
     this.namespace = InternalAccess.namespace(fs);
     this.delegations = delegations;
     this.open = open;
-    var _ =
-        timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    PeriodicTask.start(timer, TICK_MILLIS, this::tick);
   }
 
   /** Holds a file that was not found. Returns whether it is open, and so worth another lookup. */

@@ -275,8 +275,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
   }
 
   private void every(long millis, Runnable task) {
-    var _ =
-        timer.scheduleWithFixedDelay(() -> withReference(task), 0, millis, TimeUnit.MILLISECONDS);
+    PeriodicTask.start(timer, millis, () -> withReference(task));
   }
 
   /** Does nothing once the session has been freed. */

@@ -26,6 +26,7 @@ final class PendingWrites {
   private static final int MAX_MOVES_CHECKED = 256;
 
   private final NavigableMap<String, Integer> paths = new TreeMap<>();
+  private final NavigableMap<String, Integer> required = new TreeMap<>();
   private final Map<FilePath, Integer> anchored = new HashMap<>();
   private final Map<FileId, Integer> files = new HashMap<>();
   private final Map<FileId, Integer> moved = new HashMap<>();
@@ -57,9 +58,10 @@ final class PendingWrites {
             .isPresent();
   }
 
-  /** Whether anything at or below a directory may change, or the directory may move. */
+  /** Whether anything at or below a directory may change or be read, or the directory may move. */
   boolean mayChangeWithin(StateView view, FilePath directory) {
     return mayChange(view, directory, Optional.empty())
+        || overlaps(required, directory)
         || files.size() + moved.size() > MAX_MOVES_CHECKED
         || Stream.concat(files.keySet().stream(), moved.keySet().stream())
             .flatMap(file -> view.path(file).stream())
@@ -117,6 +119,7 @@ final class PendingWrites {
   private void count(WriteSet write, int sign) {
     resolved = null;
     write.paths.forEach(path -> count(paths, path.text(), sign));
+    write.required.forEach(path -> count(required, path.text(), sign));
     write.anchored.forEach(path -> count(anchored, path, sign));
     write.files.forEach(file -> count(files, file, sign));
     write.moved.forEach(file -> count(moved, file, sign));

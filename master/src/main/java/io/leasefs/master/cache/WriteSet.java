@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -32,6 +33,9 @@ final class WriteSet {
 
   /** The paths that it names. */
   final List<FilePath> paths = new ArrayList<>();
+
+  /** The directories that only its preconditions name. Shared leases in them stay possible. */
+  final List<FilePath> required = new ArrayList<>();
 
   /** The paths by id that it names, wherever they lead by then. */
   final List<FilePath> anchored = new ArrayList<>();
@@ -73,7 +77,7 @@ final class WriteSet {
               && (kind instanceof PathChange.Require
                   || kind instanceof PathChange.RequireUnused
                   || kind instanceof PathChange.RequirePermissions)) {
-            reachesPath(view, path);
+            requires(view, path);
           } else if (change instanceof PathChange.At(_, PathChange.CopyVersion copy)
               && copy.entry() == 0) {
             reachesPath(view, copy.source());
@@ -178,6 +182,15 @@ final class WriteSet {
     }
   }
 
+  private void requires(StateView view, FilePath path) {
+    if (path.anchor().isEmpty() && view.exists(path) && view.stat(path).folder()) {
+      required.add(path);
+      reach.add(Scope.ofPath(path));
+    } else {
+      reachesPath(view, path);
+    }
+  }
+
   private void reachesPath(StateView view, FilePath named) {
     reach.add(Scope.ofPath(names(view, named)));
   }
@@ -238,6 +251,9 @@ final class WriteSet {
     if (view.exists(path) && view.stat(path).openWriters() == 0) {
       scopes.add(Scope.ofPath(path));
       reach.add(Scope.ofPath(path));
+      if (path.parent().isRoot()) {
+        scopes.add(Scope.ofPath(Caching.settingsOf(path)));
+      }
     }
   }
 

@@ -17,6 +17,7 @@ import io.leasefs.master.state.ObjectLockApplier;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ObjectLockLimits;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,8 @@ import java.util.Optional;
  * the log.
  */
 final class ObjectLockAdmission {
+  private static final long MAX_TOLERANCE_MILLIS = Duration.ofMinutes(15).toMillis();
+
   private final ObjectLockLimits limits;
   private final Optional<Identity> caller;
 
@@ -112,8 +115,11 @@ final class ObjectLockAdmission {
     }
   }
 
+  /** Programs round a date up, and compute it with a clock that may be ahead. */
   private void checkDuration(FilePath path, Retention retention, long clientMillis, long now) {
-    checkDuration(path, retention.mode(), ObjectLockApplier.millisOf(retention, clientMillis, now));
+    long tolerance = Math.min(MAX_TOLERANCE_MILLIS, limits.maxCompliance().toMillis() / 50);
+    long millis = ObjectLockApplier.millisOf(retention, clientMillis, now);
+    checkDuration(path, retention.mode(), millis - tolerance);
   }
 
   private void checkDuration(FilePath path, RetentionMode mode, long millis) {

@@ -1,13 +1,16 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
@@ -15,6 +18,7 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.access.FileAccess;
 import io.leasefs.master.state.access.KnownNames;
+import io.leasefs.server.security.TokenSigner;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,19 +31,53 @@ final class CacheLookups {
 
   private final ControlLoop loop;
   private final Layouts layouts;
+  private final Optional<TokenSigner> signer;
 
-  CacheLookups(ControlLoop loop, Layouts layouts) {
+  CacheLookups(ControlLoop loop, Layouts layouts, Optional<TokenSigner> signer) {
+    this.signer = signer;
     this.loop = loop;
     this.layouts = layouts;
   }
 
   CompletableFuture<Caching.Lookup> lookUp(
       Caching.Session session, FilePath path, int maxChunks, Optional<Identity> caller) {
+    Optional<Identity> via = Caller.via();
     return read(
         session,
         path,
         caller,
-        (caches, view) -> caches.lease(session, view, path, find(view, path, maxChunks, caller)));
+        (caches, view) -> {
+          Optional<FileLayout> found =
+              maxChunks == Caching.SETTINGS
+                  ? findSettings(view, path, caller)
+                  : find(view, path, maxChunks, caller);
+          Optional<ChunkTokens.Token> token =
+              found
+                  .filter(it -> maxChunks > 0 && !it.chunks().isEmpty())
+                  .flatMap(it -> readToken(view, caller, via, it.chunks().getFirst().handle()));
+          return caches.lease(session, view, path, found).with(found, token);
+        });
+  }
+
+  /** Spares a reader the request for its first token. A hole has none. */
+  private Optional<ChunkTokens.Token> readToken(
+      StateView view, Optional<Identity> caller, Optional<Identity> via, ChunkHandle chunk) {
+    if (caller.isEmpty() || signer.isEmpty()) {
+      return Optional.empty();
+    }
+    var request = new ChunkTokens.Request(ChunkTokens.Access.READ, chunk);
+    return Tolerated.get(
+            () -> new TokenPolicy(view, caller.get()).grant(request), ErrorCode.values())
+        .map(chunks -> signer.get().sign(via.orElse(caller.get()).name(), request, chunks));
+  }
+
+  private Optional<FileLayout> findSettings(
+      StateView view, FilePath path, Optional<Identity> caller) {
+    FilePath directory = path.parent();
+    if (!directory.parent().isRoot() || !path.equals(Caching.settingsOf(directory))) {
+      throw LeaseFsException.invalid(path + " does not name the settings of a top-level directory");
+    }
+    return find(view, directory, 0, caller).filter(found -> found.status().folder());
   }
 
   CompletableFuture<Caching.Listing> list(
@@ -75,6 +113,9 @@ final class CacheLookups {
    */
   CompletableFuture<List<Caching.Lookup>> afterChange(
       Caching.Release release, Optional<Identity> caller) {
+    if (release.wanted().isEmpty()) {
+      return CompletableFuture.completedFuture(List.of());
+    }
     return loop.urgently((leader, reply) -> {
       Function<StateView, List<Caching.Lookup>> reads =
           view ->

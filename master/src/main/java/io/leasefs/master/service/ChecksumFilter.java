@@ -35,8 +35,7 @@ record ChecksumFilter(StateView view, FileAccess access) {
               new OpenFile(
                   it.status(), it.session(), it.openNumber(), shown(it.last()), it.birth());
           case AddedChunk it -> new AddedChunk(shown(it.layout()), it.birth());
-          case Caching.Lookup it ->
-              new Caching.Lookup(shown(it.found()), it.leased(), it.revocations(), it.conditions());
+          case Caching.Lookup it -> it.with(shown(it.found()), it.readToken());
           case Caching.Listing it ->
               new Caching.Listing(shown(it.directory()), shown(it.entries()));
           case List<?> all -> all.stream().map(this::shown).toList();

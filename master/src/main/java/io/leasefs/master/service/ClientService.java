@@ -113,7 +113,7 @@ public final class ClientService implements MasterApi {
     this.names = new NameFilter(state);
     this.contacts = new ClientContacts(loop);
     Layouts layouts = new Layouts(side, loop);
-    this.cacheLookups = new CacheLookups(loop, layouts);
+    this.cacheLookups = new CacheLookups(loop, layouts, signer);
     this.cacheReleases = new CacheReleases(loop, cacheLookups, ownership);
     this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
     this.changes = new ChangeService(loop);
@@ -161,7 +161,17 @@ public final class ClientService implements MasterApi {
     // MasterGroupServer adds the masters, as it adds the leader's address to a refusal.
     return contacts
         .announced(announcement)
-        .thenApply(nanos -> AnnounceResponse.newBuilder().setIntervalNanos(nanos).build());
+        .thenApply(nanos -> {
+          ClientKey key = new ClientKey(announcement.getClient());
+          if (!announcement.getClosing() && state.read(view -> view.evicted().contains(key))) {
+            throw EvictedClients.refusal(ErrorCode.FENCED, key);
+          }
+          String cluster = state.read(view -> view.clusterId().orElse(""));
+          return AnnounceResponse.newBuilder()
+              .setIntervalNanos(nanos)
+              .setClusterId(cluster)
+              .build();
+        });
   }
 
   @Override
@@ -626,8 +636,11 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<KeyVersions.Page> listKeyVersions(KeyVersions.Query query) {
     Optional<Identity> caller = Caller.current();
-    return requests.lookUp(
-        new Scope(query.path(), !query.find()), view -> view.keyVersions(query, caller));
+    Function<StateView, KeyVersions.Page> reads = view -> view.keyVersions(query, caller);
+    return query.listsObjects()
+        ? requests.lookUpUnderLease(Scope.ofSubtree(query.directory()), reads)
+        : requests.lookUp(
+            new Scope(query.path(), !query.find() || !query.names().isEmpty()), reads);
   }
 
   @Override

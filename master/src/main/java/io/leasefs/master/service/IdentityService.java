@@ -9,6 +9,8 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.CacheSessionEntry;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.StateReads;
 import java.util.List;
 import java.util.Optional;
@@ -100,7 +102,24 @@ public final class IdentityService implements IdentityApi {
       leader.log.proposeFor(
           reply,
           new Operation.SetRevoked(name, revoked, leader.clock.wallMillis()),
-          _ -> reply.complete(null));
+          _ -> {
+            // A client answers from its cache until the session, which it cannot renew, expires.
+            long cachedNanos = revoked ? state.read(view -> cacheTtlNanos(view, name)) : 0;
+            if (cachedNanos == 0) {
+              reply.complete(null);
+            } else {
+              leader.tasks.after(cachedNanos, () -> reply.complete(null));
+            }
+          });
     });
+  }
+
+  private static long cacheTtlNanos(StateView view, String name) {
+    return view.cacheSessions().stream()
+        .filter(it -> !it.delegates())
+        .filter(it -> view.identities().owner(it.session()).equals(Optional.of(name)))
+        .mapToLong(CacheSessionEntry::ttlNanos)
+        .max()
+        .orElse(0);
   }
 }

@@ -136,9 +136,7 @@ final class NameFilter {
                   names.shown(it.status()), it.session(), it.openNumber(), it.last(), it.birth());
           case PathChange.Result it ->
               new PathChange.Result(names.shown(it.status()), it.session());
-          case Caching.Lookup it ->
-              new Caching.Lookup(
-                  shown(names, it.found()), it.leased(), it.revocations(), it.conditions());
+          case Caching.Lookup it -> it.with(shown(names, it.found()), it.readToken());
           case Caching.Listing it ->
               new Caching.Listing(shown(names, it.directory()), shown(names, it.entries()));
           case Usage it ->

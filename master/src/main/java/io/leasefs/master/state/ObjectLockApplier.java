@@ -44,7 +44,7 @@ public final class ObjectLockApplier {
   Inode setRetention(FilePath path, PathChange.SetRetention set, ChangeContext in) {
     FileAccess access = namespace.accessByName(in.call().caller());
     Inode entry = requireVersion(path, set.version(), access);
-    Inode.File file = (Inode.File) entry.named();
+    Inode file = entry.named();
     set.retention().ifPresent(it -> checkDuration(path, it, set.clientMillis(), in.wallMillis()));
     if (set.retention().isPresent()) {
       checkSettled(path, file);
@@ -67,7 +67,7 @@ public final class ObjectLockApplier {
       }
     }
     Inode entry = requireVersion(path, set.version(), access);
-    Inode.File file = (Inode.File) entry.named();
+    Inode file = entry.named();
     if (set.on()) {
       checkSettled(path, file);
     }
@@ -144,19 +144,30 @@ public final class ObjectLockApplier {
     }
     if (options.lock().legalHold()) {
       locks.setLegalHold(file, /* on= */ true);
+    } else if (options.lock().holdReleased()) {
+      locks.showReleased(file);
     }
     locks.placed(entry, wallMillis);
   }
 
-  private void retain(Inode.File file, Retention retention, long clientMillis, long wallMillis) {
+  private void retain(Inode file, Retention retention, long clientMillis, long wallMillis) {
     locks.retain(file, retention, millisOf(retention, clientMillis, wallMillis));
   }
 
-  /** Returns the entry of a version that is a file, and that the caller may write. */
+  /**
+   * Returns the entry of a version that the caller may write. A directory must be named by its id,
+   * so that nobody locks one in the belief that this protects its files.
+   */
   private Inode requireVersion(FilePath path, Optional<VersionId> version, FileAccess access) {
     access.check(path, 0);
     checkBucket(path);
-    Inode entry = namespace.versions.requireVersion(path, version, access);
+    Inode entry =
+        namespace.has(Feature.DIRECTORY_LOCKS)
+                && namespace.lookup.findOrNull(path) instanceof Inode.Directory directory
+                && version.equals(Optional.of(VersionId.of(new FileId(directory.id))))
+                && namespace.buckets.bucketOf(directory) != null
+            ? directory
+            : namespace.versions.requireVersion(path, version, access);
     access.require(path, entry.named(), FileMode.WRITE);
     return entry;
   }
@@ -173,7 +184,7 @@ public final class ObjectLockApplier {
   }
 
   /** A former writer can still change a chunk until it is sealed. */
-  private void checkSettled(FilePath path, Inode.File file) {
+  private void checkSettled(FilePath path, Inode file) {
     namespace.writers.checkNoWriter(path, new FileId(file.id));
     if (!locks.unsettledChunks(file).isEmpty()) {
       throw LeaseFsException.at(path.text(), ErrorCode.BUSY, "is still being closed");

@@ -66,6 +66,16 @@ final class PathChangeApplier {
   }
 
   Inode require(FilePath path, PathChange.RequirePermissions condition) {
+    if (condition.ofNewFile()) {
+      Inode directory = namespace.lookup.requireDirectory(path.parent());
+      Inode replaced = namespace.lookup.findOrNull(path);
+      if (replaced == null) {
+        return directory;
+      }
+      if (!replaced.attributes.group().equals(directory.attributes.group())) {
+        throw ErrorReason.CONDITION_FAILED.at(path.text());
+      }
+    }
     Inode inode = namespace.lookup.require(path);
     if (inode.attributes.mode() != condition.mode()
         || !inode.attributes.acl().equals(condition.acl())) {

@@ -15,6 +15,7 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
@@ -281,7 +282,9 @@ final class SmallFileApplier {
 
   private Reserved checkContent(Content content, int replication, SessionId session) {
     ChunkHandle chunk = content.chunk();
-    if (content.lengthBytes() < 1 || content.lengthBytes() > SmallFiles.MAX_FILE_BYTES) {
+    int maxBytes =
+        namespace.has(Feature.LARGE_PUTS) ? SmallFiles.MAX_PUT_BYTES : SmallFiles.MAX_FILE_BYTES;
+    if (content.lengthBytes() < 1 || content.lengthBytes() > maxBytes) {
       throw invalid("chunk " + chunk + ": invalid length " + content.lengthBytes());
     }
     Reserved reservation =

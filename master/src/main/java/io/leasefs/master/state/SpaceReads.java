@@ -47,6 +47,7 @@ public final class SpaceReads {
   /** See {@link QuotaFill#after}. */
   public QuotaFill.Page quotasAfter(long id, int count) {
     Namespace namespace = view.namespace;
-    return QuotaFill.after(namespace.inodes, namespace.lookup, namespace.snapshots, id, count);
+    return QuotaFill.after(
+        namespace.inodes, namespace.lookup, namespace.snapshots, namespace.quotas, id, count);
   }
 }

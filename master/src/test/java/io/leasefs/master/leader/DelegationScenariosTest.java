@@ -127,6 +127,26 @@ class DelegationScenariosTest {
   }
 
   @Test
+  void aPreconditionOnADirectoryKeepsOutDelegationsButNoSharedLeases() {
+    DelegationHolder holder = holder(1);
+    Caching.Session reader = reader();
+    FileId top = world.get(master.stat(TOP)).id();
+    stopCommitting();
+    SmallFiles.Change check =
+        new PathChange.Require(top, Optional.empty(), Optional.empty()).at(TOP);
+    var _ = master.writeFiles(world.request(), SmallFiles.Batch.of(List.of(check)));
+    world.settle();
+
+    assertThat(holder.obtains("/top")).isFalse();
+    assertThat(world.get(master.cacheLookup(reader, FILE, 0)).leased()).isTrue();
+    assertThat(
+            world
+                .get(master.cacheLookup(reader, Caching.settingsOf(TOP), Caching.SETTINGS))
+                .leased())
+        .isTrue();
+  }
+
+  @Test
   void nothingIsGrantedWhereTheLockOfACancelledRequestIsBeingLogged() {
     DelegationHolder holder = holder(1);
     RangeRequest request = lockRequest(world);

@@ -109,6 +109,13 @@ class ObjectLocksTest {
   }
 
   @Test
+  void aDateMayExceedTheLongestRetentionByTheErrorOfAClock() {
+    assertNotAllowed(send(retain(COMPLIANCE, 90 * DAY_MILLIS + 16 * 60_000)));
+    world.get(send(retain(COMPLIANCE, 90 * DAY_MILLIS + 14 * 60_000)));
+    assertThat(isLocked()).isTrue();
+  }
+
+  @Test
   void onlyListedUsersMayLock() {
     var ann = new Identity("ann", Role.USER, List.of("backup"));
     for (SmallFiles.Change change :

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.KeyVersions.Page;
 import io.leasefs.common.api.KeyVersions.Query;
 import io.leasefs.common.api.PathChange;
@@ -380,7 +381,7 @@ class BucketVersionsTest {
   }
 
   @Test
-  void versionsCountAgainstQuotas() {
+  void belowLevelFiveQuotasAlsoRefuseDeletions() {
     ok(put("/b/d/k", 5), put("/b/d/k", 6), put("/b/l", 1), put("/b/l", 1));
     ok(
         admin.change(
@@ -401,6 +402,25 @@ class BucketVersionsTest {
                 admin.copy(CopyTree.Kind.CLONE_REPLACING, "/b/l", "/b/d/k")))
         .containsOnly("QUOTA_EXCEEDED");
     assertThat(List.of(chain("/b/d/k"), chain("/b/l"))).containsExactly("6 5", "1 1");
+  }
+
+  @Test
+  void eachNameOfALookupHasItsOwnAnswer() {
+    ok(ann.mkdir("/b/private", 0700), put("/b/private/k", 1), put("/b/k", 2), put("/b/k", 3));
+    ok(put("/b/gone", 4), admin.delete("/b/gone"));
+    List<KeyVersions.Name> names = new ArrayList<>();
+    for (String key : List.of("private/k", "private", "k", "k/none", "gone")) {
+      names.add(new KeyVersions.Name(path("/b/" + key), Optional.empty()));
+    }
+    names.add(new KeyVersions.Name(path("/b/k"), Optional.of(ids("/b/k").getLast())));
+
+    assertThat(page(bob, KeyVersions.Query.findAll(names)).found())
+        .extracting(found ->
+            found
+                .version()
+                .map(it -> it.marker() ? "-" : "" + it.status().lengthBytes())
+                .orElse(found.denial().isEmpty() ? "none" : "denied"))
+        .containsExactly("denied", "0", "3", "none", "-", "2");
   }
 
   @Test

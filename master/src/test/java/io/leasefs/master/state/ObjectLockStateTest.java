@@ -105,6 +105,45 @@ class ObjectLockStateTest {
   }
 
   @Test
+  void aReleasedHoldIsShownOnlyOnItsVersion() throws IOException {
+    var released = new ObjectLock(empty(), false, true);
+    ok(ann.put(KEY, 0666, 5), hold(ann, true), hold(ann, false));
+    ok(put(ann, "/out/key", PublishOptions.NONE.withLock(released)));
+
+    MetadataState loaded = admin.reloaded();
+    assertThat(loaded.stat(path(KEY)).objectLock()).isEqualTo(released);
+    assertThat(RandomStateTest.content(loaded.snapshot()))
+        .isEqualTo(RandomStateTest.content(state.snapshot()));
+    assertThat(lockOf("/out/key")).isEqualTo(ObjectLock.NONE);
+    ok(put(ann, KEY, PublishOptions.NONE));
+    assertThat(lockOf(KEY)).isEqualTo(ObjectLock.NONE);
+  }
+
+  @Test
+  void aLockedDirectoryStaysUntilItsLockEnds() throws IOException {
+    String folder = "/b/above/folder";
+    ok(ann.mkdir("/b/above", 0777), ann.mkdir(folder, 0777), ann.mkdir("/b/other", 0777));
+    var id = Optional.of(VersionId.of(ann.stat(folder).id()));
+    var retention = retention(COMPLIANCE, 10);
+    ok(change(ann, folder, new PathChange.SetRetention(id, retention, NOW, false)));
+
+    for (String path : List.of(folder, "/b/above", "/b")) {
+      assertThat(change(admin, path, new PathChange.Delete(true, true, false))).isEqualTo(LOCKED);
+    }
+    assertThat(change(admin, folder, new PathChange.RemoveXattr("s3.object"))).isEqualTo(LOCKED);
+    assertThat(change(admin, folder, moveTo("/b/moved"))).isEqualTo("MUST_COPY");
+    assertThat(change(admin, "/b/other", moveTo(folder))).isEqualTo(LOCKED);
+    assertThat(admin.reloaded().stat(path(folder)).objectLock().retention()).isEqualTo(retention);
+    bucket.pass(10_000);
+    ok(change(admin, "/b/above", new PathChange.Delete(true, true, false)));
+    state.invariant();
+  }
+
+  private static PathChange moveTo(String target) {
+    return new PathChange.Rename(path(target), PathChange.Rename.Mode.OVERWRITE);
+  }
+
+  @Test
   void aCheckpointKeepsRunningAndRequestedRetentions() throws IOException {
     ok(put(ann, KEY, locking(COMPLIANCE, 10)));
     bucket.pass(4_000);

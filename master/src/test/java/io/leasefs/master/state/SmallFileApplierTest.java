@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;
 import io.leasefs.common.api.SmallFiles.Change;
 import io.leasefs.common.api.SmallFiles.Close;
@@ -14,6 +15,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -58,6 +60,23 @@ class SmallFileApplierTest {
     assertThat(file.modifiedMillis()).isEqualTo(42);
     assertThat(file.openWriters()).isZero();
     assertThat(state.lastApplied()).isGreaterThan(handle(reserved, 7).value());
+  }
+
+  @Test
+  void aLargePutNeedsItsFeatureLevel() {
+    Reserved reserved = reserve(1);
+    int most = SmallFiles.MAX_PUT_BYTES;
+    apply(new Operation.RaiseFeatureLevel(FeatureLevel.OLDEST));
+    assertThat(write(putOf(SmallFiles.MAX_FILE_BYTES + 1, reserved)))
+        .containsExactly("INVALID_ARGUMENT");
+    apply(new Operation.RaiseFeatureLevel(Feature.LARGE_PUTS.level()));
+    assertThat(write(putOf(most + 1, reserved), putOf(most, reserved)))
+        .containsExactly("INVALID_ARGUMENT", "OK");
+  }
+
+  private static Put putOf(int bytes, Reserved reserved) {
+    var content = Optional.of(new Content(handle(reserved, 0), bytes, 77));
+    return new Put(create("/large"), content, true, Optional.empty(), PublishOptions.NONE);
   }
 
   @Test

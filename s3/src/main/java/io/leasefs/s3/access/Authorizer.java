@@ -130,12 +130,17 @@ public final class Authorizer {
   }
 
   /**
-   * Fails with AccessDenied if the action is denied, or if nothing allows it. Whoever creates or
-   * tags an object must also call {@link #allowsWith}, which decides the conditions on the new
-   * object.
+   * Fails with AccessDenied if the action is denied, or if nothing allows it. Whoever creates, tags
+   * or locks an object must also call {@link #onDescribed}, {@link #allows} or {@link #allowsWith},
+   * which decide the conditions on what the object gets.
    */
   public Permit onObject(Action action, ObjectKey key) {
     return required(permit(action, key, newTags(action)));
+  }
+
+  /** Like {@link #onObject}, once the facts of the request's body have been added. */
+  public Permit onDescribed(Action action, ObjectKey key) {
+    return required(permit(action, key, Optional.of(Tags.NONE)));
   }
 
   /**
@@ -210,7 +215,7 @@ public final class Authorizer {
   }
 
   private static Optional<Tags> newTags(Action action) {
-    return action.setsTags() ? Optional.empty() : Optional.of(Tags.NONE);
+    return action.describesObject() ? Optional.empty() : Optional.of(Tags.NONE);
   }
 
   /** Whether a further action may run with the permissions that have been chosen. */

@@ -1,7 +1,7 @@
 package io.leasefs.s3.access;
 
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.store.ObjectStore;
@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The file permissions with which one action may run: the caller's, those that a policy lends, or
@@ -37,19 +38,25 @@ public final class Permit {
   public <T> T attempt(Function<ObjectStore, T> step) {
     if (stores.size() > 1) {
       try {
-        Optional<T> result =
-            Tolerated.get(() -> step.apply(stores.getFirst()), ErrorCode.PERMISSION);
-        if (result.isPresent()) {
-          return result.get();
-        }
-      } catch (S3Exception failure) {
-        // The master reports a version that the caller may not see as missing.
-        if (failure.error() != S3Error.NO_SUCH_VERSION) {
+        return step.apply(stores.getFirst());
+      } catch (S3Exception | LeaseFsException failure) {
+        if (!isRefusal(failure)) {
           throw failure;
         }
       }
     }
     return step.apply(stores.getLast());
+  }
+
+  /** The caller's store comes first. */
+  public List<ObjectStore> stores() {
+    return stores;
+  }
+
+  /** Whether other permissions may help. A version that the caller may not see seems missing. */
+  public static boolean isRefusal(@Nullable RuntimeException failure) {
+    return (failure instanceof LeaseFsException it && it.code() == ErrorCode.PERMISSION)
+        || (failure instanceof S3Exception s3 && s3.error() == S3Error.NO_SUCH_VERSION);
   }
 
   /** Chooses in advance, for a step that cannot be repeated or that belongs to an upload. */

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads the settings of buckets. Thread-safe.
  *
- * <p>Every call asks the master, so a change holds at all gateways at once, and only the parsing is
- * cached. Cache leases do not fit: each new object would revoke the lease on its bucket.
+ * <p>A bucket's attributes come from a cache lease, so a change holds at all gateways at once. This
+ * class caches only the parsing.
  */
 public final class SettingsReader {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsReader.class);

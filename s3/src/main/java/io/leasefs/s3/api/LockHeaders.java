@@ -5,7 +5,9 @@ import com.google.common.base.Enums;
 import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.RetentionMode;
+import io.leasefs.s3.auth.Authenticator;
 import io.leasefs.s3.policy.Action;
+import io.leasefs.s3.policy.ConditionKey;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
@@ -13,7 +15,9 @@ import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectStore;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -37,7 +41,8 @@ final class LockHeaders {
     ObjectLock lock =
         new ObjectLock(
             mode.map(name -> retention(name, until.orElseThrow(), LockHeaders::invalid)),
-            hold.map(status -> isOn(status, LockHeaders::invalid)).orElse(false));
+            hold.map(status -> isOn(status, LockHeaders::invalid)).orElse(false),
+            hold.equals(Optional.of("OFF")));
     if (mode.isPresent()) {
       require(call, Action.PUT_OBJECT_RETENTION, "s3:PutObjectRetention");
     }
@@ -46,9 +51,27 @@ final class LockHeaders {
     }
     if (!lock.isNone()) {
       // The master checks this too, but only once the content has been uploaded.
-      LockOperations.requireLockable(call);
+      LockOperations.requireLockedBucket(call);
     }
     return lock;
+  }
+
+  /** What a policy can test of a request's retention. Its other headers are facts as they are. */
+  static Map<ConditionKey, String> facts(S3Request request) {
+    return request
+        .header(UNTIL)
+        .flatMap(Timestamps::parseXml)
+        .map(LockHeaders::facts)
+        .orElse(Map.of());
+  }
+
+  /** A date that was meant to be whole days away counts as that, whatever the client's clock. */
+  static Map<ConditionKey, String> facts(Instant until) {
+    long seconds = Duration.between(Instant.now().plus(Authenticator.MAX_SKEW), until).toSeconds();
+    return Map.of(
+        ConditionKey.LOCK_UNTIL, Long.toString(until.getEpochSecond()),
+        ConditionKey.LOCK_DAYS,
+            Long.toString(Math.ceilDiv(seconds, Duration.ofDays(1).toSeconds())));
   }
 
   private static void require(S3Call call, Action action, String name) {
@@ -69,9 +92,9 @@ final class LockHeaders {
             response
                 .header(MODE, retention.mode())
                 .header(UNTIL, Timestamps.exactXml(retention.until())));
-    if (lock.legalHold()
+    if ((lock.legalHold() || lock.holdReleased())
         && call.access().allows(Action.GET_OBJECT_LEGAL_HOLD, call.key(), call.store())) {
-      response.header(HOLD, "ON");
+      response.header(HOLD, lock.legalHold() ? "ON" : "OFF");
     }
   }
 

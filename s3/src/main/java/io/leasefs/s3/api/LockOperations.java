@@ -7,7 +7,9 @@ import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.RetentionMode;
 import io.leasefs.common.model.Versioning;
+import io.leasefs.s3.access.Authorizer;
 import io.leasefs.s3.policy.Action;
+import io.leasefs.s3.policy.ConditionKey;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.Timestamps;
@@ -15,6 +17,7 @@ import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
 import io.leasefs.s3.store.ObjectKey;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 
 /** The operations of object lock. The master enforces the locks. */
@@ -100,10 +103,14 @@ final class LockOperations {
                     document.require("Mode"),
                     document.require("RetainUntilDate"),
                     XmlElement::malformed));
-    requireLockable(call);
+    requireLockedBucket(call);
+    retention.ifPresent(it -> {
+      call.access().addFacts(Map.of(ConditionKey.LOCK_MODE, it.mode().name()));
+      call.access().addFacts(LockHeaders.facts(it.until()));
+    });
     ObjectKey key = call.key();
     return call.access()
-        .onObject(Action.PUT_OBJECT_RETENTION, key)
+        .onDescribed(Action.PUT_OBJECT_RETENTION, key)
         .attempt(store -> {
           store.setRetention(key, retention, LockHeaders.bypasses(call, key, store));
           return S3Response.ok();
@@ -118,7 +125,11 @@ final class LockOperations {
   static S3Response putLegalHold(S3Call call) {
     String status = RequestContent.xml(call, "LegalHold").onlyValues("Status").require("Status");
     boolean on = LockHeaders.isOn(status, XmlElement::malformed);
-    requireLockable(call);
+    requireLockedBucket(call);
+    call.access().addFacts(Map.of(ConditionKey.LEGAL_HOLD, status));
+    if (!call.access().allows(Action.PUT_OBJECT_LEGAL_HOLD, call.key(), call.store())) {
+      throw Authorizer.denied();
+    }
     call.store().setLegalHold(call.key(), on);
     return S3Response.ok();
   }
@@ -129,15 +140,7 @@ final class LockOperations {
     return lock;
   }
 
-  static void requireLockable(S3Call call) {
-    requireLockedBucket(call);
-    if (call.key().isDirectory()) {
-      throw S3Error.INVALID_REQUEST.exception(
-          "A key that ends in '/' is a directory and cannot be locked.");
-    }
-  }
-
-  private static void requireLockedBucket(S3Call call) {
+  static void requireLockedBucket(S3Call call) {
     if (!SettingOperations.directory(call).versioning().objectLock()) {
       throw S3Error.INVALID_REQUEST.exception("The bucket has no object lock configuration.");
     }

@@ -11,6 +11,7 @@ import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.ObjectStore;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** Says what each operation needs from its bucket's policy and from file permissions. */
@@ -70,13 +71,31 @@ final class Permissions {
   private static Map<ConditionKey, String> headerFacts(Operation operation, S3Request request) {
     Map<ConditionKey, String> facts = new EnumMap<>(ConditionKey.class);
     ConditionKey.BY_HEADER.forEach(
-        (name, key) -> request.header(name).ifPresent(sent -> facts.put(key, sent)));
+        (name, key) -> header(request, name).ifPresent(sent -> facts.put(key, sent)));
+    facts.putAll(LockHeaders.facts(request));
+    header(request, "if-match").ifPresent(sent -> facts.put(ConditionKey.IF_MATCH, sent));
+    // Any other value would let a request replace an object under a policy that forbids that.
+    header(request, "if-none-match")
+        .filter("*"::equals)
+        .ifPresent(sent -> facts.put(ConditionKey.IF_NONE_MATCH, sent));
+    switch (operation) {
+      case PUT_OBJECT, COPY_OBJECT, COMPLETE_MULTIPART_UPLOAD ->
+          facts.put(ConditionKey.CREATES_OBJECT, "true");
+      case CREATE_MULTIPART_UPLOAD, UPLOAD_PART, UPLOAD_PART_COPY ->
+          facts.put(ConditionKey.CREATES_OBJECT, "false");
+      default -> {}
+    }
     if (operation == Operation.COPY_OBJECT || operation == Operation.UPLOAD_PART_COPY) {
       // The header has many spellings for one object.
       ObjectKey source = CopySource.withoutVersion(request);
       facts.put(ConditionKey.COPY_SOURCE, source.bucket().name() + "/" + source.text());
     }
     return facts;
+  }
+
+  /** An empty header asks for nothing, so it must not satisfy a policy that demands the header. */
+  private static Optional<String> header(S3Request request, String name) {
+    return request.header(name).filter(sent -> !sent.isEmpty());
   }
 
   static Map<ConditionKey, String> listingFacts(Action action, S3Request request) {

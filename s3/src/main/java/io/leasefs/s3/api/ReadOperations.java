@@ -24,7 +24,7 @@ final class ReadOperations {
   }
 
   static S3Response head(S3Call call) {
-    return respond(call, call.store().stat(call.key()), _ -> _ -> {});
+    return respond(call, call.store().head(call.key()), _ -> _ -> {});
   }
 
   private static S3Response respond(

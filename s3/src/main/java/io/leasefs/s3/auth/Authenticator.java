@@ -14,22 +14,27 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Verifies that a request was signed recently with a known key. Thread-safe. */
 public final class Authenticator {
-  private static final Duration MAX_SKEW = Duration.ofMinutes(15);
+  /** How far a client's clock may be from the gateway's. */
+  public static final Duration MAX_SKEW = Duration.ofMinutes(15);
+
   private static final String PAYLOAD_HASH = "x-amz-content-sha256";
 
   /**
    * A verified request's key, and its body, which is verified as it is read.
    *
    * @param accessKey empty if the request has no signature
+   * @param signed the epoch if the signature has no time, so that it exceeds every limit on its age
    */
-  public record Result(Optional<String> accessKey, Payload payload) {}
+  public record Result(Optional<String> accessKey, Instant signed, Payload payload) {}
 
   private final Map<String, String> secretKeys;
+  private final Map<String, SignatureV4> lastSigners = new ConcurrentHashMap<>();
 
   /** Takes the secret key of each access key. */
   public Authenticator(Map<String, String> secretKeys) {
@@ -60,7 +65,7 @@ public final class Authenticator {
     if (request.parameter("AWSAccessKeyId").isPresent()) {
       return verifyVersion2(request, now);
     }
-    return new Result(Optional.empty(), Payload.unsigned(request));
+    return new Result(Optional.empty(), Instant.EPOCH, Payload.unsigned(request));
   }
 
   /**
@@ -87,6 +92,13 @@ public final class Authenticator {
     return Optional.of(accessKey);
   }
 
+  /** Like {@link Result#signed}, for a form that has been authenticated. */
+  public static Instant timeOfForm(Map<String, String> fields) {
+    return SignatureKind.ofForm(fields).equals(SignatureKind.FORM_V2)
+        ? Instant.EPOCH
+        : Timestamps.parseSignature(fields.getOrDefault("x-amz-date", "")).orElse(Instant.EPOCH);
+  }
+
   private SignatureV4 formSigner(Map<String, String> fields, List<String> credential) {
     Optional<Instant> time = Timestamps.parseSignature(field(fields, "x-amz-date"));
     if (!field(fields, "x-amz-algorithm").equals(SignatureV4.ALGORITHM)
@@ -110,8 +122,10 @@ public final class Authenticator {
 
   private Result verify(
       S3Request request, SignatureFields fields, String payloadHash, Instant now) {
+    String key = fields.accessKey();
     SignatureV4 signer =
-        new SignatureV4(secretKey(fields.accessKey()), fields.time(), fields.region());
+        new SignatureV4(secretKey(key), fields.time(), fields.region(), lastSigners.get(key));
+    lastSigners.put(key, signer);
     if (!signer.scope().equals(fields.scope())) {
       throw S3Error.AUTHORIZATION_HEADER_MALFORMED.exception(
           "The credential's scope must be " + signer.scope() + ".");
@@ -131,6 +145,7 @@ public final class Authenticator {
     }
     return new Result(
         Optional.of(fields.accessKey()),
+        fields.time(),
         Payload.of(request, payloadHash, signer, fields.signature()));
   }
 
@@ -172,7 +187,7 @@ public final class Authenticator {
     if (expires == null || now.getEpochSecond() >= expires) {
       throw expired();
     }
-    return new Result(Optional.of(accessKey), Payload.unsigned(request));
+    return new Result(Optional.of(accessKey), Instant.EPOCH, Payload.unsigned(request));
   }
 
   private String secretKey(String accessKey) {

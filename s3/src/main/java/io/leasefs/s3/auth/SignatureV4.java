@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Computes the signatures of AWS Signature Version 4 for one secret key, time and region. */
 public final class SignatureV4 {
@@ -29,13 +30,25 @@ public final class SignatureV4 {
   private final byte[] signingKey;
 
   public SignatureV4(String secretKey, Instant time, String region) {
+    this(secretKey, time, region, null);
+  }
+
+  /** Takes an earlier signer of the same secret key, whose signing key is valid for a day. */
+  SignatureV4(String secretKey, Instant time, String region, @Nullable SignatureV4 earlier) {
     timestamp = Timestamps.signature(time);
     scope = timestamp.substring(0, 8) + "/" + region + "/s3/aws4_request";
+    signingKey =
+        earlier != null && earlier.scope.equals(scope)
+            ? earlier.signingKey
+            : signingKey(secretKey, scope);
+  }
+
+  private static byte[] signingKey(String secretKey, String scope) {
     byte[] key = ("AWS4" + secretKey).getBytes(UTF_8);
     for (String part : Splitter.on('/').split(scope)) {
       key = hmac(key, part);
     }
-    signingKey = key;
+    return key;
   }
 
   public String scope() {

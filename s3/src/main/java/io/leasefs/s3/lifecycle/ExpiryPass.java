@@ -1,13 +1,17 @@
 package io.leasefs.s3.lifecycle;
 
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.s3.settings.LifecycleRules;
 import io.leasefs.s3.store.Expirations;
 import io.leasefs.s3.store.ObjectListing;
 import io.leasefs.s3.store.StoredObject;
 import io.leasefs.s3.store.Upload;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -74,20 +78,29 @@ public final class ExpiryPass {
 
   private int expireObjects(long nowMillis) {
     ObjectListing page = bucket.objects(objectPrefixes.getFirst(), after, KEYS_PER_STEP);
-    int deleted = 0;
+    List<StoredObject> due = new ArrayList<>();
     for (StoredObject object : page.objects()) {
       Optional<LifecycleRules.Expiry> expiry =
           rules.ofObject(
               object.key(), object.size(), object.metadata().tags(), object.arrivedMillis());
-      if (isDue(expiry, nowMillis) && bucket.delete(object)) {
-        deleted++;
+      if (isDue(expiry, nowMillis)
+          && !(object.status().isDirectory() && isLocked(object.status(), nowMillis))) {
+        due.add(object);
       }
     }
+    int deleted = bucket.delete(due).size();
     after = page.next();
     if (!page.isTruncated()) {
       objectPrefixes.removeFirst();
     }
     return deleted;
+  }
+
+  /** The master would refuse to delete it permanently, and would log that in every pass. */
+  static boolean isLocked(FileStatus status, long nowMillis) {
+    ObjectLock lock = status.objectLock();
+    return lock.legalHold()
+        || lock.retention().filter(it -> it.until().toEpochMilli() > nowMillis).isPresent();
   }
 
   static boolean isDue(Optional<LifecycleRules.Expiry> expiry, long nowMillis) {

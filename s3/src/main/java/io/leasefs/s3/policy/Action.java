@@ -138,8 +138,9 @@ public enum Action {
     };
   }
 
-  public boolean setsTags() {
-    return this == PUT_OBJECT || this == PUT_OBJECT_TAGGING || this == PUT_OBJECT_VERSION_TAGGING;
+  /** Whether it gives an object tags or a lock, which the first check may not know yet. */
+  public boolean describesObject() {
+    return name().startsWith("PUT_OBJECT") && this != PUT_OBJECT_ACL;
   }
 
   /**

@@ -19,6 +19,14 @@ public enum ConditionKey {
   EPOCH_TIME("aws:EpochTime"),
   AUTH_TYPE("s3:authType"),
   SIGNATURE_VERSION("s3:signatureversion"),
+  SIGNATURE_AGE("s3:signatureAge"),
+  IF_MATCH("s3:if-match"),
+  IF_NONE_MATCH("s3:if-none-match"),
+  CREATES_OBJECT("s3:ObjectCreationOperation"),
+  LOCK_MODE("s3:object-lock-mode"),
+  LOCK_UNTIL("s3:object-lock-retain-until-date"),
+  LOCK_DAYS("s3:object-lock-remaining-retention-days"),
+  LEGAL_HOLD("s3:object-lock-legal-hold"),
   PREFIX("s3:prefix"),
   DELIMITER("s3:delimiter"),
   MAX_KEYS("s3:max-keys"),
@@ -36,8 +44,15 @@ public enum ConditionKey {
   /** The keys whose value is a header as it was sent. */
   public static final ImmutableMap<String, ConditionKey> BY_HEADER =
       Maps.uniqueIndex(
-          List.of(ACL, CONTENT_SHA256, ENCRYPTION, METADATA_DIRECTIVE, STORAGE_CLASS),
-          key -> key.text.substring("s3:".length()));
+          List.of(
+              ACL,
+              CONTENT_SHA256,
+              ENCRYPTION,
+              METADATA_DIRECTIVE,
+              STORAGE_CLASS,
+              LOCK_MODE,
+              LEGAL_HOLD),
+          key -> key.text.replaceFirst("s3:(x-amz-)?", "x-amz-"));
 
   private final String text;
 
@@ -67,10 +82,11 @@ public enum ConditionKey {
     return this == USER_NAME || this == USER_ID;
   }
 
-  /** Whether only the first request of a multipart upload has it. */
+  /** Whether it describes what an object gets. Only an upload's first request has it. */
   boolean isOfNewObject() {
     return switch (this) {
       case NEW_TAG, NEW_TAG_KEYS, ACL, ENCRYPTION, METADATA_DIRECTIVE, STORAGE_CLASS -> true;
+      case LOCK_MODE, LOCK_UNTIL, LOCK_DAYS, LEGAL_HOLD -> true;
       default -> false;
     };
   }

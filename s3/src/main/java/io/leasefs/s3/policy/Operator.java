@@ -49,8 +49,8 @@ enum Operator {
       case SOURCE_IP ->
           (this == IP_ADDRESS || this == NOT_IP_ADDRESS)
               && AddressRange.tryParse(value).isPresent();
-      case SECURE_TRANSPORT -> this == BOOL && isBoolean;
-      case CURRENT_TIME, EPOCH_TIME -> ordered;
+      case SECURE_TRANSPORT, CREATES_OBJECT -> this == BOOL && isBoolean;
+      case CURRENT_TIME, EPOCH_TIME, LOCK_UNTIL, LOCK_DAYS, SIGNATURE_AGE -> ordered;
       case MAX_KEYS, EXISTING_TAG, NEW_TAG -> ordered || textual;
       default -> textual;
     };

@@ -28,6 +28,8 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
     XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
     factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
+    // Otherwise declarations escape the limit on attributes, and take quadratic time.
+    factory.setProperty(XMLInputFactory.IS_NAMESPACE_AWARE, false);
     try {
       XMLStreamReader reader = factory.createXMLStreamReader(new StringReader(decode(document)));
       reader.nextTag();
@@ -168,7 +170,7 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
         throw malformed(
             "the limits are " + MAX_DEPTH + " levels and " + MAX_ELEMENTS + " elements");
       }
-      String name = reader.getLocalName();
+      String name = reader.getLocalName().substring(reader.getLocalName().indexOf(':') + 1);
       StringBuilder text = new StringBuilder();
       List<XmlElement> children = new ArrayList<>();
       while (reader.next() != XMLStreamConstants.END_ELEMENT) {

@@ -1,5 +1,6 @@
 package io.leasefs.s3.store;
 
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
@@ -90,8 +91,10 @@ public final class Buckets {
     return find(fs, bucket).isPresent();
   }
 
+  /** Answers from a cache lease, which covers neither the times nor the number of entries. */
   public static Optional<FileStatus> find(LeaseFs fs, Bucket bucket) {
-    return Lookups.find(fs, bucket.path()).filter(FileStatus::isDirectory);
+    return Lookups.ifPresent(() -> InternalAccess.leased(fs).settings(bucket.path()))
+        .filter(FileStatus::isDirectory);
   }
 
   /** Fails with NoSuchBucket, or if the caller may not read the bucket. */
@@ -220,7 +223,7 @@ public final class Buckets {
   public void delete(Bucket bucket) {
     boolean versioned = isVersioned(require(bucket));
     String notEmpty = "The bucket '" + bucket.name() + "' is not empty.";
-    if (new KeyCursor(fs, bucket, "", "", /* recursive= */ false, 1).next().isPresent()) {
+    if (ListingScan.hasKeys(fs, bucket)) {
       throw S3Error.BUCKET_NOT_EMPTY.exception(notEmpty);
     }
     String hasVersions = notEmpty + " Delete all its versions and delete markers first.";

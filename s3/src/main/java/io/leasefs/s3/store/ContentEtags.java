@@ -20,6 +20,15 @@ import java.util.stream.IntStream;
 final class ContentEtags {
   private ContentEtags() {}
 
+  /** Takes no request if the file's layout is leased. */
+  static StoredObject apply(LeaseFs fs, StoredObject object) {
+    return Optional.of(object.status())
+        .filter(ContentEtags::needsChecksum)
+        .flatMap(InternalAccess.leased(fs)::checksum)
+        .map(object::withChecksum)
+        .orElseGet(() -> apply(fs, List.of(object)).getFirst());
+  }
+
   /** Takes one request for a page of a listing, unless its files have very many chunks. */
   static List<StoredObject> apply(LeaseFs fs, List<StoredObject> objects) {
     List<StoredObject> result = new ArrayList<>(objects);

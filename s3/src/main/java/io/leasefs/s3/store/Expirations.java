@@ -1,5 +1,7 @@
 package io.leasefs.s3.store;
 
+import com.google.common.collect.Lists;
+import com.google.common.collect.Streams;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.PathChange.DeleteVersion;
@@ -14,9 +16,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
+import java.util.function.BiFunction;
 
 /**
  * Finds and deletes what lifecycle rules expire in one bucket. Whatever the identity may not read
@@ -46,10 +46,12 @@ public final class Expirations {
         .orElseGet(() -> new ObjectListing(List.of(), List.of(), ""));
   }
 
-  /** Returns whether it was deleted. */
-  public boolean delete(StoredObject object) {
-    return object.canExpire()
-        && withSameSettings(sameSettings -> deletion.expire(object.status(), sameSettings));
+  /** Returns those that it has deleted. */
+  public List<StoredObject> delete(List<StoredObject> objects) {
+    return withSameSettings(
+        objects.stream().filter(it -> it.canExpire() && it.status().openWriters() == 0).toList(),
+        (rest, sameSettings) ->
+            deletion.expire(Lists.transform(rest, StoredObject::status), sameSettings));
   }
 
   public boolean isVersioned() {
@@ -78,19 +80,31 @@ public final class Expirations {
   }
 
   /**
-   * Permanently deletes an old version or a marker, and returns whether it did. It keeps one that
-   * is locked, has changed or has been current since it was listed, and a marker that hides a
-   * version.
+   * An old version or a marker that has expired.
    *
-   * @param minNewer a file also stays unless its key has this many newer old versions
+   * @param minNewer a file stays unless its key has this many newer old versions
    */
-  public boolean deleteOld(ObjectVersion version, int minNewer) {
-    FileStatus file = version.status();
-    List<PathChange.At> changes = new ArrayList<>();
+  public record Expired(ObjectVersion version, int minNewer) {}
+
+  /**
+   * Permanently deletes old versions and markers, and returns those. It keeps one that is locked,
+   * has changed or has been current since it was listed, and a marker that hides a version.
+   */
+  public List<Expired> deleteOld(List<Expired> versions) {
+    return withSameSettings(
+        versions,
+        (rest, sameSettings) ->
+            GuardedChanges.applyEach(
+                fs, rest.stream().map(it -> toDelete(it, sameSettings)).toList()));
+  }
+
+  private static List<PathChange.At> toDelete(Expired expired, PathChange.At sameSettings) {
+    FileStatus file = expired.version.status();
+    List<PathChange.At> changes = new ArrayList<>(List.of(sameSettings));
     Optional<DeleteVersion.Age> age = Optional.empty();
-    if (!version.marker()) {
+    if (!expired.version.marker()) {
       changes.add(GuardedChanges.unchanged(file, FilePath.ofId(file.id())));
-      age = Optional.of(new DeleteVersion.Age(version.replacedMillis(), minNewer));
+      age = Optional.of(new DeleteVersion.Age(expired.version.replacedMillis(), expired.minNewer));
     }
     changes.add(
         new DeleteVersion(
@@ -99,9 +113,7 @@ public final class Expirations {
                 /* onlyIfOld= */ true,
                 age)
             .at(file.path()));
-    return withSameSettings(sameSettings ->
-        GuardedChanges.apply(
-            fs, Stream.concat(Stream.of(sameSettings), changes.stream()).toList()));
+    return changes;
   }
 
   /** Lists the uploads whose keys have a prefix, and possibly others, as they are needed. */
@@ -115,33 +127,49 @@ public final class Expirations {
         new PathChange.Delete(/* recursive= */ true, /* skipTrash= */ true, /* expendable= */ false)
             .at(upload.directory().path());
     boolean aborted =
-        withSameSettings(sameSettings -> GuardedChanges.apply(fs, List.of(sameSettings, delete)));
+        !withSameSettings(
+                List.of(delete),
+                (_, sameSettings) ->
+                    GuardedChanges.applyEach(fs, List.of(List.of(sameSettings, delete))))
+            .isEmpty();
     if (aborted) {
       Staging.removePointers(fs, upload.key(), upload.directory());
     }
     return aborted;
   }
 
-  /** Tries again if only a webhook's cursor has changed, which the precondition covers too. */
-  private boolean withSameSettings(Predicate<PathChange.At> change) {
-    while (!unlessForbidden(
-        () -> change.test(GuardedChanges.unchanged(directory, directory.path())))) {
-      Optional<FileStatus> now =
-          Buckets.find(fs, bucket)
-              .filter(it -> it.id().equals(directory.id()))
-              .filter(it -> !it.details().xattrs().equals(directory.details().xattrs()))
-              .filter(it -> EventCursors.settingsOf(it).equals(EventCursors.settingsOf(directory)));
-      if (now.isEmpty()) {
-        return false;
-      }
-      directory = now.get();
+  /**
+   * Returns the items whose change has succeeded. It tries the others again if only a webhook's
+   * cursor has changed, which the precondition covers too.
+   */
+  private <A, T> List<A> withSameSettings(
+      List<A> items, BiFunction<List<A>, PathChange.At, List<Outcome<T>>> change) {
+    List<A> done = new ArrayList<>();
+    for (List<A> rest = items; !rest.isEmpty(); ) {
+      List<A> failed = new ArrayList<>();
+      Streams.forEachPair(
+          rest.stream(),
+          change.apply(rest, GuardedChanges.unchanged(directory, directory.path())).stream(),
+          (item, outcome) -> (succeeded(outcome) ? done : failed).add(item));
+      rest = failed.isEmpty() || !takeNewCursors() ? List.of() : failed;
     }
-    return true;
+    return done;
   }
 
-  private static boolean unlessForbidden(Supplier<Boolean> change) {
-    return Tolerated.get(
-            change, ErrorCode.PERMISSION, ErrorCode.FILE_IN_USE, ErrorCode.QUOTA_EXCEEDED)
-        .orElse(false);
+  private boolean takeNewCursors() {
+    Optional<FileStatus> now =
+        Buckets.find(fs, bucket)
+            .filter(it -> it.id().equals(directory.id()))
+            .filter(it -> !it.details().xattrs().equals(directory.details().xattrs()))
+            .filter(it -> EventCursors.settingsOf(it).equals(EventCursors.settingsOf(directory)));
+    directory = now.orElse(directory);
+    return now.isPresent();
+  }
+
+  /** Throws unless the change has succeeded, is out of date or is forbidden. */
+  private static boolean succeeded(Outcome<?> outcome) {
+    return !outcome.isStale()
+        && Tolerated.run(
+            outcome::get, ErrorCode.PERMISSION, ErrorCode.FILE_IN_USE, ErrorCode.QUOTA_EXCEEDED);
   }
 }

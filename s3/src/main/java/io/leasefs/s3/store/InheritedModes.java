@@ -61,8 +61,7 @@ final class InheritedModes {
         old.group().equals(parent.group())
             ? old.acl().accessOr(old.mode())
             : Acl.entriesOf((narrowed & (narrowed >> 3) & FileMode.ALL) * 011);
-    Acl.Inherited usual =
-        parent.acl().inherit(fileIn(parent).creationMode(), /* directory= */ false);
+    Acl.Inherited usual = usualIn(parent);
     for (int excess : List.of(0, permission, permission << 3)) {
       int mode = usual.mode() & ~excess;
       if (Acl.grantsNoMore(usual.acl().withMode(mode).accessOr(mode), allowed, permission)) {
@@ -72,14 +71,18 @@ final class InheritedModes {
     return permission * 011;
   }
 
+  /** The mode and ACL of an object that is not private and replaces nothing. */
+  static Acl.Inherited usualIn(FileStatus parent) {
+    return parent.acl().inherit(fileIn(parent).creationMode(), /* directory= */ false);
+  }
+
   static int modeOf(CreateOptions file, FileStatus parent) {
     return parent.acl().inherit(file.creationMode(), /* directory= */ false).mode();
   }
 
   /** Gives a file that was made elsewhere or earlier the permissions of a new object. */
   static void giveTo(LeaseFs fs, FileStatus file, FileStatus parent) {
-    Acl.Inherited wanted =
-        parent.acl().inherit(fileIn(parent).creationMode(), /* directory= */ false);
+    Acl.Inherited wanted = usualIn(parent);
     if (!file.acl().equals(wanted.acl())) {
       fs.setAcl(file.path().text(), wanted.acl().withAccess(wanted.acl().accessOr(wanted.mode())));
     }

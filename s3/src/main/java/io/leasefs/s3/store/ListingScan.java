@@ -1,110 +1,100 @@
 package io.leasefs.s3.store;
 
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.KeyVersions;
+import io.leasefs.common.api.KeyVersions.Kind;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.NameOrder;
+import io.leasefs.s3.protocol.S3Error;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
-/** Collects one page of a listing. Its cost depends on the page, not on the size of the bucket. */
+/** Collects one page of a listing, which normally takes one request to the master. */
 final class ListingScan {
-  /** How many keys of one common prefix are read before the cursor is moved past the rest. */
-  private static final int MAX_SKIPPED = 200;
-
   private final LeaseFs fs;
   private final Bucket bucket;
   private final ObjectListing.Query query;
-  private final String directory;
   private final List<StoredObject> objects = new ArrayList<>();
   private final List<String> commonPrefixes = new ArrayList<>();
-  private String last;
-  private boolean truncated;
-  private boolean skipsUnavailable;
+  private String last = "";
+  private Kind kind = Kind.OBJECTS;
 
   ListingScan(LeaseFs fs, Bucket bucket, ObjectListing.Query query) {
     this.fs = fs;
     this.bucket = bucket;
     this.query = query;
-    this.directory = query.prefix().substring(0, query.prefix().lastIndexOf('/') + 1);
-    this.last = query.marker();
+  }
+
+  /** Whether a bucket has an object, or a directory that the caller may not list. */
+  static boolean hasKeys(LeaseFs fs, Bucket bucket) {
+    return new ListingScan(fs, bucket, new ObjectListing.Query("", "/", "", 0)).fill();
   }
 
   /**
    * Leaves out unreadable directories and files of unknown length, instead of failing or waiting.
    */
   ListingScan skippingUnavailable() {
-    skipsUnavailable = true;
+    kind = Kind.READABLE_OBJECTS;
     return this;
   }
 
   ObjectListing run() {
-    if (query.maxKeys() > 0 && (directory.isEmpty() || isPath(directory))) {
-      if (NameOrder.compare(last, query.prefix()) < 0) {
-        addPrefixItself();
-        scanAfter(query.prefix());
-      } else if (last.startsWith(query.prefix())) {
-        scanAfter(last);
-      }
-    }
-    if (size() == 0) {
+    int slash = query.prefix().lastIndexOf('/');
+    if (query.maxKeys() == 0
+        || (slash >= 0 && ObjectKey.problem(query.prefix().substring(0, slash)).isPresent())) {
       Lookups.requireBucket(fs, bucket);
+      return new ObjectListing(List.of(), List.of(), "");
     }
+    boolean truncated = fill();
     return new ObjectListing(
         ContentEtags.apply(fs, objects), commonPrefixes, truncated ? last : "");
   }
 
-  private static boolean isPath(String key) {
-    return ObjectKey.problem(key.endsWith("/") ? key.substring(0, key.length() - 1) : key)
-        .isEmpty();
-  }
-
-  private void addPrefixItself() {
-    String key = query.prefix();
-    if (isPath(key)) {
-      Lookups.find(fs, bucket.child(key))
-          .filter(status -> StoredObject.isObjectAt(key, status))
-          .ifPresent(status -> add(new KeyCursor.Entry(key, status)));
-    }
-  }
-
-  private void scanAfter(String start) {
-    KeyCursor cursor = cursorAfter(start);
-    int skipped = 0;
-    for (var entry = cursor.next(); entry.isPresent(); entry = cursor.next()) {
-      String key = entry.get().key();
-      String item = query.commonPrefix(key).orElse(key);
-      if (NameOrder.compare(item, last) <= 0) {
-        if (++skipped == MAX_SKIPPED) {
-          cursor = cursorAfter(item + Character.toString(Character.MAX_CODE_POINT));
+  /** Returns whether another key or common prefix follows the page. */
+  private boolean fill() {
+    FilePath path = new FilePath(bucket.path());
+    var first =
+        KeyVersions.Query.objects(kind, path, query.prefix(), query.delimiter(), query.marker(), 0);
+    for (Optional<String> cursor = Optional.of(""); cursor.isPresent(); ) {
+      var next = first.continued(cursor.get(), query.maxKeys() + 1 - size());
+      KeyVersions.Page page =
+          Lookups.ifPresent(() -> InternalAccess.lookups(fs).objects(next))
+              .orElseThrow(bucket::missing);
+      for (var item : itemsOf(page).entrySet()) {
+        if (size() == query.maxKeys()) {
+          return true;
         }
-      } else if (size() == query.maxKeys()) {
-        truncated = true;
-        return;
-      } else {
-        add(entry.get());
-        skipped = 0;
+        last = item.getKey();
+        item.getValue().ifPresentOrElse(this::addObject, () -> commonPrefixes.add(last));
       }
+      cursor = page.next();
     }
+    return false;
   }
 
-  private KeyCursor cursorAfter(String key) {
-    return new KeyCursor(
-            fs,
-            bucket,
-            query.prefix(),
-            key,
-            !query.delimiter().equals("/"),
-            query.maxKeys() + 1 - size())
-        .skippingUnreadable(skipsUnavailable);
+  /** A common prefix has no status. */
+  private SortedMap<String, Optional<FileStatus>> itemsOf(KeyVersions.Page page) {
+    if (page.objects().isEmpty()) {
+      throw S3Error.SERVICE_UNAVAILABLE.exception(
+          "The master is too old to list objects for this gateway. Upgrade the masters.");
+    }
+    SortedMap<String, Optional<FileStatus>> items = new TreeMap<>(NameOrder::compare);
+    page.prefixes().forEach(prefix -> items.put(prefix, Optional.empty()));
+    for (FileStatus status : page.objects().get()) {
+      items.put(
+          bucket.keyOf(status.path()) + (status.isDirectory() ? "/" : ""), Optional.of(status));
+    }
+    return items;
   }
 
-  private void add(KeyCursor.Entry entry) {
-    Optional<String> common = query.commonPrefix(entry.key());
-    last = common.orElse(entry.key());
-    if (common.isPresent()) {
-      commonPrefixes.add(last);
-    } else if (!skipsUnavailable || !entry.status().lengthIncomplete()) {
-      objects.add(StoredObject.withoutChecksum(fs, last, entry.status()));
+  private void addObject(FileStatus status) {
+    if (kind == Kind.OBJECTS || !status.lengthIncomplete()) {
+      objects.add(StoredObject.withoutChecksum(fs, last, status));
     }
   }
 

@@ -75,7 +75,7 @@ final class Lookups {
   }
 
   static FileStatus requireBucket(LeaseFs fs, Bucket bucket) {
-    return find(fs, bucket.path()).filter(FileStatus::isDirectory).orElseThrow(bucket::missing);
+    return Buckets.find(fs, bucket).orElseThrow(bucket::missing);
   }
 
   /** Deletes a file or an empty directory permanently. */

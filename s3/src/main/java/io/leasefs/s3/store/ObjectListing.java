@@ -1,5 +1,6 @@
 package io.leasefs.s3.store;
 
+import io.leasefs.common.api.KeyVersions;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,8 +16,7 @@ public record ObjectListing(List<StoredObject> objects, List<String> commonPrefi
   public record Query(String prefix, String delimiter, String marker, int maxKeys) {
     /** Returns the common prefix under which a key is listed, if any. */
     Optional<String> commonPrefix(String key) {
-      int at = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
-      return at < 0 ? Optional.empty() : Optional.of(key.substring(0, at + delimiter.length()));
+      return KeyVersions.commonPrefix(key, prefix, delimiter);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.FileReader;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -14,6 +15,7 @@ import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.Timestamps;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Finds the object, or the version of it, that a key names. */
 final class ObjectLookup {
@@ -28,21 +30,48 @@ final class ObjectLookup {
     return finishedIfNamed(key, current(key).orElseGet(() -> notCurrent(key)));
   }
 
+  /** Like {@link #stat}, for a caller that will not change the object. */
+  StoredObject head(ObjectKey key) {
+    return finishedIfNamed(key, leasedCurrent(key).orElseGet(() -> notCurrent(key)));
+  }
+
+  /** Like {@link #current}. A directory is not leased, as each new key in it would revoke that. */
+  Optional<FileStatus> leasedCurrent(ObjectKey key) {
+    // A reader holds nothing until its first read.
+    return key.isDirectory() ? current(key) : openCurrent(key).map(FileReader::status);
+  }
+
   /** Fails as {@link #stat} does. */
   OpenObject open(ObjectKey key) {
     if (key.isDirectory()) {
       return new OpenObject(fs, stat(key), null);
     }
-    Optional<FileReader> opened =
-        key.version().isPresent() ? Optional.empty() : tryOpen(key.path());
-    FileReader reader = opened.orElseGet(() -> openVersion(key));
+    FileReader reader = openCurrent(key).orElseGet(() -> openVersion(key));
     return new OpenObject(
         fs, finishedIfNamed(key, reader.status().withPath(FilePath.parse(key.path()))), reader);
   }
 
+  private Optional<FileReader> openCurrent(ObjectKey key) {
+    try {
+      return tryOpen(() -> InternalAccess.leased(fs).open(key.path()))
+          .filter(reader -> isNamedBy(key, reader.status()));
+    } catch (LeaseFsException failure) {
+      // What the caller may not read can be a directory, or another version.
+      if (failure.code() == ErrorCode.PERMISSION && current(key).isEmpty()) {
+        return Optional.empty();
+      }
+      throw failure;
+    }
+  }
+
+  private static boolean isNamedBy(ObjectKey key, FileStatus file) {
+    return key.version().map(file.versionId()::equals).orElse(true);
+  }
+
   private FileReader openVersion(ObjectKey key) {
-    FileStatus found = key.version().flatMap(_ -> current(key)).orElseGet(() -> notCurrent(key));
-    FileReader reader = tryOpen(FilePath.ofId(found.id()).text()).orElseThrow(key::missing);
+    FileStatus found = notCurrent(key);
+    FileReader reader =
+        tryOpen(() -> fs.open(FilePath.ofId(found.id()).text())).orElseThrow(key::missing);
     if (reader.status().versionId().equals(found.versionId())) {
       return reader;
     }
@@ -59,9 +88,9 @@ final class ObjectLookup {
     return object;
   }
 
-  private Optional<FileReader> tryOpen(String path) {
+  private static Optional<FileReader> tryOpen(Supplier<FileReader> open) {
     try {
-      return Optional.of(fs.open(path));
+      return Optional.of(open.get());
     } catch (LeaseFsException failure) {
       if (Lookups.isMissing(failure)
           || failure.code() == ErrorCode.IS_A_DIRECTORY
@@ -76,21 +105,12 @@ final class ObjectLookup {
   Optional<FileStatus> current(ObjectKey key) {
     return Lookups.find(fs, key.path())
         .filter(status -> StoredObject.isObjectAt(key.text(), status))
-        .filter(status -> key.version().map(status.versionId()::equals).orElse(true));
+        .filter(status -> isNamedBy(key, status));
   }
 
   /** Asks a versioned bucket for the key's version, or for its latest. It may be a marker. */
   Optional<ObjectVersion> version(ObjectKey key) {
     return ask(key).filter(found -> key.version().map(found.id()::equals).orElse(true));
-  }
-
-  /**
-   * Whether the key has the file id of the version "null". The master accepts that id too, but the
-   * gateway must not, or a request could avoid a policy's condition on the version id.
-   */
-  boolean isAliasOfNull(ObjectKey key) {
-    return key.version().filter(id -> !id.isNull()).isPresent()
-        && ask(key).filter(found -> found.id().isNull()).isPresent();
   }
 
   Optional<ObjectVersion> ask(ObjectKey key) {

@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.Retention;
 import io.leasefs.common.model.RetentionMode;
+import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
@@ -18,15 +19,18 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The objects of a cluster as one identity sees them. It keeps no state. Thread-safe. */
+/** The objects of a cluster as one identity sees them. It keeps only hints. Thread-safe. */
 public final class ObjectStore {
+  static final String KEEPS_CHANGING =
+      "The object is being written, or keeps being changed by other requests. Try again.";
+
   private final LeaseFs fs;
   private final String user;
   private final ObjectLookup lookup;
   private final ObjectDeletion deletion;
-  private final VersionDeletion versionDeletion;
   private final Publisher publisher;
   private final ImplicitDirectories directories;
 
@@ -40,9 +44,8 @@ public final class ObjectStore {
 
     this.directories = new ImplicitDirectories(fs, user);
     this.publisher = new Publisher(fs, directories, skipTrash);
-    this.deletion = new ObjectDeletion(fs, directories, skipTrash);
     this.lookup = new ObjectLookup(fs);
-    this.versionDeletion = new VersionDeletion(fs, lookup, directories);
+    this.deletion = new ObjectDeletion(fs, lookup, directories, skipTrash);
   }
 
   public String user() {
@@ -109,6 +112,11 @@ public final class ObjectStore {
     return lookup.stat(key);
   }
 
+  /** Like {@link #stat}, for a caller that will not change the object. */
+  public StoredObject head(ObjectKey key) {
+    return lookup.head(key);
+  }
+
   /** Fails as {@link #stat} does. */
   public OpenObject open(ObjectKey key) {
     return lookup.open(key);
@@ -126,7 +134,8 @@ public final class ObjectStore {
   }
 
   /**
-   * Stores a copy of a non-empty object that shares its chunks if it can.
+   * Stores a copy of a non-empty object that shares its chunks, if it is not small and they can be
+   * shared.
    *
    * @param ownPrefix the directory above the key inside which the copy is prepared
    */
@@ -157,12 +166,12 @@ public final class ObjectStore {
       throw S3Error.NOT_IMPLEMENTED.exception(
           "A key that ends in '/' cannot be written conditionally.");
     }
-    return publisher.putDirectory(key, metadata);
+    return publisher.putDirectory(key, metadata, condition.lock());
   }
 
   /** A missing object and a marker have none. Fails with NoSuchVersion. */
   public Tags tags(ObjectKey key) {
-    Optional<FileStatus> found = lookup.current(key);
+    Optional<FileStatus> found = lookup.leasedCurrent(key);
     if (found.isEmpty() && key.version().isPresent()) {
       found =
           Optional.of(lookup.version(key).orElseThrow(key::missing))
@@ -199,7 +208,8 @@ public final class ObjectStore {
    * {@link #stat} does.
    */
   public void setRetention(ObjectKey key, Optional<Retention> retention, boolean bypassGovernance) {
-    Optional<Retention> old = stat(key).status().objectLock().retention();
+    StoredObject object = stat(key);
+    Optional<Retention> old = object.status().objectLock().retention();
     if (!bypassGovernance
         && old.filter(
                 it -> it.mode() == RetentionMode.GOVERNANCE && it.until().isAfter(Instant.now()))
@@ -208,50 +218,38 @@ public final class ObjectStore {
       throw S3Error.ACCESS_DENIED.exception(
           "Changing the mode of a retention needs x-amz-bypass-governance-retention.");
     }
-    Lookups.runOn(
-        key,
-        () -> fs.versions().setRetention(key.path(), key.version(), retention, bypassGovernance));
+    changeLock(
+        key, object, id -> fs.versions().setRetention(key.path(), id, retention, bypassGovernance));
   }
 
   /** Fails as {@link #stat} does. */
   public void setLegalHold(ObjectKey key, boolean on) {
-    var _ = stat(key);
-    Lookups.runOn(key, () -> fs.versions().setLegalHold(key.path(), key.version(), on));
+    changeLock(key, stat(key), id -> fs.versions().setLegalHold(key.path(), id, on));
   }
 
-  /** Deletes an object if it exists. The objects below a directory stay. */
-  public void delete(ObjectKey key, DeleteCondition condition) {
-    var _ = repeat(() -> Optional.of(key).filter(_ -> tryDelete(key, condition)));
-  }
-
-  /**
-   * Deletes the version that a key of a versioned bucket names, or else adds a delete marker.
-   *
-   * @param key does not name a directory, which has no versions
-   */
-  public Deletion deleteVersion(
-      ObjectKey key, DeleteCondition condition, boolean bypassGovernance) {
-    return repeat(() -> versionDeletion.attempt(key, condition, bypassGovernance));
-  }
-
-  private boolean tryDelete(ObjectKey key, DeleteCondition condition) {
-    Optional<FileStatus> found = lookup.current(key);
-    if (found.isEmpty()) {
-      Lookups.requireBucket(fs, key.bucket());
-      return true;
+  private void changeLock(
+      ObjectKey key, StoredObject object, Consumer<Optional<VersionId>> change) {
+    if (!key.isDirectory()) {
+      Lookups.runOn(key, () -> change.accept(key.version()));
+      return;
     }
-    if (condition.isNone()) {
-      deletion.delete(found.get());
-      return true;
-    }
-    StoredObject object = lookup.readable(key, found.get());
-    condition.check(object);
-    return deletion.deleteIfUnchanged(object.status());
+    Lookups.runOn(
+        key,
+        () -> {
+          DirectoryLocks.change(fs, object.status(), change);
+          if (S3Attributes.metadata(object.status()).isEmpty()) {
+            // Otherwise it would cease to be an object with its first entry.
+            S3Attributes.setMetadata(fs, object.status(), object.metadata());
+          }
+        });
+  }
+
+  /** Deletes the objects that exist, in few requests. The objects below a directory stay. */
+  public List<Outcome<Deletion>> delete(List<DeleteRequest> requests) {
+    return deletion.delete(requests);
   }
 
   private static <T> T repeat(Supplier<Optional<T>> change) {
-    return GuardedChanges.repeat(
-        change,
-        "The object is being written, or keeps being changed by other requests. Try again.");
+    return GuardedChanges.repeat(change, KEEPS_CHANGING);
   }
 }

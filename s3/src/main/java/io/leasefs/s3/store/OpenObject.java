@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.FileReader;
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
@@ -78,8 +79,12 @@ public final class OpenObject implements AutoCloseable {
    * none. So if the version does not settle the question, the range is read again.
    */
   private void checkNotOverwritten(FileReader file, ByteRange range, long checksum) {
-    String path = FilePath.ofId(file.file()).text();
     long version = object.status().details().contentVersion();
+    if (version != FileDetails.UNSETTLED
+        && InternalAccess.leased(fs).layoutIfUnchanged(object.status()).isPresent()) {
+      return;
+    }
+    String path = FilePath.ofId(file.file()).text();
     // A file that the caller can no longer look up has been deleted or replaced as a whole.
     boolean overwritten =
         Tolerated.get(

@@ -4,17 +4,25 @@ import io.leasefs.client.AtomicPut;
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.Acl;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ObjectLock;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Error;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -27,17 +35,33 @@ import java.util.function.Supplier;
  *
  * <p>A condition is evaluated against the current file, and the master then replaces only that
  * version of that file. If it has changed meanwhile, the condition is evaluated again.
+ *
+ * <p>An object's permissions depend on its directory and on the file that it replaces. The first
+ * attempt assumes that both are as usual, and has the master check that in the same step. Only if
+ * they are not does it take lookups.
  */
 final class Publisher {
   private static final int BUFFER_BYTES = BulkWriter.MAX_FILE_BYTES + 1;
+
+  /** Keeps the group of a deeply nested key well within the limits of a batch. */
+  private static final int MAX_PRECEDING_CHANGES = 32;
+
+  /** Content that exceeds the buffer is held whole by this many requests, with up to 2 MiB each. */
+  private static final Semaphore LARGE_BUFFERS =
+      new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (16 << 20), 1, 64));
 
   /** One attempt to place a file, which takes its mode from the nearest existing directory. */
   private interface Placement {
     FileStatus place(Target target, FileStatus nearest);
   }
 
-  /** A path, what may be replaced there, and what limits the permissions of the new file. */
+  /**
+   * A path, what may be replaced there, and what limits the permissions of the new file.
+   *
+   * @param before the preconditions and new directories that belong to the same atomic step
+   */
   private record Target(
+      List<PathChange.At> before,
       String path,
       boolean replace,
       PublishOptions options,
@@ -53,12 +77,14 @@ final class Publisher {
 
   private final LeaseFs fs;
   private final ImplicitDirectories directories;
+  private final DirectoryHints hints;
   private final BulkWriter smallFiles;
   private final PublishOptions defaults;
 
   Publisher(LeaseFs fs, ImplicitDirectories directories, boolean skipTrash) {
     this.fs = fs;
     this.directories = directories;
+    this.hints = new DirectoryHints(fs);
     this.smallFiles = fs.bulkWriter();
     this.defaults = PublishOptions.NONE.withSkipTrash(skipTrash).withExpendable(!skipTrash);
   }
@@ -94,6 +120,7 @@ final class Publisher {
     FilePath directory = FilePath.ofId(upload.directory().id());
     Target target =
         new Target(
+            List.of(),
             directory.child(name).text(),
             /* replace= */ true,
             PublishOptions.NONE.withSkipTrash(true),
@@ -111,13 +138,19 @@ final class Publisher {
         placement -> placement.place(target, upload.directory()));
   }
 
-  /** Publishes a clone. Returns empty, having changed nothing, if the source cannot be cloned. */
+  /**
+   * Publishes a clone. Returns empty, having changed nothing, if the source cannot be cloned, or is
+   * so small that storing it again costs less.
+   */
   Optional<StoredObject> clone(
       StoredObject source,
       ObjectKey key,
       String ownPrefix,
       ObjectMetadata metadata,
       WriteCondition condition) {
+    if (source.size() <= BulkWriter.MAX_FILE_BYTES) {
+      return Optional.empty();
+    }
     FileStatus staging =
         inNearestDirectory(
             key, nearest -> Staging.create(fs, key, ownPrefix, nearest, Xattrs.NONE));
@@ -164,7 +197,7 @@ final class Publisher {
   }
 
   /** Stores the metadata of a key that ends in a slash. */
-  StoredObject putDirectory(ObjectKey key, ObjectMetadata metadata) {
+  StoredObject putDirectory(ObjectKey key, ObjectMetadata metadata, ObjectLock lock) {
     return inNearestDirectory(
         key,
         nearest -> {
@@ -173,6 +206,7 @@ final class Publisher {
               Lookups.find(fs, key.path())
                   .filter(FileStatus::isDirectory)
                   .orElseGet(() -> directories.create(nearest, path));
+          DirectoryLocks.add(fs, directory, lock);
           S3Attributes.setMetadata(fs, directory, metadata);
           return new StoredObject(key.text(), directory, metadata);
         });
@@ -192,9 +226,29 @@ final class Publisher {
       Content content,
       Supplier<HiddenFile> hidden,
       Function<Placement, FileStatus> destination) {
-    // One byte more than the content, so that a single read also finds its end.
-    byte[] buffer =
-        new byte[(int) Math.min(content.length().orElse(BUFFER_BYTES) + 1, BUFFER_BYTES)];
+    long length = content.length().orElse(BulkWriter.MAX_FILE_BYTES);
+    boolean large =
+        length > BulkWriter.MAX_FILE_BYTES
+            && length <= SmallFiles.MAX_PUT_BYTES
+            && smallFiles.supports(Feature.LARGE_PUTS)
+            && LARGE_BUFFERS.tryAcquire();
+    try {
+      // One byte more than the content, so that a single read also finds its end.
+      byte[] buffer = new byte[(int) (large ? length + 1 : Math.min(length + 1, BUFFER_BYTES))];
+      return store(key, content, buffer, hidden, destination);
+    } finally {
+      if (large) {
+        LARGE_BUFFERS.release();
+      }
+    }
+  }
+
+  private StoredObject store(
+      String key,
+      Content content,
+      byte[] buffer,
+      Supplier<HiddenFile> hidden,
+      Function<Placement, FileStatus> destination) {
     int count = content.read(buffer);
     if (count < buffer.length) {
       ObjectMetadata metadata = content.verify();
@@ -237,45 +291,88 @@ final class Publisher {
   private Placement putting(ByteBuffer content, ObjectMetadata metadata) {
     Xattrs attributes = S3Attributes.ofNewFile(metadata, content.remaining());
     return (target, nearest) ->
-        LeaseFs.join(
-            smallFiles.put(
-                target.path(),
-                content,
-                target.fileIn(nearest).withParents(false),
-                target.replace(),
-                Optional.empty(),
-                target.options().withXattrs(attributes)));
+        smallFiles.putAfter(
+            target.before(),
+            target.path(),
+            content,
+            target.fileIn(nearest),
+            target.replace(),
+            target.options().withXattrs(attributes));
   }
 
   private Placement renaming(FilePath from, FileStatus staged, ObjectMetadata metadata) {
     Xattrs attributes = S3Attributes.ofStagedFile(metadata, staged);
     return (target, nearest) -> {
       int mode = InheritedModes.modeOf(target.fileIn(nearest), nearest);
-      if (mode != InheritedModes.modeOf(InheritedModes.fileIn(nearest), nearest)) {
+      if (mode != InheritedModes.usualIn(nearest).mode()) {
         fs.setMode(from.text(), mode);
       }
-      return fs.rename(
-          from.text(), target.path(), target.replace(), target.options().withXattrs(attributes));
+      PublishOptions options = target.options().withXattrs(attributes);
+      List<PathChange.At> changes = new ArrayList<>(target.before());
+      changes.add(
+          new PathChange.Publish(FilePath.parse(target.path()), target.replace(), options)
+              .at(from));
+      return fs.apply(changes).orElseThrow();
     };
   }
 
   private FileStatus placeObject(ObjectKey key, WriteCondition condition, Placement placement) {
     try {
-      return inNearestDirectory(
-          key,
-          nearest -> {
-            try {
-              return place(key, condition, placement, nearest);
-            } catch (LeaseFsException failure) {
-              if (failure.code() == ErrorCode.IS_A_DIRECTORY
-                  && directories.clear(FilePath.parse(key.path()))) {
-                return place(key, condition, placement, nearest);
-              }
-              throw failure;
-            }
-          });
+      return placeAsUsual(key, condition, placement)
+          .orElseGet(
+              () -> inNearestDirectory(key, at -> clearAndPlace(key, condition, placement, at)));
     } catch (RuntimeException failure) {
       directories.prune(key.parent());
+      throw failure;
+    }
+  }
+
+  /** Returns empty, having stored nothing, if the key or its directories are not as assumed. */
+  private Optional<FileStatus> placeAsUsual(
+      ObjectKey key, WriteCondition condition, Placement placement) {
+    if (condition.ifMatch().isPresent() || !smallFiles.supports(Feature.CONDITIONAL_ACLS)) {
+      return Optional.empty();
+    }
+    FileStatus nearest = directories.nearest(key, hints::find);
+    List<PathChange.At> before = directories.toCreate(nearest, key.parent());
+    if (before.size() > MAX_PRECEDING_CHANGES) {
+      return Optional.empty();
+    }
+    // Any If-None-Match holds if the key is free.
+    boolean replace = condition.isNone();
+    if (before.isEmpty() && replace && condition.acl() != ObjectAcl.PRIVATE) {
+      Acl.Inherited usual = InheritedModes.usualIn(nearest);
+      before.add(
+          new PathChange.RequirePermissions(usual.mode(), usual.acl(), /* ofNewFile= */ true)
+              .at(FilePath.parse(key.path())));
+    }
+    before.addFirst(
+        new PathChange.RequirePermissions(nearest.mode(), nearest.acl()).at(nearest.path()));
+    PublishOptions options = defaults.withLock(condition.lock());
+    Target target =
+        new Target(before, key.path(), replace, options, Optional.empty(), condition.acl());
+    Optional<FileStatus> placed =
+        Tolerated.get(
+            () -> placement.place(target, nearest),
+            ErrorCode.ALREADY_EXISTS,
+            ErrorCode.NOT_FOUND,
+            ErrorCode.NOT_A_DIRECTORY,
+            ErrorCode.IS_A_DIRECTORY);
+    if (placed.isEmpty()) {
+      hints.forget(nearest);
+    }
+    return placed;
+  }
+
+  private FileStatus clearAndPlace(
+      ObjectKey key, WriteCondition condition, Placement placement, FileStatus nearest) {
+    try {
+      return place(key, condition, placement, nearest);
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.IS_A_DIRECTORY
+          && directories.clear(FilePath.parse(key.path()))) {
+        return place(key, condition, placement, nearest);
+      }
       throw failure;
     }
   }
@@ -302,7 +399,8 @@ final class Publisher {
     PublishOptions options = defaults.withLock(condition.lock());
     Optional<FileStatus> current = Lookups.find(fs, key.path());
     if (condition.isNone()) {
-      return new Target(key.path(), /* replace= */ true, options, current, condition.acl());
+      return new Target(
+          List.of(), key.path(), /* replace= */ true, options, current, condition.acl());
     }
     if (current.filter(FileStatus::isDirectory).isPresent()) {
       if (!directories.clear(FilePath.parse(key.path()))) {
@@ -312,6 +410,7 @@ final class Publisher {
     }
     condition.check(current.map(status -> StoredObject.of(fs, key.text(), status)));
     return new Target(
+        List.of(),
         key.path(),
         current.isPresent(),
         current.map(options::ifUnchanged).orElse(options),

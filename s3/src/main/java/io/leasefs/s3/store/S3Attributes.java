@@ -4,17 +4,16 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Changes;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileDetails;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.Tags;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,14 +24,15 @@ import java.util.Optional;
  * apply when the file is modified by other means.
  */
 final class S3Attributes {
-  private static final String OBJECT = "s3.object";
+  private static final String OBJECT = KeyVersions.OBJECT_XATTR;
   private static final String TAGS = "s3.tags";
   private static final String UPLOAD = "s3.upload";
   private static final String POINTER = "s3.moved";
   private static final String BUCKET = "s3.bucket";
   private static final String IMPLICIT = Changes.IMPLICIT_MARK;
   private static final String CREATOR = "creator=";
-  private static final String KEPT = "kept";
+
+  static final Xattrs OF_KEPT_DIRECTORY = Xattrs.NONE.with(IMPLICIT, "kept".getBytes(ISO_8859_1));
 
   /** Stands for the content of a staged file whose version is not known yet. */
   private static final String PLANNED = "planned";
@@ -122,7 +122,7 @@ final class S3Attributes {
       }
     }
     if (!isImplicit(directory)) {
-      changes.add(set(Xattrs.NONE.with(IMPLICIT, KEPT.getBytes(ISO_8859_1))));
+      changes.add(set(OF_KEPT_DIRECTORY));
     }
     return changes;
   }
@@ -140,10 +140,6 @@ final class S3Attributes {
     if (status.details().xattrs().names().contains(TAGS)) {
       remove(fs, status.path().text(), TAGS);
     }
-  }
-
-  static void removeMetadata(LeaseFs fs, String path) {
-    remove(fs, path, OBJECT);
   }
 
   private static void remove(LeaseFs fs, String path, String name) {
@@ -173,22 +169,23 @@ final class S3Attributes {
     return Xattrs.NONE.with(IMPLICIT, createdBy(creator));
   }
 
-  static void setCreated(LeaseFs fs, FileStatus directory) {
-    fs.setXattr(FilePath.ofId(directory.id()).text(), IMPLICIT, createdBy(directory.owner()));
-  }
-
   /** Whether a gateway created a directory, and it has not been given to another user since. */
   static boolean isCreated(FileStatus directory) {
     return directory.isDirectory()
-        && directory
-            .details()
-            .xattrs()
-            .get(IMPLICIT)
-            .filter(mark ->
-                directory.owner().isEmpty()
-                    ? new String(mark, ISO_8859_1).startsWith(CREATOR)
-                    : Arrays.equals(mark, createdBy(directory.owner())))
+        && creator(directory)
+            .filter(user -> directory.owner().isEmpty() || user.equals(directory.owner()))
             .isPresent();
+  }
+
+  /** The user for whom a gateway created a directory, if it has recorded that. */
+  static Optional<String> creator(FileStatus directory) {
+    return directory
+        .details()
+        .xattrs()
+        .get(IMPLICIT)
+        .map(mark -> new String(mark, ISO_8859_1))
+        .filter(mark -> mark.startsWith(CREATOR))
+        .map(mark -> mark.substring(CREATOR.length()));
   }
 
   /** Whether an older gateway marked a directory, which says nothing about its creator. */
@@ -199,10 +196,6 @@ final class S3Attributes {
 
   private static byte[] createdBy(String user) {
     return (CREATOR + user).getBytes(ISO_8859_1);
-  }
-
-  static void setImplicit(LeaseFs fs, String path) {
-    fs.setXattr(path, IMPLICIT, KEPT.getBytes(ISO_8859_1));
   }
 
   static boolean hasForeign(FileStatus directory) {

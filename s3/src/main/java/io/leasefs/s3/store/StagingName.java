@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class StagingName {
   static final String PREFIX = FilePath.S3_STAGING_PREFIX;
 
-  /** Sorts after all staging names. */
-  static final String END = PREFIX + "~";
-
   private static final int PAGE = 100;
   private static final String NEW_DIRECTORY = PREFIX + "new-";
   private static final String POINTER = PREFIX + "moved-";

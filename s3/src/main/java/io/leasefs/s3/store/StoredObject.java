@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.primitives.Longs;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -31,7 +31,7 @@ public record StoredObject(
 
   /** Waits for the length of an open file, on which both the size and the ETag depend. */
   static StoredObject of(LeaseFs fs, String key, FileStatus found) {
-    return ContentEtags.apply(fs, List.of(withoutChecksum(fs, key, found))).getFirst();
+    return ContentEtags.apply(fs, withoutChecksum(fs, key, found));
   }
 
   /** Like {@link #of}, for a caller that applies {@link ContentEtags} to many objects at once. */
@@ -46,15 +46,8 @@ public record StoredObject(
             .withTags(S3Attributes.tags(status)));
   }
 
-  /**
-   * A directory is an object if a client has put it, or if it is empty and not implicit. A link is
-   * not.
-   */
   static boolean isObject(FileStatus status) {
-    return status.isDirectory()
-        ? (status.chunkCount() == 0 && !S3Attributes.isImplicit(status))
-            || S3Attributes.metadata(status).isPresent()
-        : !status.isSymlink();
+    return KeyVersions.isObject(status);
   }
 
   static boolean isObjectAt(String key, FileStatus status) {

@@ -57,7 +57,7 @@ public record Upload(ObjectKey key, FileStatus directory, Plan plan) {
           .put("tags", tags.toHeader())
           .put("lock-mode", lock.retention().map(it -> it.mode().name()).orElse(""))
           .put("lock-until", lock.retention().map(it -> Timestamps.exactXml(it.until())).orElse(""))
-          .put("legal-hold", lock.legalHold() ? "ON" : "")
+          .put("legal-hold", lock.legalHold() ? "ON" : lock.holdReleased() ? "OFF" : "")
           .put("acl", acl.name())
           .put("algorithm", algorithm.map(Enum::name).orElse(""))
           .put("type", checksumType());
@@ -71,7 +71,9 @@ public record Upload(ObjectKey key, FileStatus directory, Plan plan) {
     /** The lock of the object, without a retention that has ended during the upload. */
     ObjectLock lockAt(Instant now) {
       return new ObjectLock(
-          lock.retention().filter(it -> it.until().isAfter(now)), lock.legalHold());
+          lock.retention().filter(it -> it.until().isAfter(now)),
+          lock.legalHold(),
+          lock.holdReleased());
     }
   }
 
@@ -93,7 +95,8 @@ public record Upload(ObjectKey key, FileStatus directory, Plan plan) {
             .flatMap(mode ->
                 Timestamps.parseXml(fields.get("lock-until"))
                     .map(until -> new Retention(mode, until)));
-    return new ObjectLock(retention, fields.get("legal-hold").equals("ON"));
+    String hold = fields.get("legal-hold");
+    return new ObjectLock(retention, hold.equals("ON"), hold.equals("OFF"));
   }
 
   /**

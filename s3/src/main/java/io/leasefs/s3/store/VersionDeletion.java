@@ -1,6 +1,6 @@
 package io.leasefs.s3.store;
 
-import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.KeyVersions.Name;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -11,100 +11,84 @@ import io.leasefs.common.model.ObjectVersion;
 import io.leasefs.common.model.VersionId;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.store.ImplicitDirectories.Removal;
+import io.leasefs.s3.store.ObjectDeletion.Attempt;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Adds delete markers and deletes versions. A marker needs no directory, so the key's directories
- * are pruned when its file leaves the live tree, and created again when an old version returns.
+ * Plans new delete markers and the deletion of versions. A marker needs no directory, so the key's
+ * directories are pruned when its file leaves the live tree, and created again when an old version
+ * returns.
  */
 final class VersionDeletion {
-  private final LeaseFs fs;
-  private final ObjectLookup lookup;
-  private final ImplicitDirectories directories;
+  private VersionDeletion() {}
 
-  VersionDeletion(LeaseFs fs, ObjectLookup lookup, ImplicitDirectories directories) {
-    this.fs = fs;
-    this.lookup = lookup;
-    this.directories = directories;
-  }
-
-  /** Returns empty if the caller must try again. */
-  Optional<Deletion> attempt(ObjectKey key, DeleteCondition condition, boolean bypassGovernance) {
-    Optional<ObjectVersion> found = lookup.version(key);
-    if (found.isEmpty() && lookup.isAliasOfNull(key)) {
-      return Optional.of(Deletion.of(key));
-    }
-    Optional<FileStatus> live =
-        found.filter(it -> it.latest() && !it.marker()).map(ObjectVersion::status);
-    List<PathChange.At> changes = new ArrayList<>();
+  static Attempt plan(DeleteRequest request, FoundEntries entries, ObjectLookup lookup) {
+    ObjectKey key = request.key();
+    boolean bypassGovernance = request.bypassGovernance().getAsBoolean();
+    FilePath path = FilePath.parse(key.path());
     Optional<VersionId> target = key.version();
-    if (!condition.isNone()) {
+    Optional<ObjectVersion> found = entries.version(new Name(path, target));
+    Attempt nothing = Attempt.of(Removal.NONE, Deletion.of(key));
+    if (found.filter(it -> it.status().isDirectory() || it.status().isSymlink()).isPresent()) {
+      if (!request.condition().isNone() && lookup.version(key).isPresent()) {
+        throw S3Exception.preconditionFailed(); // The key's latest version is a marker.
+      }
+      return nothing;
+    }
+    // The master also accepts the file id of the version "null". The gateway must not, or a request
+    // could avoid a policy's condition on the version id.
+    if (target.isPresent() && found.isPresent() && !found.get().id().equals(target.get())) {
+      return nothing;
+    }
+    List<PathChange.At> changes = new ArrayList<>();
+    if (!request.condition().isNone()) {
       if (found.isEmpty()) {
-        return Optional.of(Deletion.of(key));
+        return nothing;
       }
       if (found.get().marker()) {
         throw S3Exception.preconditionFailed();
       }
       StoredObject object = lookup.readable(key, found.get().status());
-      condition.check(object);
+      request.condition().check(object);
       changes.add(GuardedChanges.unchanged(object.status(), key.address(object.status())));
       // The id "null" may name another file by the time of the change.
       target = target.map(_ -> object.status().lastingVersionId());
-    } else if (target.isEmpty() && live.isEmpty() && isDirectoryOrLink(key)) {
-      return Optional.of(Deletion.of(key));
     }
-    changes.add(
-        new PathChange.DeleteVersion(target, bypassGovernance).at(FilePath.parse(key.path())));
+    changes.add(new PathChange.DeleteVersion(target, bypassGovernance).at(path));
+    Optional<PathChange.At> mark =
+        found
+            .filter(it -> it.latest() && !it.marker())
+            .map(ObjectVersion::status)
+            .flatMap(live ->
+                ImplicitDirectories.toMark(live, ImplicitDirectories.parentOf(live, entries)));
+    boolean marker = found.filter(ObjectVersion::marker).isPresent();
+    // Even a version that was old at the lookup may have become the live file since.
+    return new Attempt(
+        new Removal(mark, changes, Optional.of(key.parent())),
+        applied -> result(key, marker, applied),
+        found.filter(it -> !it.latest()).isPresent());
+  }
 
+  private static Deletion result(
+      ObjectKey key, boolean marker, Outcome<Optional<FileStatus>> applied) {
     try {
-      live.ifPresent(directories::prepareDelete);
-      Optional<FileStatus> result = applyCreatingDirectories(key, changes);
-      // Even a version that was old at the lookup may have become the live file since.
-      directories.prune(key.parent());
-      return Optional.of(
-          target.isEmpty()
-              ? Deletion.ofNewMarker(result.map(FileStatus::versionId))
-              : new Deletion(key.version(), found.filter(ObjectVersion::marker).isPresent()));
-    } catch (LeaseFsException failure) {
-      if (failure.reason() == ErrorReason.NO_SUCH_VERSION) {
-        return Optional.of(Deletion.of(key));
+      Optional<FileStatus> result = applied.get();
+      if (key.version().isEmpty()) {
+        return Deletion.ofNewMarker(result.map(FileStatus::versionId));
       }
-      if (Lookups.isOccupied(failure) || failure.code() == ErrorCode.NOT_A_DIRECTORY) {
+    } catch (LeaseFsException failure) {
+      if (failure.reason() != ErrorReason.CONDITION_FAILED
+          && (Lookups.isOccupied(failure) || failure.code() == ErrorCode.NOT_A_DIRECTORY)) {
         throw S3Error.KEY_CONFLICT.exception(
             "The version below this marker cannot become current while a file or directory is in its way.");
       }
-      if (failure.reason() == ErrorReason.CONDITION_FAILED
-          || failure.code() == ErrorCode.NOT_FOUND) {
-        Lookups.requireBucket(fs, key.bucket());
-        return Optional.empty();
-      }
-      throw failure;
-    }
-  }
-
-  private boolean isDirectoryOrLink(ObjectKey key) {
-    return Lookups.find(fs, key.path())
-        .filter(it -> it.isDirectory() || it.isSymlink())
-        .isPresent();
-  }
-
-  private Optional<FileStatus> applyCreatingDirectories(
-      ObjectKey key, List<PathChange.At> changes) {
-    try {
-      return fs.apply(changes);
-    } catch (LeaseFsException failure) {
-      if (failure.reason() != ErrorReason.NO_PARENT) {
+      if (failure.reason() != ErrorReason.NO_SUCH_VERSION) {
         throw failure;
       }
     }
-    try {
-      directories.create(directories.nearest(key), key.parent());
-      return fs.apply(changes);
-    } finally {
-      // They stay empty if no version has returned.
-      directories.prune(key.parent());
-    }
+    return new Deletion(key.version(), marker);
   }
 }

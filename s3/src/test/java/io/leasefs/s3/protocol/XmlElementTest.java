@@ -16,6 +16,22 @@ class XmlElementTest {
         .isEqualTo("b");
   }
 
+  @Test
+  void prefixesAreIgnored() {
+    byte[] document = "<s3:a xmlns:s3='u'><s3:b>c</s3:b></s3:a>".getBytes(UTF_8);
+    assertThat(XmlElement.parse(document, "a").require("b")).isEqualTo("c");
+  }
+
+  @Test
+  void namespaceDeclarationsCountTowardsTheLimitOnAttributes() {
+    StringBuilder document = new StringBuilder("<a");
+    for (int i = 0; i <= 10_000; i++) {
+      document.append(" xmlns:n").append(i).append("='u'");
+    }
+    assertThatThrownBy(() -> XmlElement.parse((document + "/>").getBytes(UTF_8), "a"))
+        .isInstanceOf(S3Exception.class);
+  }
+
   @ParameterizedTest
   @CsvSource({"<a>|<b></c></a>, 2, 6", "<a>||bü</a>, 3, 2", "<a>, 1, 4", "'', 1, 1"})
   void aSyntaxErrorHasItsPosition(String lines, int line, int column) {

@@ -20,6 +20,11 @@ public record Health(boolean serving, String state, Map<String, ?> facts) {
     facts = Collections.unmodifiableMap(new LinkedHashMap<>(facts));
   }
 
+  /** A server that cannot work, with the reason in the field {@code problem}. */
+  public static Health failing(String state, String problem) {
+    return new Health(/* serving= */ false, state, Map.of("problem", problem));
+  }
+
   String toJson() {
     Map<String, Object> line = new LinkedHashMap<>();
     line.put("serving", serving);

@@ -53,7 +53,10 @@ public final class BucketAudit {
                     CompletableFuture.allOf(
                         forAll(
                             buckets.modeled,
-                            bucket -> bucket.check(requests, KeyVersions.MAX_PAGE, true)),
+                            bucket ->
+                                bucket
+                                    .check(requests, KeyVersions.MAX_PAGE, true)
+                                    .thenCompose(_ -> bucket.checkObjects(requests))),
                         forAll(
                             buckets.locks.inForce(),
                             lock -> ObjectLockWorkload.read(requests, lock)))),

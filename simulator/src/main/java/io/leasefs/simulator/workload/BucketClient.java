@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The requests of the workloads in versioned buckets. */
 final class BucketClient {
@@ -83,16 +85,32 @@ final class BucketClient {
   /** All versions of the keys that have old ones, read in pages of the given size. */
   CompletableFuture<List<ObjectVersion>> listOld(FilePath bucket, int limit) {
     return list(
-        KeyVersions.Query.list(bucket, "", "", "", Optional.empty(), limit), new ArrayList<>());
+        KeyVersions.Query.list(bucket, "", "", "", Optional.empty(), limit),
+        KeyVersions.Page::versions,
+        new ArrayList<>());
   }
 
-  private CompletableFuture<List<ObjectVersion>> list(
-      KeyVersions.Query query, List<ObjectVersion> found) {
+  /** The keys of the current files and the common prefixes, read one at a time. */
+  CompletableFuture<List<String>> listKeys(FilePath bucket, String delimiter) {
+    return list(
+        KeyVersions.Query.objects(KeyVersions.Kind.OBJECTS, bucket, "", delimiter, "", 1),
+        page ->
+            Stream.concat(
+                    page.objects().orElseThrow().stream()
+                        .filter(Trees::isFile)
+                        .map(file -> file.path().text().substring(bucket.text().length() + 1)),
+                    page.prefixes().stream())
+                .toList(),
+        new ArrayList<>());
+  }
+
+  private <T> CompletableFuture<List<T>> list(
+      KeyVersions.Query query, Function<KeyVersions.Page, List<T>> items, List<T> found) {
     return ask(query)
         .thenCompose(page -> {
-          found.addAll(page.versions());
+          found.addAll(items.apply(page));
           return page.next()
-              .map(next -> list(query.continued(next, query.limit()), found))
+              .map(next -> list(query.continued(next, query.limit()), items, found))
               .orElseGet(() -> CompletableFuture.completedFuture(found));
         });
   }

@@ -128,6 +128,24 @@ final class ModeledBucket {
         });
   }
 
+  /** Compares the listing of current objects with the model, after a {@link #check}. */
+  CompletableFuture<?> checkObjects(BucketClient requests) {
+    // This delimiter makes the keys d/a and e/a their own common prefixes.
+    return requests
+        .listKeys(root, "/a")
+        .thenAccept(listed -> {
+          loop.evaluated(NAME);
+          if (!listed.equals(liveKeys(model))
+              && !listed.equals(liveKeys(unconfirmed.orElse(model)))) {
+            loop.violated(NAME, root + " lists " + listed + " instead of " + liveKeys(model));
+          }
+        });
+  }
+
+  private static List<String> liveKeys(BucketModel model) {
+    return KEYS.stream().filter(model.liveKeys()::contains).toList();
+  }
+
   /** A file keeps its time for as long as it is old. The listing must match the model. */
   private void checkReplacementTimes(List<ObjectVersion> found) {
     for (ObjectVersion version : found) {

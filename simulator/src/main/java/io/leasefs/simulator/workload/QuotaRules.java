@@ -11,6 +11,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RetainedBytes;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
@@ -208,11 +209,20 @@ public final class QuotaRules implements Checks.LogObserver {
     for (FilePath directory : namesBelow.elementSet()) {
       long length = view.usage(directory).lengthBytes();
       long after = length + needed * namesBelow.count(directory);
-      if (exceeds(length, after, view.quota(directory).quota().maxBytes())) {
+      QuotaUsage usage = view.quota(directory);
+      if (exceeds(length, after, usage.quota().maxBytes())
+          || (view.keepsVersions(directory.child("any")) && hasTooManyVersions(usage))) {
         return false;
       }
     }
     return true;
+  }
+
+  /** The workloads limit the old versions of a bucket only by its retained bytes. */
+  private static boolean hasTooManyVersions(QuotaUsage bucket) {
+    RetainedBytes retained = bucket.retained().orElseThrow();
+    return exceeds(
+        0, retained.trashBytes() + retained.openBytes(), bucket.quota().maxRetainedBytes());
   }
 
   private List<FileStatus> entries(OperationResult result, StateView view) {

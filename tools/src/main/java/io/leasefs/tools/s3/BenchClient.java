@@ -1,94 +1,148 @@
 package io.leasefs.tools.s3;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.s3.AccessKey;
-import io.leasefs.s3.RequestSigner;
-import io.leasefs.s3.auth.SignatureV4;
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
 import java.net.Proxy;
+import java.net.Socket;
 import java.net.URI;
-import java.util.Map;
+import java.util.Locale;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 
-/** A minimal S3 client that streams unsigned payloads. Thread-safe. */
-final class BenchClient {
-  private static final int BUFFER_BYTES = 256 << 10;
+/**
+ * One HTTP/1.1 connection, for one thread. It needs much less CPU time than the JDK's clients,
+ * which would take that time from the servers that are measured.
+ */
+final class BenchClient implements Closeable {
+  /**
+   * A signed request, which can be sent repeatedly.
+   *
+   * @param block repeated until the body has {@code bodyBytes}
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Requests share a block, and are never compared.
+  record Request(String head, byte[] block, long bodyBytes) {}
+
+  /** The text is empty unless the body is XML. */
+  record Response(int status, long bodyBytes, String text) {}
 
   private final URI endpoint;
-  private final RequestSigner signer;
+  private Socket socket;
+  private InputStream in;
+  private OutputStream out;
+  private final byte[] buffer = new byte[128 << 10];
+  private int position;
+  private int end;
 
-  BenchClient(URI endpoint, AccessKey key) {
+  BenchClient(URI endpoint) throws IOException {
     this.endpoint = endpoint;
-    this.signer = new RequestSigner(key, endpoint.getAuthority());
+    connect();
   }
 
-  /** Sends {@code length} bytes that repeat a block. */
-  void put(String path, byte[] block, long length) throws IOException {
-    HttpURLConnection request = open("PUT", path, Map.of());
-    request.setDoOutput(true);
-    request.setFixedLengthStreamingMode(length);
-    try (OutputStream body = request.getOutputStream()) {
-      for (long left = length; left > 0; left -= block.length) {
-        body.write(block, 0, (int) Math.min(left, block.length));
+  private void connect() throws IOException {
+    boolean secure = endpoint.getScheme().equals("https");
+    int port = endpoint.getPort() >= 0 ? endpoint.getPort() : secure ? 443 : 80;
+    Socket plain = new Socket(Proxy.NO_PROXY);
+    plain.connect(new InetSocketAddress(endpoint.getHost(), port), 10_000);
+    plain.setTcpNoDelay(true);
+    plain.setSoTimeout(300_000);
+    socket = secure ? handshake(plain, endpoint.getHost()) : plain;
+    in = socket.getInputStream();
+    out = new BufferedOutputStream(socket.getOutputStream(), 16 << 10);
+  }
+
+  private static Socket handshake(Socket plain, String host) throws IOException {
+    var factory = (SSLSocketFactory) SSLSocketFactory.getDefault();
+    var tls = (SSLSocket) factory.createSocket(plain, host, plain.getPort(), /* autoClose= */ true);
+    SSLParameters parameters = tls.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    tls.setSSLParameters(parameters);
+    tls.startHandshake();
+    return tls;
+  }
+
+  Response send(Request request) throws IOException {
+    out.write(request.head().getBytes(ISO_8859_1));
+    for (long left = request.bodyBytes(); left > 0; left -= request.block().length) {
+      out.write(request.block(), 0, (int) Math.min(left, request.block().length));
+    }
+    out.flush();
+    String first = line();
+    if (!first.startsWith("HTTP/1.") || first.length() < 12) {
+      throw new IOException("the answer is not HTTP");
+    }
+    long length = 0;
+    boolean chunked = false;
+    boolean xml = false;
+    boolean last = false;
+    for (String header = line(); !header.isEmpty(); header = line()) {
+      String lower = header.toLowerCase(Locale.ROOT);
+      if (lower.startsWith("content-length:") && !request.head().startsWith("HEAD")) {
+        length = Long.parseLong(lower.substring(lower.indexOf(':') + 1).strip());
+      }
+      chunked |= lower.startsWith("transfer-encoding:") && !request.head().startsWith("HEAD");
+      last |= lower.equals("connection: close");
+      xml |= lower.startsWith("content-type:") && lower.contains("xml");
+    }
+    StringBuilder text = new StringBuilder();
+    read(length, xml, text);
+    while (chunked) {
+      long size = Long.parseLong(line(), 16);
+      read(size, xml, text);
+      length += size;
+      chunked = line().isEmpty() && size > 0;
+    }
+    if (last) {
+      close();
+      connect();
+    }
+    return new Response(Integer.parseInt(first, 9, 12, 10), length, text.toString());
+  }
+
+  private void read(long bytes, boolean keep, StringBuilder text) throws IOException {
+    for (long left = bytes; left > 0; ) {
+      fill();
+      int count = (int) Math.min(left, end - position);
+      text.append(keep ? new String(buffer, position, count, ISO_8859_1) : "");
+      position += count;
+      left -= count;
+    }
+  }
+
+  private String line() throws IOException {
+    for (String line = ""; ; ) {
+      fill();
+      int start = position;
+      while (position < end && buffer[position] != '\n') {
+        position++;
+      }
+      line = line.concat(new String(buffer, start, position - start, ISO_8859_1));
+      if (position < end) {
+        position++;
+        return line.stripTrailing();
       }
     }
-    response(request).close();
   }
 
-  /** Reads an object, and fails unless it has the expected length. */
-  void get(String path, long length) throws IOException {
-    long received = 0;
-    try (InputStream body = response(open("GET", path, Map.of()))) {
-      byte[] buffer = new byte[Math.clamp(length, 1, BUFFER_BYTES)];
-      for (int count = body.read(buffer); count >= 0; count = body.read(buffer)) {
-        received += count;
-      }
-    }
-    if (received != length) {
-      throw new LeaseFsException(
-          ErrorCode.CORRUPT, path + ": received " + received + " bytes instead of " + length);
-    }
-  }
-
-  /** Reads one page of keys, and fails if it is empty. */
-  void list(String bucket, String after) throws IOException {
-    try (InputStream body =
-        response(open("GET", bucket, Map.of("list-type", "2", "start-after", after)))) {
-      if (!new String(body.readAllBytes(), UTF_8).contains("<Key>")) {
-        throw new LeaseFsException(ErrorCode.INTERNAL, bucket + ": lists no key after " + after);
+  private void fill() throws IOException {
+    if (position == end) {
+      position = 0;
+      end = in.read(buffer);
+      if (end < 0) {
+        throw new EOFException("the server has closed the connection");
       }
     }
   }
 
-  void delete(String path) throws IOException {
-    response(open("DELETE", path, Map.of())).close();
-  }
-
-  private HttpURLConnection open(String method, String path, Map<String, String> query)
-      throws IOException {
-    URI uri =
-        endpoint.resolve(path + (query.isEmpty() ? "" : "?" + SignatureV4.canonicalQuery(query)));
-    HttpURLConnection request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
-    request.setRequestMethod(method);
-    request.setInstanceFollowRedirects(false);
-    request.setConnectTimeout(10_000);
-    request.setReadTimeout(120_000);
-    signer.sign(method, path, query, Map.of()).forEach(request::setRequestProperty);
-    return request;
-  }
-
-  private static InputStream response(HttpURLConnection request) throws IOException {
-    int status = request.getResponseCode();
-    if (status / 100 != 2) {
-      throw new LeaseFsException(
-          status == 403 ? ErrorCode.PERMISSION : ErrorCode.INTERNAL,
-          request.getRequestMethod() + " " + request.getURL() + ": HTTP status " + status);
-    }
-    return request.getInputStream();
+  @Override
+  public void close() throws IOException {
+    socket.close();
   }
 }

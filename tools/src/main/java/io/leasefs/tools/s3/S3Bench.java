@@ -1,132 +1,189 @@
 package io.leasefs.tools.s3;
 
-import com.google.common.collect.Streams;
+import static io.leasefs.tools.s3.BenchBucket.UNLIMITED;
+
 import io.leasefs.client.BulkWriter;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.client.ObjectVersions.Name;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Versioning;
-import io.leasefs.tools.bench.Parallel;
-import java.io.IOException;
+import io.leasefs.tools.s3.BenchBucket.Call;
 import java.nio.ByteBuffer;
-import java.security.SecureRandom;
 import java.util.Arrays;
-import java.util.HexFormat;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SplittableRandom;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Measures one endpoint in a temporary bucket. */
+/** Prepares the objects and the requests of each measurement in one bucket. */
 final class S3Bench {
   private static final int SMALL_BYTES = 4096;
-  private static final int LARGE_OBJECTS = 3;
+  private static final int MIB = 1 << 20;
+  private static final int PAGE = 1000;
   private static final int LISTED_PAGES = 200;
   private static final int FILL_BATCH = 20_000;
+  private static final int FILL_CONNECTIONS = 32;
 
-  private interface Step {
-    void run(int index) throws IOException;
+  enum Row {
+    GET_4K,
+    HEAD,
+    HEAD_ANY,
+    GET_1M,
+    PUT_4K,
+    PUT_1M,
+    LIST_PREFIXES,
+    LIST_KEYS,
+    DELETE,
+    COPY,
+    PUT_LARGE,
+    GET_LARGE;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
   }
 
-  private final BenchClient client;
-  private final int threads;
+  /** At most {@code count} calls, which are all sent if they use up prepared objects. */
+  record Load(int maxConnections, int count, IntFunction<Call> calls) {
+    static Load endless(IntFunction<Call> calls) {
+      return new Load(Integer.MAX_VALUE, Integer.MAX_VALUE, calls);
+    }
+
+    boolean isEndless() {
+      return count == Integer.MAX_VALUE;
+    }
+
+    Load alone() {
+      return new Load(1, count, calls);
+    }
+  }
+
+  final BenchBucket bucket;
 
   /** The cluster behind the endpoint, if known. It fills and empties the bucket much faster. */
   private final @Nullable LeaseFs cluster;
 
-  private final String bucket =
-      "/leasefs-bench-" + HexFormat.of().toHexDigits(new SecureRandom().nextInt());
-  private final byte[] block = new byte[1 << 20];
-
-  /** The objects below this index may exist. */
-  private int objects;
-
+  private final Set<String> stored = new HashSet<>();
+  private int keys;
+  private int loads;
   private boolean versioned;
 
-  /** Creates the bucket. */
-  S3Bench(BenchClient client, int threads, @Nullable LeaseFs cluster) throws IOException {
+  S3Bench(BenchBucket bucket, @Nullable LeaseFs cluster) {
+    this.bucket = bucket;
     this.cluster = cluster;
-    this.client = client;
-    this.threads = threads;
-    new SplittableRandom(1).nextBytes(block);
-    client.put(bucket, block, 0);
   }
 
-  /** Operations per second. */
-  record Rates(double put, double get) {}
-
-  /** Writes and reads {@code count} objects of 4 KiB, after as many to warm up. */
-  Rates small(int count) throws IOException {
-    var _ = measure(count, threads, SMALL_BYTES);
-    return measure(count, threads, SMALL_BYTES);
+  /** Stores what one measurement needs. It follows {@link #fill}. */
+  Load prepare(Row row, long largeBytes) {
+    int page = Math.min(keys, PAGE);
+    String fresh = "new" + loads++ + "-";
+    return switch (row) {
+      case GET_4K -> reads("GET", "small", page, SMALL_BYTES);
+      case HEAD -> reads("HEAD", "small", page, SMALL_BYTES);
+      case HEAD_ANY -> Load.endless(_ -> bucket.call("HEAD", name(random(keys)), 0));
+      case GET_1M -> reads("GET", "medium", Math.min(keys, 64), MIB);
+      case GET_LARGE -> reads("GET", "large", 1, largeBytes).alone();
+      case PUT_4K -> Load.endless(i -> bucket.put(fresh + i, SMALL_BYTES));
+      case PUT_1M -> Load.endless(i -> bucket.put(fresh + i, MIB));
+      case PUT_LARGE -> Load.endless(i -> bucket.put(fresh + i, largeBytes)).alone();
+      case LIST_KEYS -> Load.endless(_ -> anyPage());
+      case LIST_PREFIXES -> {
+        store(page, 0, i -> "tree/" + name(i) + "/a/k");
+        var query = Map.of("list-type", "2", "prefix", "tree/", "delimiter", "/");
+        Call call = bucket.list(query, name(page - 1) + "/</Prefix>");
+        yield Load.endless(_ -> call);
+      }
+      case COPY -> {
+        store(page, SMALL_BYTES, i -> "small" + i);
+        yield Load.endless(i -> bucket.copy("small" + i % page, fresh + i));
+      }
+      case DELETE -> {
+        int count = Math.min(keys / page, 64);
+        store(count * page, SMALL_BYTES, i -> fresh + i);
+        yield new Load(
+            count,
+            count,
+            i ->
+                bucket.delete(
+                    IntStream.range(i * page, (i + 1) * page)
+                        .mapToObj(key -> "<Key>" + fresh + key + "</Key>")
+                        .toList()));
+      }
+    };
   }
 
-  /** Writes and reads large objects one at a time, after one to warm up. */
-  Rates large(long bytes) throws IOException {
-    var _ = measure(1, 1, bytes);
-    return measure(LARGE_OBJECTS, 1, bytes);
+  /** Signs the requests beforehand, because that would be a large part of their cost. */
+  private Load reads(String method, String prefix, int count, long bytes) {
+    store(count, bytes, i -> prefix + i);
+    long returned = method.equals("GET") ? bytes : 0;
+    var calls =
+        IntStream.range(0, count).mapToObj(i -> bucket.call(method, prefix + i, returned)).toList();
+    return Load.endless(i -> calls.get(i % count));
   }
 
-  private Rates measure(int count, int parallelism, long bytes) throws IOException {
-    int first = objects;
-    objects += count;
-    return new Rates(
-        count / seconds(count, parallelism, i -> client.put(path(first + i), block, bytes)),
-        count / seconds(count, parallelism, i -> client.get(path(first + i), bytes)));
-  }
-
-  /**
-   * Fills the bucket to {@code keys} objects, and returns the median milliseconds of a full page.
-   */
-  double listing(int keys) throws IOException {
-    return listInTurns(List.of(this), keys).getFirst();
-  }
-
-  /** Like {@link #listing} for several buckets, so that a change in speed affects all of them. */
-  static List<Double> listInTurns(List<S3Bench> benches, int keys) throws IOException {
-    for (S3Bench bench : benches) {
-      bench.fill(keys);
+  private void store(int count, long bytes, IntFunction<String> names) {
+    if (count > 0 && stored.add(names.apply(0))) {
+      var _ =
+          bucket.run(
+              Math.min(count, FILL_CONNECTIONS),
+              count,
+              UNLIMITED,
+              i -> bucket.put(names.apply(i), bytes));
     }
-    SplittableRandom random = new SplittableRandom(1);
-    double[][] times = new double[benches.size()][2 * LISTED_PAGES];
+  }
+
+  private Call anyPage() {
+    int after = random(Math.max(1, keys - PAGE));
+    String last = name(Math.min(after + PAGE, keys - 1));
+    return bucket.list(Map.of("list-type", "2", "start-after", name(after)), last + "</Key>");
+  }
+
+  /** Returns the median milliseconds of a page in each bucket. They are listed in turns. */
+  static List<Double> listInTurns(List<S3Bench> benches, int keys) {
+    benches.forEach(bench -> bench.fill(keys));
+    long[][] times = new long[benches.size()][2 * LISTED_PAGES];
     for (int page = 0; page < 2 * LISTED_PAGES; page++) {
-      String after = name(random.nextInt(Math.max(1, keys - 1000)));
       for (int turn = 0; turn < benches.size(); turn++) {
         int index = (page + turn) % benches.size();
         S3Bench bench = benches.get(index);
-        times[index][page] = seconds(1, 1, _ -> bench.client.list(bench.bucket, after));
+        times[index][page] = bench.bucket.run(1, 1, UNLIMITED, _ -> bench.anyPage()).nanos();
       }
     }
     // The first half warms up.
     return Arrays.stream(times)
         .map(all -> Arrays.stream(all).skip(LISTED_PAGES).sorted().toArray()[LISTED_PAGES / 2])
-        .map(median -> 1000 * median)
+        .map(median -> median / 1e6)
         .toList();
   }
 
-  /** Turns versioning on, and replaces the first {@code keys} objects in turn with empty ones. */
-  void addOldVersions(int keys, int count) throws IOException {
-    LeaseFs fs = Objects.requireNonNull(cluster);
-    fs.versions().setState(bucket, Versioning.State.ENABLED);
+  void enableVersioning() {
+    bucket.enableVersioning();
     versioned = true;
-    fill(keys);
-    putEmpty(fs, 0, count, i -> i % keys);
   }
 
-  private void fill(int keys) throws IOException {
-    int first = objects;
-    objects = Math.max(objects, keys);
+  /** Replaces the first {@code replaced} objects in turn with empty ones. */
+  void addOldVersions(int replaced, int count) {
+    enableVersioning();
+    fill(replaced);
+    putEmpty(Objects.requireNonNull(cluster), 0, count, i -> i % replaced);
+  }
+
+  /** Adds empty objects until there are this many. */
+  void fill(int total) {
+    int first = keys;
+    keys = Math.max(keys, total);
     if (cluster == null) {
-      var _ = seconds(objects - first, threads, i -> client.put(path(first + i), block, 0));
-      return;
+      store(keys - first, 0, i -> name(first + i));
+    } else {
+      putEmpty(cluster, first, keys, i -> i);
     }
-    putEmpty(cluster, first, objects, i -> i);
   }
 
   private void putEmpty(LeaseFs fs, int first, int end, IntUnaryOperator key) {
@@ -136,7 +193,7 @@ final class S3Bench {
             .map(key)
             .mapToObj(i ->
                 bulk.put(
-                    path(i),
+                    bucket.path + "/" + name(i),
                     ByteBuffer.allocate(0),
                     CreateOptions.DEFAULT,
                     versioned,
@@ -147,76 +204,19 @@ final class S3Bench {
     }
   }
 
-  void deleteBucket() throws IOException {
-    if (cluster != null) {
-      if (versioned) {
-        deleteVersions(cluster);
-      }
-      cluster.delete(bucket, true, true);
-      return;
-    }
-    var _ = seconds(objects, threads, i -> client.delete(path(i)));
-    client.delete(bucket);
-  }
-
-  private void deleteVersions(LeaseFs fs) {
-    // Current files go last, so that no old version takes their place.
-    List<Name> names;
-    do {
-      names =
-          fs
-              .versions()
-              .listOld(bucket, "", "", "", Optional.empty(), FILL_BATCH)
-              .versions()
-              .stream()
-              .filter(version -> !version.latest())
-              .map(version -> new Name(version.status().path().text(), version.id()))
-              .toList();
-      delete(fs, names);
-    } while (!names.isEmpty());
-    delete(
-        fs,
-        Streams.stream(fs.entries(bucket))
-            .map(file -> new Name(file.path().text(), file.versionId()))
-            .toList());
-  }
-
-  private static void delete(LeaseFs fs, List<Name> names) {
-    Optional<LeaseFsException> failure =
-        fs.versions().deleteAll(names, false, false).values().stream().findFirst();
-    if (failure.isPresent()) {
-      throw failure.get();
+  void deleteBucket() {
+    if (cluster == null || versioned) {
+      bucket.remove();
+    } else {
+      cluster.delete(bucket.path, true, true);
     }
   }
 
-  private String path(int index) {
-    return bucket + "/" + name(index);
+  private static int random(int bound) {
+    return ThreadLocalRandom.current().nextInt(bound);
   }
 
   private static String name(int index) {
     return "k" + (1_000_000_000 + index);
-  }
-
-  private static double seconds(int count, int parallelism, Step step) throws IOException {
-    AtomicInteger next = new AtomicInteger();
-    Parallel.Task<Boolean> worker =
-        _ -> {
-          try {
-            for (int i = next.getAndIncrement(); i < count; i = next.getAndIncrement()) {
-              step.run(i);
-            }
-            return true;
-          } finally {
-            next.set(count);
-          }
-        };
-    long start = System.nanoTime();
-    try {
-      var _ = Parallel.run(parallelism, parallelism, worker);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted");
-    }
-    return (System.nanoTime() - start) / 1e9;
   }
 }

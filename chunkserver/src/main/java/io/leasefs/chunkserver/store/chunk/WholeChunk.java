@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A small sealed replica that arrives in one piece and goes straight into a pack.
+ * A sealed replica that arrives in one piece, and gets a pack record without having had a journal.
  *
  * @param snapshot has a seal that the content has been verified against
  */
@@ -46,11 +46,12 @@ public record WholeChunk(
         Optional.of(point));
   }
 
-  public PackRecord toRecord(Member self) {
+  /** Leaves out content of more than {@code maxPackedBytes}, which needs a data file. */
+  public PackRecord toRecord(Member self, int maxPackedBytes) {
     Checksums blocks = Checksums.of(content, BlockTable.BLOCK);
     return SealedReplica.toRecord(
         ReplicaImage.committed(spec, self, promised, Certainty.CERTAIN, snapshot),
         Fragments.of(0, content, blocks),
-        content);
+        content.remaining() <= maxPackedBytes ? content : null);
   }
 }

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the small chunks of one replication factor: one batch at a time to each server, or several
- * along a chain. A batch counts only if every server of its reservation acknowledges it; otherwise
- * it is stored again under a new reservation. Confined to the serial executor.
+ * if they go along a chain or have large chunks. A batch counts only if every server of its
+ * reservation acknowledges it; otherwise it is stored again under a new reservation. Confined to
+ * the serial executor.
  */
 final class ChunkUploader {
   private static final int MIN_RESERVED = 16;
@@ -141,7 +142,7 @@ final class ChunkUploader {
   private boolean mayStart() {
     return !queue.isEmpty()
         && attemptFailure == null
-        && running < (usesChain() ? ChainPolicy.WINDOW : 1);
+        && running < (usesChain() || queue.element().upload.isLarge() ? ChainPolicy.WINDOW : 1);
   }
 
   private boolean usesChain() {

@@ -1,5 +1,6 @@
 package io.leasefs.client.write.small;
 
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Chunk;
 import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Target;
@@ -16,6 +17,12 @@ import java.util.function.Consumer;
 final class HandleRange {
   /** Limits how much data goes to one set of servers. */
   private static final long MAX_BYTES = 32L << 20;
+
+  /**
+   * What a chunk above {@link SmallFiles#MAX_FILE_BYTES} counts as. Such chunks can be erasure
+   * coded, and a stripe needs its chunks on different servers.
+   */
+  private static final long LARGE_CHUNK_BYTES = MAX_BYTES / 4;
 
   private final Reservation reservation;
   private final Consumer<Reservation> release;
@@ -52,7 +59,7 @@ final class HandleRange {
     FileId file = upload.file().orElse(new FileId(reservation.firstFile().value() + taken));
     taken++;
     inUse++;
-    bytes += upload.content().remaining();
+    bytes += upload.isLarge() ? LARGE_CHUNK_BYTES : upload.content().remaining();
     retired = taken == reservation.count() || bytes >= MAX_BYTES;
     return new Chunk(
         new ChunkSpec(handle, file, upload.chunkBytes(), upload.durability(), upload.origin()),

@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The client's side of the small-file protocol. Thread-safe and non-blocking; callers bound how
@@ -251,6 +252,18 @@ public final class SmallFileClient {
       Optional<Long> modifiedMillis,
       PublishOptions options,
       boolean synced) {
+    return put(List.of(), file, content, replace, modifiedMillis, options, synced);
+  }
+
+  /** Like the other puts, in one atomic group with the changes that precede it. */
+  public CompletableFuture<FileStatus> put(
+      List<PathChange.At> before,
+      Create file,
+      ByteBuffer content,
+      boolean replace,
+      Optional<Long> modifiedMillis,
+      PublishOptions options,
+      boolean synced) {
     if (file.chunkBytes() < ChunkSpec.MIN_CAPACITY || file.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -269,7 +282,7 @@ public final class SmallFileClient {
             new Write(
                     file.path(),
                     upload.map(one -> one.withSettings(as.settings())),
-                    stored -> new Put(as, stored, replace, modifiedMillis, options),
+                    stored -> after(before, new Put(as, stored, replace, modifiedMillis, options)),
                     false)
                 .start();
     CompletableFuture<Answer> answer =
@@ -283,6 +296,12 @@ public final class SmallFileClient {
                         ? defaults.resolve(file).thenCompose(write)
                         : CompletableFuture.completedFuture(first));
     return FileErrors.withPath(file.path(), answer.thenApply(Answer::statusOrThrow));
+  }
+
+  private static Change after(List<PathChange.At> before, Change last) {
+    return before.isEmpty()
+        ? last
+        : new ChangeGroup(Stream.<Change>concat(before.stream(), Stream.of(last)).toList());
   }
 
   /**
@@ -415,7 +434,10 @@ public final class SmallFileClient {
         attempt();
       } else {
         pendingWrites--;
-        pacer.callerAnswered();
+        // A caller with large files takes too long to return for others to wait for it.
+        if (upload.filter(Upload::isLarge).isEmpty()) {
+          pacer.callerAnswered();
+        }
         result.complete(answer);
       }
     }

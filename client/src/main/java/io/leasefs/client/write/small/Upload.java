@@ -1,5 +1,6 @@
 package io.leasefs.client.write.small;
 
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.Durability;
@@ -46,6 +47,10 @@ record Upload(
             Crc32c.of(copy),
             synced,
             ChunkOrigin.NONE));
+  }
+
+  boolean isLarge() {
+    return content.remaining() > SmallFiles.MAX_FILE_BYTES;
   }
 
   /** Whether the client must ask for an fsync, which chunks that are SYNCED get by themselves. */

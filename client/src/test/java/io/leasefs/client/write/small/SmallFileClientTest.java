@@ -119,6 +119,14 @@ class SmallFileClientTest {
   }
 
   @Test
+  void fewLargeChunksShareTheirServers() {
+    var puts = put(12, SmallFiles.MAX_FILE_BYTES + 1);
+    time.pass(10 * SECOND);
+    assertThat(puts).allSatisfy(put -> assertThat(put).isCompleted());
+    assertThat(reservations).hasSize(3);
+  }
+
+  @Test
   void aRefusedLockFailsNoOtherFileOfItsBatch() {
     var held = PublishOptions.NONE.withLock(new ObjectLock(Optional.empty(), true));
     var before = put(2, 0);

@@ -198,6 +198,7 @@ public final class CachingCodec {
             .setRevocations(from.revocations())
             .addAllConditions(ProtoCodec.each(from.conditions(), CONDITION::toProto));
     from.found().ifPresent(layout -> to.setFound(ProtoCodec.toProto(layout)));
+    from.readToken().ifPresent(token -> to.setReadToken(TokenCodec.toProto(token)));
     return to.build();
   }
 
@@ -206,7 +207,8 @@ public final class CachingCodec {
         optional(from.hasFound(), from.getFound(), ProtoCodec::toModel),
         from.getLeased(),
         from.getRevocations(),
-        ProtoCodec.each(from.getConditionsList(), CONDITION::toModel));
+        ProtoCodec.each(from.getConditionsList(), CONDITION::toModel),
+        optional(from.hasReadToken(), from.getReadToken(), TokenCodec::toModel));
   }
 
   public static AllowanceProto toProto(Delegating.Allowance from) {

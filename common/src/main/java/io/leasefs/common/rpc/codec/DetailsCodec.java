@@ -57,7 +57,7 @@ public final class DetailsCodec {
     if (!versions.id().isNull()) {
       to.setVersionId(versions.id().text());
     }
-    if (!versions.lock().isNone()) {
+    if (!versions.lock().equals(ObjectLock.NONE)) {
       to.setObjectLock(VersioningCodec.toProto(versions.lock()));
     }
     if (!versions.versioning().isOff()) {
@@ -126,7 +126,7 @@ public final class DetailsCodec {
             .setSkipTrash(value.skipTrash())
             .setExpendable(value.expendable())
             .addAllXattrs(toProto(value.xattrs()));
-    if (!value.lock().isNone()) {
+    if (!value.lock().equals(ObjectLock.NONE)) {
       to.setLock(VersioningCodec.toProto(value.lock())).setClientMillis(value.clientMillis());
     }
     value

@@ -56,6 +56,7 @@ public final class PathChangeCodec {
     } else if (value instanceof PathChange.RequirePermissions require) {
       to.getRequirePermissionsBuilder()
           .setMode(require.mode())
+          .setOfNewFile(require.ofNewFile())
           .setAccess(AclCodec.toProto(require.acl().access()))
           .setDefaults(AclCodec.toProto(require.acl().defaults()));
     } else if (value instanceof PathChange.Mkdir mkdir) {
@@ -201,7 +202,8 @@ public final class PathChangeCodec {
   private static PathChange toModel(PathChangeProto.RequirePermissions from) {
     return new PathChange.RequirePermissions(
         from.getMode(),
-        new Acl(AclCodec.toModel(from.getAccess()), AclCodec.toModel(from.getDefaults())));
+        new Acl(AclCodec.toModel(from.getAccess()), AclCodec.toModel(from.getDefaults())),
+        from.getOfNewFile());
   }
 
   private static PathChange toModel(PathChangeProto.SetAcl from) {

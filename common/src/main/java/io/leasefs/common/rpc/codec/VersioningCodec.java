@@ -31,6 +31,7 @@ public final class VersioningCodec {
 
   public static ObjectLockProto toProto(ObjectLock value) {
     var to = ObjectLockProto.newBuilder().setLegalHold(value.legalHold());
+    to.setHoldReleased(value.holdReleased());
     value.retention().ifPresent(it -> to.setRetention(toProto(it)));
     return to.build();
   }
@@ -100,7 +101,8 @@ public final class VersioningCodec {
   public static ObjectLock toModel(ObjectLockProto from) {
     return new ObjectLock(
         optional(from.hasRetention(), from.getRetention(), VersioningCodec::toModel),
-        from.getLegalHold());
+        from.getLegalHold(),
+        from.getHoldReleased());
   }
 
   public static Versioning toModel(VersioningProto from) {

@@ -2,6 +2,8 @@ package io.leasefs.master.state.bucket;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import com.google.common.collect.Iterables;
+import com.google.common.graph.Traverser;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -93,6 +95,10 @@ public final class BucketTable {
     return !isEmpty() && (path.isRoot() || top(path) != null);
   }
 
+  public List<Inode> all() {
+    return rows.keySet().stream().map(core.lookup::known).toList();
+  }
+
   /** The ids of the buckets that have object lock. */
   List<Long> withObjectLock() {
     return rows.entrySet().stream()
@@ -118,6 +124,15 @@ public final class BucketTable {
   public static boolean isOutside(Inode entry) {
     return entry.holdsSnapshots()
         || (entry.name.length > 0 && entry.name[0] == '.' && isStaging(entry.nameText()));
+  }
+
+  /** Visits a tree's directories, but neither its files nor its snapshots. */
+  public static Iterable<Inode> directoriesWithin(Inode.Directory top) {
+    Traverser<Inode> directories =
+        Traverser.forTree(one ->
+            Iterables.filter(
+                ((Inode.Directory) one).subdirectories(), below -> !below.holdsSnapshots()));
+    return directories.depthFirstPreOrder(top);
   }
 
   private static boolean isStaging(String name) {

@@ -87,7 +87,12 @@ public final class ObjectLockGuard {
       case PathChange.Whiteout c -> check(path, c.move());
       case PathChange.Publish c -> checkXattrs(path, c.options().xattrs().names());
       case PathChange.SetXattr c -> checkXattrs(path, c.xattr().names());
-      case PathChange.RemoveXattr c -> checkXattrs(path, Set.of(c.name()));
+      case PathChange.RemoveXattr c -> {
+        Inode entry = FIXED_XATTRS.contains(c.name()) ? lookup.findOrNull(path) : null;
+        if (entry != null) {
+          checkUnlocked(path, entry);
+        }
+      }
       case PathChange.SetAttributes c -> c.replication().ifPresent(n -> checkReplication(path, n));
       // Their effects find the entry, and then call this class.
       case PathChange.Rename _,
@@ -119,8 +124,29 @@ public final class ObjectLockGuard {
 
   /** Throws if the path names a locked file. */
   public void checkUnlocked(FilePath path) {
-    if (lookup.findOrNull(path) instanceof Inode.File file && objectLocks.isLocked(file)) {
-      throw locked(path, describe(file));
+    if (lookup.findOrNull(path) instanceof Inode.File file) {
+      checkUnlocked(path, file);
+    }
+  }
+
+  private void checkUnlocked(FilePath path, Inode inode) {
+    if (objectLocks.isLocked(inode)) {
+      throw locked(path, describe(inode));
+    }
+  }
+
+  /** A directory has no old versions, so a locked one cannot be removed at all. */
+  public void checkRemovable(Inode.Directory top, FilePath path) {
+    Inode.Directory bucket = buckets.isBucket(top) ? top : buckets.bucketOf(top);
+    if (bucket == null || !buckets.of(bucket).objectLock()) {
+      return;
+    }
+    checkUnlocked(path, top);
+    for (Inode below : BucketTable.directoriesWithin(top)) {
+      if (objectLocks.isLocked(below)) {
+        // The caller may be unable to list the directories in between.
+        throw locked(path, "the object lock of a directory below it");
+      }
     }
   }
 
@@ -146,9 +172,7 @@ public final class ObjectLockGuard {
 
   /** A locked version stays at its key. */
   public void checkMove(Inode moved, FilePath from) {
-    if (moved.named() instanceof Inode.File file
-        && objectLocks.isLocked(file)
-        && buckets.bucketOf(moved) != null) {
+    if (objectLocks.isLocked(moved.named()) && buckets.bucketOf(moved) != null) {
       throw mustCopy(from, "is locked and cannot be renamed; copy it and delete the original");
     }
   }
@@ -177,7 +201,7 @@ public final class ObjectLockGuard {
   }
 
   /** Whether a file's retention would become shorter or easier to end. */
-  public boolean weakens(Inode.File file, Optional<Retention> next) {
+  public boolean weakens(Inode file, Optional<Retention> next) {
     Retention old = objectLocks.retention(file).orElse(null);
     return old != null
         && (next.isEmpty()
@@ -186,7 +210,7 @@ public final class ObjectLockGuard {
   }
 
   /** Linking a file into one's own bucket must not give the right to bypass its retention. */
-  public void checkRetentionMayEnd(FilePath path, Inode.File file, @Nullable FileAccess bypass) {
+  public void checkRetentionMayEnd(FilePath path, Inode file, @Nullable FileAccess bypass) {
     if (objectLocks.leftMillis(file) == 0) {
       return;
     }
@@ -201,7 +225,7 @@ public final class ObjectLockGuard {
     }
   }
 
-  private String describe(Inode.File file) {
+  private String describe(Inode file) {
     if (objectLocks.isHeld(file)) {
       return "a legal hold";
     }
@@ -211,7 +235,7 @@ public final class ObjectLockGuard {
         : describeRetention(file);
   }
 
-  private String describeRetention(Inode.File file) {
+  private String describeRetention(Inode file) {
     long compliance = objectLocks.leftMillis(file, RetentionMode.COMPLIANCE);
     long left = compliance > 0 ? compliance : objectLocks.leftMillis(file);
     return "a %s retention for another %s"

@@ -30,7 +30,8 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * The retentions and legal holds of files. {@link ObjectLockGuard} enforces them.
+ * The retentions and legal holds of files, and of the directories that are S3 objects. {@link
+ * ObjectLockGuard} enforces them.
  *
  * <p>The date of a retention is only shown; a deadline on the {@link LockClock} ends it. Each mode
  * has its own deadlines. Turning GOVERNANCE into COMPLIANCE therefore cannot end a lock earlier,
@@ -48,6 +49,7 @@ public final class ObjectLocks {
 
   private final NavigableMap<Long, Shown> retentions = new TreeMap<>();
   private final NavigableSet<Long> legalHolds = new TreeSet<>();
+  private final NavigableSet<Long> releasedHolds = new TreeSet<>();
 
   /** The buckets whose restored files all count as held, because a backup lacks the later locks. */
   private final NavigableSet<Long> heldBuckets = new TreeSet<>();
@@ -67,47 +69,48 @@ public final class ObjectLocks {
   }
 
   /** The lock in a file's status. */
-  public ObjectLock shown(Inode.File file) {
-    return (retentions.containsKey(file.id) || isHeld(file)) && unsettledChunks(file).isEmpty()
-        ? new ObjectLock(retention(file), isHeld(file))
-        : ObjectLock.NONE;
+  public ObjectLock shown(Inode file) {
+    var lock = new ObjectLock(retention(file), isHeld(file), releasedHolds.contains(file.id));
+    return lock.equals(ObjectLock.NONE) || (!lock.isNone() && !unsettledChunks(file).isEmpty())
+        ? ObjectLock.NONE
+        : lock;
   }
 
   /** The file's last retention, which may have ended. */
-  public Optional<Retention> retention(Inode.File file) {
+  public Optional<Retention> retention(Inode file) {
     return Optional.ofNullable(retentions.get(file.id))
         .map(shown -> new Retention(shown.mode, Instant.ofEpochMilli(shown.untilMillis)));
   }
 
-  public boolean isLocked(Inode.File file) {
+  public boolean isLocked(Inode file) {
     return hasOwnLock(file) || heldBucketOf(file).isPresent();
   }
 
-  private boolean hasOwnLock(Inode.File file) {
+  private boolean hasOwnLock(Inode file) {
     return isHeld(file) || leftMillis(file) > 0;
   }
 
   /** The bucket whose hold covers this file since a restore. */
-  Optional<Inode.Directory> heldBucketOf(Inode.File file) {
-    return heldBuckets.isEmpty() || !core.restores.isOld(file.id)
+  Optional<Inode.Directory> heldBucketOf(Inode file) {
+    return heldBuckets.isEmpty() || file instanceof Inode.Directory || !core.restores.isOld(file.id)
         ? Optional.empty()
         : bucketsOf(file).stream().filter(bucket -> heldBuckets.contains(bucket.id)).findFirst();
   }
 
-  boolean isHeld(Inode.File file) {
+  boolean isHeld(Inode file) {
     return legalHolds.contains(file.id);
   }
 
-  public long leftMillis(Inode.File file) {
+  public long leftMillis(Inode file) {
     return Math.max(governance.leftMillis(file.id), compliance.leftMillis(file.id));
   }
 
-  long leftMillis(Inode.File file, RetentionMode mode) {
+  long leftMillis(Inode file, RetentionMode mode) {
     return deadlines(mode).leftMillis(file.id);
   }
 
   /** The chunks of a file that can accept writes, or will again while they are trimmed. */
-  public List<ChunkEntry> unsettledChunks(Inode.File file) {
+  public List<ChunkEntry> unsettledChunks(Inode file) {
     return core.chunks.inUse(new FileId(file.id)).stream()
         .map(core.chunks::get)
         .filter(chunk -> !chunk.isShareable())
@@ -115,7 +118,7 @@ public final class ObjectLocks {
   }
 
   /** The buckets with object lock in which a file has a live name or an old version. */
-  List<Inode.Directory> bucketsOf(Inode.File file) {
+  List<Inode.Directory> bucketsOf(Inode file) {
     return core.tree.links.entries(file).stream()
         .map(buckets::bucketOf)
         .filter(Objects::nonNull)
@@ -138,30 +141,42 @@ public final class ObjectLocks {
   // ---------------------------------------------------------------- changing
 
   /** Adds a retention. A deadline that is later stays. */
-  public void retain(Inode.File file, Retention retention, long millis) {
+  public void retain(Inode file, Retention retention, long millis) {
     retentions.put(file.id, new Shown(file.id, retention.mode(), retention.until().toEpochMilli()));
     deadlines(retention.mode()).lock(file.id, millis, ordinals.getAsLong());
   }
 
-  /** Lets the copy of a file that is not locked show the file's last retention. */
-  public void copyEndedRetention(Inode.File file, Inode.File copy) {
+  /** Hands what an unlocked file shows of its former locks to the copy of its content. */
+  public void copyEnded(Inode.File file, Inode.File copy) {
+    if (releasedHolds.contains(file.id)) {
+      releasedHolds.add(copy.id);
+    }
     Shown ended = retentions.get(file.id);
     if (ended != null) {
       retentions.put(copy.id, new Shown(copy.id, ended.mode, ended.untilMillis));
     }
   }
 
-  public void endRetention(Inode.File file) {
+  public void endRetention(Inode file) {
     retentions.remove(file.id);
     governance.remove(file.id);
     compliance.remove(file.id);
   }
 
-  public void setLegalHold(Inode.File file, boolean on) {
+  public void setLegalHold(Inode file, boolean on) {
     if (on) {
       legalHolds.add(file.id);
+      releasedHolds.remove(file.id);
     } else {
       legalHolds.remove(file.id);
+      showReleased(file);
+    }
+  }
+
+  /** Records that the legal hold is off, unless it is on or no bucket could have one. */
+  public void showReleased(Inode file) {
+    if (core.level.has(Feature.RELEASED_HOLDS) && !isHeld(file) && !bucketsOf(file).isEmpty()) {
+      releasedHolds.add(file.id);
     }
   }
 
@@ -217,15 +232,14 @@ public final class ObjectLocks {
   /** Called when a version has been deleted. Other names of its file may be versions too. */
   public void deleted(Inode.File file) {
     if (bucketsOf(file).isEmpty()) {
-      endRetention(file);
+      forget(file);
     }
   }
 
-  /** Called when an inode is purged. */
+  /** Called when an inode is purged, or begins a new version. */
   public void forget(Inode inode) {
-    if (inode instanceof Inode.File file) {
-      endRetention(file);
-    }
+    endRetention(inode);
+    releasedHolds.remove(inode.id);
   }
 
   // ---------------------------------------------------------------- checkpoint
@@ -243,6 +257,7 @@ public final class ObjectLocks {
     compliance.capture(snapshot);
     if (core.level.has(Feature.HOLDS_AFTER_RESTORE)) {
       snapshot.addList(new ArrayList<>(heldBuckets), StateSink::number);
+      snapshot.addList(new ArrayList<>(releasedHolds), StateSink::number);
     }
   }
 
@@ -256,13 +271,13 @@ public final class ObjectLocks {
     governance.read(source, id -> file(id).id);
     compliance.read(source, id -> file(id).id);
     source.repeatSince(14, () -> heldBuckets.add(source.number()));
+    source.repeatSince(14, () -> releasedHolds.add(file(source.number()).id));
   }
 
-  private Inode.File file(long id) {
-    if (core.lookup.known(id) instanceof Inode.File file) {
-      return file;
-    }
-    throw new IllegalStateException("inode " + id + " has a lock, but is not a file");
+  private Inode file(long id) {
+    Inode inode = core.lookup.known(id);
+    checkState(inode.named() == inode, "inode %s has a lock, but is a hard link", id);
+    return inode;
   }
 
   /** Throws if a locked file is open for writing, or is no longer a version of a key. */
@@ -271,9 +286,9 @@ public final class ObjectLocks {
       deadlines.invariant();
       checkState(retentions.keySet().containsAll(deadlines.inodes()), "a deadline has no date");
     }
-    for (Set<Long> ids : List.of(retentions.keySet(), legalHolds)) {
+    for (Set<Long> ids : List.of(retentions.keySet(), legalHolds, releasedHolds)) {
       for (long id : ids) {
-        Inode.File file = file(id);
+        Inode file = file(id);
         checkState(
             !hasOwnLock(file)
                 || (core.lookup.placeOf(file) != FileEntry.Place.DELETING

@@ -7,6 +7,7 @@ import io.leasefs.common.api.MirrorStep;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
@@ -91,7 +92,11 @@ public final class MirrorApplier {
       throw LeaseFsException.at(
           path.text(),
           ErrorCode.INVALID_ARGUMENT,
-          "overlaps a versioned bucket, and a mirror cannot copy versions or locks; choose another directory");
+          "overlaps a versioned bucket, and a mirror cannot copy versions or locks; choose another directory"
+              // Every master stores a rejection's text, so it changes with the feature level.
+              + (namespace.has(Feature.SECOND_SITE_ADVICE)
+                  ? ", or follow \"Copy locked backups to a second site\" in docs/using/versioning.md"
+                  : ""));
     }
     checkRoom(path);
     return new MirrorEntry(

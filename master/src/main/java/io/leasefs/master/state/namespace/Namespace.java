@@ -319,7 +319,7 @@ public final class Namespace extends CoreTables {
   public Inode.Directory createDirectory(
       Slot slot, int mode, String user, LongSupplier ids, long wallMillis) {
     Names.checkNotReserved(slot.name());
-    checkQuota(slot, 0);
+    quotas.checkAddDirectories(slot.existing(), slot.missing().size() + 1L);
     return addDirectory(
         make(slot, user, ids, wallMillis), slot.name(), mode, user, ids, wallMillis);
   }

@@ -25,7 +25,12 @@ public record QuotaFill(FileId directory, String limit, double ratio) {
 
   /** Visits at most {@code count} directories with a quota, in the order of their ids. */
   public static Page after(
-      InodeTable inodes, InodeLookup lookup, SnapshotTable snapshots, long afterId, int count) {
+      InodeTable inodes,
+      InodeLookup lookup,
+      SnapshotTable snapshots,
+      Quotas quotas,
+      long afterId,
+      int count) {
     List<QuotaFill> fills = new ArrayList<>();
     long last = afterId;
     for (int i = 0; i < count; i++) {
@@ -36,14 +41,15 @@ public record QuotaFill(FileId directory, String limit, double ratio) {
       last = id;
       Inode.Directory directory = (Inode.Directory) lookup.known(id);
       if (!snapshots.isReadOnly(directory) && lookup.isVisible(directory)) {
-        addLimits(fills, directory);
+        addLimits(fills, directory, quotas.versionBytes(directory));
       }
     }
     return new Page(fills, OptionalLong.of(last));
   }
 
   /** The room that open chunks reserve is left out, because one writer can reserve all of it. */
-  private static void addLimits(List<QuotaFill> fills, Inode.Directory directory) {
+  private static void addLimits(
+      List<QuotaFill> fills, Inode.Directory directory, long versionBytes) {
     FileId id = new FileId(directory.id);
     Quota quota = directory.quota;
     add(fills, id, "bytes", directory.usage.lengthBytes(), quota.maxBytes());
@@ -54,6 +60,9 @@ public record QuotaFill(FileId directory, String limit, double ratio) {
         directory.usage.files() + directory.usage.folders() - 1,
         quota.maxFiles());
     add(fills, id, "retained", RetainedTable.keptBytes(directory), quota.maxRetainedBytes());
+    if (quota.maxRetainedBytes() == Quota.UNLIMITED && versionBytes > 0) {
+      add(fills, id, "retained", versionBytes, quota.maxBytes());
+    }
   }
 
   /** A limit of 0 is meant to be full. */

@@ -3,11 +3,13 @@ package io.leasefs.master.state.quota;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
+import com.google.common.math.LongMath;
 import io.leasefs.common.api.Delegating.Allowance;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 public final class Quotas {
   private static final int MAX_SEALS = 1_000;
   private static final String RETAINED = "retained bytes";
+  private static final String VERSION_COUNT = "old versions and delete markers";
   private static final String TO_FREE_RETAINED =
       "; bypass or empty the trash, delete snapshots, or close deleted files";
   private static final String TO_FREE_VERSIONS =
@@ -239,8 +243,20 @@ public final class Quotas {
   /** Checks adding bytes and inodes below a directory, less the entry that they replace. */
   public void checkAdd(
       Inode.@Nullable Directory directory, long bytes, long inodes, @Nullable Inode replaced) {
+    if (replaced == null || bytes > bytes(replaced)) {
+      checkVersionRoom(directory, 0);
+    }
+    checkTotals(directory, bytes - bytes(replaced), inodes - inodes(replaced));
+  }
+
+  /** Old versions never keep directories out, because deleting a marker can need them. */
+  public void checkAddDirectories(Inode.Directory directory, long count) {
+    checkTotals(directory, 0, count);
+  }
+
+  private void checkTotals(Inode.@Nullable Directory directory, long bytes, long inodes) {
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
-      check(at, bytes - bytes(replaced), inodes - inodes(replaced), null, 0);
+      check(at, bytes, inodes, null, 0);
     }
   }
 
@@ -249,6 +265,9 @@ public final class Quotas {
    * own reservation returns.
    */
   public void checkGrowth(Inode.File file, long bytes) {
+    if (bytes > 0) {
+      countedEntries(file).forEach(entry -> checkVersionRoom(retained.above(entry), 0));
+    }
     limitsOf(file)
         .forEachEntry((at, names) ->
             check(at, names * bytes, 0, null, names * core.tree.reservedBytes(file)));
@@ -257,6 +276,7 @@ public final class Quotas {
 
   /** Checks giving a file one more name, under which it counts in full. */
   public void checkLink(Inode.File file, Inode.Directory directory) {
+    checkVersionRoom(directory, 0);
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
       check(at, bytes(file), 1, file, 0);
     }
@@ -278,6 +298,7 @@ public final class Quotas {
   /** Checks moving an inode, which gains {@code extraBytes} in the same step, into a directory. */
   public void checkMove(
       Inode moved, long extraBytes, Inode.Directory directory, @Nullable Inode replaced) {
+    checkVersionRoom(directory, 0, extraBytes > 0 ? null : moved);
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
       Inode added = contains(at, moved) ? null : moved;
       check(
@@ -358,17 +379,6 @@ public final class Quotas {
     added.forEach(this::checkRetained);
   }
 
-  /** A bucket's quota of files also limits its old versions and markers, which count apart. */
-  public void checkVersions(Inode.Directory bucket, long kept, long added) {
-    checkLimit(
-        bucket,
-        "old versions and delete markers",
-        bucket.quota.maxFiles(),
-        kept,
-        added,
-        ErrorReason.UNSPECIFIED);
-  }
-
   /** Checks moving all entries of a directory to the trash. */
   public void checkRetainEntries(Inode.Directory directory) {
     checkRetain(directory, directory);
@@ -422,14 +432,92 @@ public final class Quotas {
     return retained.above(inode.top());
   }
 
+  // ---------------------------------------------------------------- old versions
+
+  /** A bucket's quota of files also limits its old versions and markers, which count apart. */
+  public void checkVersionCount(Inode.Directory bucket, long added) {
+    checkLimit(
+        bucket,
+        VERSION_COUNT,
+        maxVersions(bucket),
+        core.trash.kept.countIn(bucket),
+        added,
+        ErrorReason.UNSPECIFIED);
+  }
+
+  /** A deleted file leaves a version and a marker. */
+  private long maxVersions(Inode.Directory bucket) {
+    long files = bucket.quota.maxFiles();
+    return files != Quota.UNLIMITED && core.level.has(Feature.VERSION_QUOTAS)
+        ? LongMath.saturatedMultiply(2, files)
+        : files;
+  }
+
+  /**
+   * Checks a change that stores more in a directory, and makes old versions of this length there.
+   *
+   * <p>A deletion in a versioned bucket frees nothing, but is never refused, so old versions can
+   * exceed their limits. Nothing more may be stored while they do, which bounds the sum.
+   */
+  public void checkVersionRoom(Inode.@Nullable Directory directory, long addedBytes) {
+    checkVersionRoom(directory, addedBytes, null);
+  }
+
+  /** A moved entry, which may be an old version, adds nothing to the directories that it is in. */
+  private void checkVersionRoom(
+      Inode.@Nullable Directory directory, long addedBytes, @Nullable Inode moved) {
+    Inode.Directory bucket = bucketAround(directory);
+    if (bucket == null || waived || !core.level.has(Feature.VERSION_QUOTAS)) {
+      return;
+    }
+    boolean within = moved != null && retained.isWithin(moved, bucket);
+    if (!within) {
+      checkVersionLimit(
+          bucket, VERSION_COUNT, maxVersions(bucket), core.trash.kept.countIn(bucket));
+    }
+    for (Inode.Directory at = directory; at != null; at = retained.above(at)) {
+      long limit = at.quota.maxRetainedBytes();
+      limit = limit == Quota.UNLIMITED ? at.quota.maxBytes() : limit;
+      if (limit != Quota.UNLIMITED
+          && !(within && retained.isWithin(Objects.requireNonNull(moved), at))) {
+        checkVersionLimit(at, "bytes of old versions", limit, versionBytes(at) + addedBytes);
+      }
+    }
+  }
+
+  private void checkVersionLimit(Inode directory, String unit, long limit, long needed) {
+    if (limit != Quota.UNLIMITED && needed > limit) {
+      throw refusal(
+          directory,
+          ErrorReason.UNSPECIFIED,
+          needed + " " + unit + " are above the limit of " + limit + "; delete old versions");
+    }
+  }
+
+  /** What versioned buckets keep at or below a directory, apart from live files and snapshots. */
+  long versionBytes(Inode directory) {
+    if (directory == core.lookup.root()) {
+      return buckets.all().stream().mapToLong(this::versionBytes).sum();
+    }
+    return bucketAround(directory) == null
+        ? 0
+        : RetainedTable.bytes(directory, Kind.TRASH) + RetainedTable.bytes(directory, Kind.OPEN);
+  }
+
+  /** The versioned bucket that is, contains or is charged for an inode. */
+  private Inode.@Nullable Directory bucketAround(@Nullable Inode inode) {
+    Inode at = buckets.isEmpty() ? null : inode;
+    while (at != null && !buckets.isBucket(at)) {
+      at = retained.above(at);
+    }
+    return (Inode.Directory) at;
+  }
+
   // ---------------------------------------------------------------- common
 
   private void checkLimit(
       Inode directory, String unit, long limit, long used, long added, ErrorReason reason) {
     if (exceeds(limit, used, added)) {
-      if (toSeal != null) {
-        refusals++;
-      }
       // The master sees only the next part of an upload, and the earlier parts count as used.
       String between = unit.equals("bytes") ? ", counting unfinished writes, and at least " : ", ";
       String use = used + " of " + limit + " " + unit + " used" + between + added + " more needed";
@@ -438,12 +526,16 @@ public final class Quotas {
               ? TO_FREE_VERSIONS
               : TO_FREE_RETAINED;
       String note = unit.equals(RETAINED) ? toFree : reason.text();
-      throw LeaseFsException.at(
-          core.lookup.pathOf(directory).text(),
-          ErrorCode.QUOTA_EXCEEDED,
-          reason,
-          "quota exceeded: " + use + note);
+      throw refusal(directory, reason, use + note);
     }
+  }
+
+  private LeaseFsException refusal(Inode directory, ErrorReason reason, String why) {
+    if (toSeal != null) {
+      refusals++;
+    }
+    String path = core.lookup.pathOf(directory).text();
+    return LeaseFsException.at(path, ErrorCode.QUOTA_EXCEEDED, reason, "quota exceeded: " + why);
   }
 
   private boolean exceeds(long limit, long used, long added) {

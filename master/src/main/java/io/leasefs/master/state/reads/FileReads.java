@@ -151,16 +151,17 @@ public final class FileReads {
 
   private VersionDetails versions(Inode.Directory directory) {
     Versioning versioning = namespace.buckets.of(directory);
-    return versioning.isOff()
+    ObjectLock lock = namespace.objectLocks.shown(directory);
+    return versioning.isOff() && lock.equals(ObjectLock.NONE)
         ? VersionDetails.NONE
-        : new VersionDetails(VersionId.NULL, ObjectLock.NONE, versioning);
+        : new VersionDetails(VersionId.NULL, lock, versioning);
   }
 
   /** A file in a snapshot has another file id, which names no version. */
   private VersionDetails versions(Inode.File file) {
     boolean named = file.attributes.named() && !namespace.snapshots.isReadOnly(file);
     ObjectLock lock = namespace.objectLocks.shown(file);
-    return named || !lock.isNone()
+    return named || !lock.equals(ObjectLock.NONE)
         ? new VersionDetails(
             named ? namespace.versionNumbers.idOf(file) : VersionId.NULL, lock, Versioning.OFF)
         : VersionDetails.NONE;

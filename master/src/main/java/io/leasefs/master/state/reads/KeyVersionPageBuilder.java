@@ -47,7 +47,7 @@ final class KeyVersionPageBuilder {
   }
 
   Page build(Optional<String> nextCursor) {
-    return new Page(versions, prefixes, nextCursor);
+    return new Page(versions, prefixes, nextCursor, Optional.empty(), List.of());
   }
 
   void addCommonPrefix(String keyPrefix) {

@@ -2,8 +2,10 @@ package io.leasefs.master.state.reads;
 
 import com.google.common.base.Splitter;
 import io.leasefs.common.api.KeyVersions;
+import io.leasefs.common.api.KeyVersions.Found;
 import io.leasefs.common.api.KeyVersions.Page;
 import io.leasefs.common.api.KeyVersions.Query;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
@@ -17,13 +19,15 @@ import io.leasefs.master.state.removal.VersionedKey.Version;
 import io.leasefs.master.state.trash.KeptEntries;
 import io.leasefs.master.state.trash.KeptEntries.Position;
 import io.leasefs.master.state.trash.Trash;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Answers one query for the versions in a bucket that a caller may see. */
+/** Answers one query for the objects or versions in a bucket that a caller may see. */
 public final class KeyVersionReads {
 
   private final Namespace namespace;
+  private final FileReads files;
   private final KeptEntries kept;
   private final FileAccess access;
   private final PageWork work = new PageWork();
@@ -31,12 +35,20 @@ public final class KeyVersionReads {
 
   public KeyVersionReads(Namespace namespace, FileReads files, FileAccess access) {
     this.namespace = namespace;
+    this.files = files;
     this.kept = namespace.trash.kept;
     this.access = access;
     this.page = new KeyVersionPageBuilder(namespace, files, access, work);
   }
 
   public Page page(Query query) {
+    if (!query.names().isEmpty()) {
+      List<Found> found = new ArrayList<>();
+      while (found.size() < query.names().size() && !work.isUsedUp()) {
+        found.add(find(query.names().get(found.size())));
+      }
+      return new Page(List.of(), List.of(), Optional.empty(), Optional.empty(), found);
+    }
     FilePath path = TrashAccess.checkNamed(query.path());
     access.check(path, 0);
     if (query.find()) {
@@ -49,9 +61,32 @@ public final class KeyVersionReads {
     if (bucket.parent != namespace.lookup.root()) {
       throw BucketTable.notABucket(path);
     }
+    if (query.listsObjects()) {
+      return new ObjectReads(namespace.lookup, files, access, query).page();
+    }
     checkListable(bucket, query);
     return list(
         query, query.cursor().isEmpty() ? start(query) : KeyVersionCursor.parse(query.cursor()));
+  }
+
+  private Found find(KeyVersions.Name name) {
+    FilePath path = TrashAccess.checkNamed(name.path());
+    work.add(path.text().length());
+    try {
+      access.check(path, 0);
+    } catch (LeaseFsException denied) {
+      work.add(PageWork.ITEM);
+      return new Found(Optional.empty(), String.valueOf(denied.getMessage()));
+    }
+    VersionedKey key = namespace.versions.key(path);
+    // This also finds directories, symbolic links and the files of snapshots.
+    Inode other =
+        name.version().isEmpty() && key.live == null ? namespace.lookup.tryFind(path) : null;
+    Version version =
+        other != null
+            ? new Version(other, null, VersionId.NULL, /* latest= */ true)
+            : key.find(name.version(), access);
+    return new Found(Optional.ofNullable(version).map(one -> page.describe(key, one)), "");
   }
 
   private Page list(Query query, KeyVersionCursor start) {

@@ -10,13 +10,22 @@ final class PageWork {
   /** The work for an item of the reply, without its texts. */
   static final int ITEM = 200;
 
+  private final long limit;
   private long done;
+
+  PageWork() {
+    this(LIMIT);
+  }
+
+  PageWork(long limit) {
+    this.limit = limit;
+  }
 
   void add(long work) {
     done += work;
   }
 
   boolean isUsedUp() {
-    return done >= LIMIT;
+    return done >= limit;
   }
 }

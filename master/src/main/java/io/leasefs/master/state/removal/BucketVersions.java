@@ -198,14 +198,9 @@ public final class BucketVersions {
         why + "; copy it and delete the original");
   }
 
-  /** Visits the tree's directories, but neither its files nor its snapshots. */
   private boolean hasSettingWithin(Inode.Directory top) {
-    Traverser<Inode> directories =
-        Traverser.forTree(one ->
-            Iterables.filter(
-                ((Inode.Directory) one).subdirectories(), below -> !below.holdsSnapshots()));
     return Iterables.any(
-        directories.depthFirstPreOrder(top), one -> settings.isSetOn((Inode.Directory) one));
+        BucketTable.directoriesWithin(top), one -> settings.isSetOn((Inode.Directory) one));
   }
 
   /** Also checks that the bucket has room for all the entries that a rename adds. */
@@ -213,7 +208,7 @@ public final class BucketVersions {
     checkMove(moved, from, to);
     Inode.Directory bucket = buckets.bucketOf(moved);
     if (bucket != null && hasOldVersions(moved, from)) {
-      checkRoom(
+      quotas.checkVersionCount(
           bucket,
           growthByMarker(bucket, from)
               + (existing == null ? 0 : growth(bucket, existing, to, Successor.REGULAR_FILE)));
@@ -253,6 +248,9 @@ public final class BucketVersions {
   boolean remove(Inode entry, FilePath path, Successor successor, String user, long wallMillis) {
     if (buckets.isBucket(entry)) {
       checkEmpty(entry, path);
+    }
+    if (entry instanceof Inode.Directory directory) {
+      lockGuard.checkRemovable(directory, path);
     }
     Inode.Directory bucket = buckets.bucketOf(entry);
     if (bucket == null || core.tree.usage(entry).files() == 0) {
@@ -296,18 +294,28 @@ public final class BucketVersions {
         retained.add(entry);
       }
     }
-    added.forEachEntry(this::checkRoom);
+    added.forEachEntry(quotas::checkVersionCount);
     quotas.checkRetain(retained);
+    checkVersionRoom(retained);
   }
 
   private void checkRemove(
       Inode.Directory bucket, Inode entry, FilePath path, Successor successor) {
-    checkRoom(bucket, growth(bucket, entry, path, successor));
-    moves.checkRetention(entry, keeps(bucket, entry) ? IfExists.TRASH : IfExists.TRASH_EXPENDABLE);
+    if (successor == Successor.REGULAR_FILE || quotasRefuseDeletions()) {
+      boolean kept = keeps(bucket, entry);
+      quotas.checkVersionCount(bucket, growth(bucket, entry, path, successor));
+      moves.checkRetention(entry, kept ? IfExists.TRASH : IfExists.TRASH_EXPENDABLE);
+      checkVersionRoom(kept ? List.of(entry) : List.of());
+    }
   }
 
-  private void checkRoom(Inode.Directory bucket, long added) {
-    quotas.checkVersions(bucket, core.trash.kept.countIn(bucket), added);
+  private void checkVersionRoom(List<Inode> kept) {
+    long bytes = kept.stream().mapToLong(entry -> core.tree.usage(entry).lengthBytes()).sum();
+    kept.forEach(entry -> quotas.checkVersionRoom(entry.parent, bytes));
+  }
+
+  private boolean quotasRefuseDeletions() {
+    return !core.level.has(Feature.VERSION_QUOTAS);
   }
 
   /** How many more old versions and markers the bucket has after a removal, at most. */
@@ -409,9 +417,11 @@ public final class BucketVersions {
         keepsAny |= keeps(bucket, entry);
       }
     }
-    checkRoom(bucket, added);
-    if (keepsAny) {
-      quotas.checkRetain(top);
+    if (quotasRefuseDeletions()) {
+      quotas.checkVersionCount(bucket, added);
+      if (keepsAny) {
+        quotas.checkRetain(top);
+      }
     }
     for (Inode entry : entries.reversed()) {
       FilePath at = core.lookup.pathOf(entry);
@@ -549,7 +559,7 @@ public final class BucketVersions {
       throw ErrorReason.IS_A_SYMLINK.at(key.path.text());
     }
     if (key.live == null) {
-      checkRoom(bucket, growthByMarker(bucket, key.path));
+      quotas.checkVersionCount(bucket, growthByMarker(bucket, key.path));
       return addMarker(bucket, key, user, wallMillis);
     }
     checkRemove(bucket, key.live, key.path, Successor.NO_FILE);
@@ -560,7 +570,9 @@ public final class BucketVersions {
   private void deletePermanently(VersionedKey key, Version version, long wallMillis) {
     Trash.Entry old = version.old();
     if (old == null) {
-      moves.checkRetention(version.entry(), IfExists.DELETE);
+      if (quotasRefuseDeletions()) {
+        moves.checkRetention(version.entry(), IfExists.DELETE);
+      }
       leaving(key, version.entry());
       moves.deletePermanently(version.entry(), wallMillis);
     } else {

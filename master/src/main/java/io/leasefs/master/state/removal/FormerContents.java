@@ -209,7 +209,7 @@ public final class FormerContents {
       }
       core.versionNumbers.markEmptyVersion(copy, wasEmpty);
       core.arrivals.record(copy, core.arrivals.of(name));
-      objectLocks.copyEndedRetention(file, copy);
+      objectLocks.copyEnded(file, copy);
       if (core.restores.isMixed(new FileId(file.id))) {
         core.restores.markMixed(new FileId(copy.id));
       }
@@ -222,7 +222,7 @@ public final class FormerContents {
         core.changes.replaced(file, copy, change.wallMillis);
       }
     }
-    objectLocks.endRetention(file);
+    objectLocks.forget(file);
     beginVersion(change);
   }
 

@@ -45,6 +45,9 @@ final class ResultCodec {
   /** Before the number of links: the {@link VersionDetails} come first. */
   private static final int HAS_VERSIONS = -1;
 
+  private static final int HOLD_ON = 1;
+  private static final int HOLD_RELEASED = 2;
+
   private ResultCodec() {}
 
   static void write(StateSink sink, OperationResult result) {
@@ -266,19 +269,20 @@ final class ResultCodec {
           sink.text(retention.mode().name());
           sink.number(retention.until().toEpochMilli());
         });
-    sink.flag(versions.lock().legalHold());
+    ObjectLock lock = versions.lock();
+    sink.number(lock.legalHold() ? HOLD_ON : lock.holdReleased() ? HOLD_RELEASED : 0);
     VersioningCodec.write(sink, versions.versioning());
   }
 
   private static VersionDetails readVersions(StateSource source) {
-    return new VersionDetails(
-        new VersionId(source.text()),
-        new ObjectLock(
-            source.optional(() ->
-                new Retention(
-                    RetentionMode.valueOf(source.text()), Instant.ofEpochMilli(source.number()))),
-            source.flag()),
-        VersioningCodec.read(source));
+    VersionId id = new VersionId(source.text());
+    Optional<Retention> retention =
+        source.optional(() ->
+            new Retention(
+                RetentionMode.valueOf(source.text()), Instant.ofEpochMilli(source.number())));
+    long hold = source.number();
+    ObjectLock lock = new ObjectLock(retention, hold == HOLD_ON, hold == HOLD_RELEASED);
+    return new VersionDetails(id, lock, VersioningCodec.read(source));
   }
 
   private static OptionalLong readHoleBytes(StateSource source) {
