@@ -1,5 +1,6 @@
 package io.leasefs.s3;
 
+import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.server.admin.Health;
@@ -16,12 +17,17 @@ import java.util.function.Supplier;
 final class ClusterProbe {
   private static final long WAIT_MILLIS = 2000;
   private static final Health SILENT = unreachable("no master has answered within 2 s");
+  private static final Health SERVING = new Health(/* serving= */ true, "serving", Map.of());
+  private static final Health OLD_LEADER =
+      Health.failing("old_master", "the leading master has release 0.7: upgrade the masters");
 
   private final Supplier<List<LeaseFs>> clients;
   private CompletableFuture<Health> lookup = CompletableFuture.completedFuture(SILENT);
 
   /** The position of the client that is tried first. Only the lookup in progress uses it. */
   private int next;
+
+  private boolean seenNewLeader;
 
   ClusterProbe(Supplier<List<LeaseFs>> clients) {
     this.clients = clients;
@@ -48,12 +54,22 @@ final class ClusterProbe {
       next %= all.size();
       try {
         var _ = all.get(next).exists("/");
-        return new Health(/* serving= */ true, "serving", Map.of());
+        return hasSeenNewLeader(all.get(next)) ? SERVING : OLD_LEADER;
       } catch (LeaseFsException e) {
         failed = unreachable(String.valueOf(e.getMessage()));
       }
     }
     return failed;
+  }
+
+  /** Until then, a rolling upgrade must leave the requests to the older gateways. */
+  private boolean hasSeenNewLeader(LeaseFs fs) {
+    seenNewLeader =
+        seenNewLeader
+            || !LeaseFs.join(InternalAccess.masters(fs).router().currentGreeting())
+                .version()
+                .startsWith("0.7.");
+    return seenNewLeader;
   }
 
   private static Health unreachable(String problem) {

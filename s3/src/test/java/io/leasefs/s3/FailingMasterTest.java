@@ -119,6 +119,7 @@ class FailingMasterTest {
   private volatile Predicate<String> fails = _ -> false;
 
   private volatile boolean ignoresRequestForObjects;
+  private volatile boolean greetsAsOld;
 
   /** Whether the master answers like one of release 0.7, which looks up one name at a time. */
   private volatile boolean ignoresNames;
@@ -387,6 +388,26 @@ class FailingMasterTest {
 
     assertThatThrownBy(() -> store.list(new Bucket(bucket), new ObjectListing.Query("", "", "", 1)))
         .hasMessageContaining("Upgrade the masters");
+  }
+
+  @Test
+  void aGatewayIsNotReadyUntilAnUpgradedMasterHasLed() {
+    ClusterProbe probe = new ClusterProbe(() -> List.of(client));
+    greetsAsOld = true;
+    assertThat(settledState(probe)).isEqualTo("old_master");
+    greetsAsOld = false;
+    assertThat(settledState(probe)).isEqualTo("serving");
+    greetsAsOld = true;
+    assertThat(settledState(probe)).isEqualTo("serving");
+  }
+
+  /** On a busy machine, the probe can give up before its lookup has ended. */
+  private static String settledState(ClusterProbe probe) {
+    return Stream.generate(() -> probe.health().state())
+        .limit(30)
+        .filter(state -> !state.equals("unreachable"))
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test
@@ -659,7 +680,30 @@ class FailingMasterTest {
                     ? real.listKeyVersions(
                         KeyVersions.Query.list(
                             new FilePath("/" + bucket), "", "", "", Optional.empty(), 1))
-                    : method.invoke(real, ignoresNames ? withoutNames(arguments) : arguments));
+                    : aged(
+                        method.invoke(real, ignoresNames ? withoutNames(arguments) : arguments)));
+  }
+
+  private Object aged(Object answer) {
+    return greetsAsOld && answer instanceof CompletableFuture<?> future
+        ? future.thenApply(value ->
+            value instanceof MasterApi.Greeting it
+                ? new MasterApi.Greeting(
+                    it.clusterId(),
+                    "0.7.0",
+                    it.leader(),
+                    it.term(),
+                    it.generation(),
+                    it.newestForgetting(),
+                    it.leaseTtlNanos(),
+                    it.chunkBytes(),
+                    it.replication(),
+                    it.smallFiles(),
+                    it.fileDetails(),
+                    it.featureLevel(),
+                    it.clientRack())
+                : value)
+        : answer;
   }
 
   private static Object[] withoutNames(Object[] arguments) {

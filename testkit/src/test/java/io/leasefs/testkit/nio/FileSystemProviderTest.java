@@ -512,7 +512,7 @@ class FileSystemProviderTest {
   }
 
   @Test
-  void watchKeyReportsTheEntriesOfItsDirectoryUntilThatIsGone() throws Exception {
+  void watchKeyReportsTheEntriesOfItsDirectoryUntilThatIsGone(LeaseFs client) throws Exception {
     Path watched = Files.createDirectory(directory.resolve("watched"));
     WatchService service = directory.getFileSystem().newWatchService();
     WatchKey key = watched.register(service, ENTRY_DELETE);
@@ -524,6 +524,10 @@ class FileSystemProviderTest {
     Files.move(Files.writeString(sub.resolve("deep"), "1"), watched.resolve("a"));
     Files.move(watched.resolve("a"), watched.resolve("b"));
     Files.writeString(watched.resolve("b"), "2", APPEND);
+    // The master seals the chunk after the close has returned, and only then is the file written.
+    while (client.stat(watched.resolve("b").toString()).details().beingWritten()) {
+      Thread.sleep(10);
+    }
     Files.move(watched.resolve("b"), sub.resolve("deep"));
     Files.delete(sub.resolve("deep"));
     Files.delete(sub);
