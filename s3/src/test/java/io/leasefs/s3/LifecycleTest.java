@@ -128,7 +128,8 @@ class LifecycleTest {
     try (InputStream page = metrics.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
       return new String(page.readAllBytes(), UTF_8)
           .lines()
-          .filter(line -> line.startsWith("leasefs_rpc_sent_bytes") && line.contains("\"List\""))
+          .filter(line ->
+              line.startsWith("leasefs_rpc_sent_bytes") && line.contains("\"ListKeyVersions\""))
           .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
           .sum();
     }
