@@ -80,6 +80,20 @@ class LeasedReadsTest {
   }
 
   @Test
+  void aBucketThatWasCreatedAsAParentGetsItsSettingsLeased() {
+    Bucket later = new Bucket(name + "-later");
+    assertThat(reader.view(later).directory()).isEmpty();
+    fs.mkdirs("/" + later.name() + "/dir");
+    assertThat(reader.view(later).directory()).isPresent();
+    var _ = reader.takeCalls();
+
+    put(later.name(), "key", new byte[1]);
+
+    assertThat(reader.view(later).directory()).isPresent();
+    assertThat(reader.takeCalls()).isEmpty();
+  }
+
+  @Test
   void aFileThatIsNoUploadHasTheEtagOfItsListingWithoutACall() {
     fs.mkdir("/" + name + "/dir");
     try (FileWriter writer = fs.create("/" + name + "/dir/key")) {

@@ -227,7 +227,7 @@ final class WriteSet {
     reach.add(Scope.ofSubtree(path));
     FilePath ancestor = path.parent();
     while (!view.exists(ancestor)) {
-      scopes.add(Scope.ofPath(ancestor));
+      revokesWithSettings(ancestor);
       ancestor = ancestor.parent();
     }
     scopes.add(Scope.ofPath(ancestor));
@@ -249,11 +249,15 @@ final class WriteSet {
   private void modifies(StateView view, FilePath named) {
     FilePath path = names(view, named);
     if (view.exists(path) && view.stat(path).openWriters() == 0) {
-      scopes.add(Scope.ofPath(path));
+      revokesWithSettings(path);
       reach.add(Scope.ofPath(path));
-      if (path.parent().isRoot()) {
-        scopes.add(Scope.ofPath(Caching.settingsOf(path)));
-      }
+    }
+  }
+
+  private void revokesWithSettings(FilePath path) {
+    scopes.add(Scope.ofPath(path));
+    if (path.parent().isRoot()) {
+      scopes.add(Scope.ofPath(Caching.settingsOf(path)));
     }
   }
 
