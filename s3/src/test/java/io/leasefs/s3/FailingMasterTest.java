@@ -76,6 +76,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -474,6 +475,40 @@ class FailingMasterTest {
     assertThat(callsToDelete(bucket, keys.stream().map(key -> "<Key>" + key + "</Key>")))
         .isLessThanOrEqualTo(maxCalls);
     assertThat(fs.list("/" + bucket)).isExhausted();
+  }
+
+  @Test
+  void onlyAFewLargeBatchesAreInMemoryAtOnce() throws InterruptedException {
+    Semaphore lookups = new Semaphore(0);
+    CompletableFuture<Boolean> held = new CompletableFuture<>();
+    fails =
+        method -> {
+          if (!method.equals("listKeyVersions")) {
+            return false;
+          }
+          lookups.release();
+          return held.join();
+        };
+    Supplier<String> request =
+        () -> deleteAll(bucket, IntStream.range(0, 1000).mapToObj(i -> "<Key>" + i + "</Key>"));
+    List<CompletableFuture<String>> answers = new ArrayList<>();
+    List<Thread> threads = new ArrayList<>();
+    try {
+      for (int i = 0; i < 12; i++) {
+        answers.add(
+            CompletableFuture.supplyAsync(
+                request, task -> threads.add(Thread.ofPlatform().start(task))));
+      }
+      lookups.acquire();
+      while (threads.stream().anyMatch(it -> it.getState() == Thread.State.RUNNABLE)) {
+        Thread.sleep(1);
+      }
+      assertThat(lookups.tryAcquire(8, 200, TimeUnit.MILLISECONDS)).isFalse();
+    } finally {
+      held.complete(false);
+    }
+    assertThat(answers)
+        .allSatisfy(it -> assertThat(it.join()).contains("<Deleted>").doesNotContain("<Error>"));
   }
 
   @Test

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -32,6 +33,15 @@ import org.jspecify.annotations.Nullable;
  * in batches, and prunes the directories. Each deletion is atomic and has its own outcome.
  */
 final class ObjectDeletion {
+  /** A round holds up to about 24 KiB for each key. Any request has room for this many. */
+  private static final int FEW_KEYS = 16;
+
+  /** Larger batches wait for one permit per key. */
+  private static final Semaphore KEYS_IN_MEMORY =
+      new Semaphore(
+          Math.clamp(Runtime.getRuntime().maxMemory() / (128 << 10), 1_000, 8_000),
+          /* fair= */ true);
+
   /**
    * What a round does for one key.
    *
@@ -70,7 +80,20 @@ final class ObjectDeletion {
     this.fileDeletion = new PathChange.Delete(/* recursive= */ false, skipTrash, !skipTrash);
   }
 
+  /** Takes at most 1,000 requests. */
   List<Outcome<Deletion>> delete(List<DeleteRequest> requests) {
+    if (requests.size() <= FEW_KEYS) {
+      return deleteNow(requests);
+    }
+    KEYS_IN_MEMORY.acquireUninterruptibly(requests.size());
+    try {
+      return deleteNow(requests);
+    } finally {
+      KEYS_IN_MEMORY.release(requests.size());
+    }
+  }
+
+  private List<Outcome<Deletion>> deleteNow(List<DeleteRequest> requests) {
     Map<FilePath, FoundEntries> created = new HashMap<>();
     List<Outcome<Deletion>> outcomes =
         inRounds(
