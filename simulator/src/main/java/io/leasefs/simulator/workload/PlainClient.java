@@ -8,9 +8,11 @@ import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -36,6 +38,19 @@ public final class PlainClient extends ClientStack {
   /** Creates or replaces a small file in a directory that exists. */
   public CompletableFuture<FileStatus> put(FilePath path, ByteBuffer content) {
     return smallFiles.put(smallFile(path), content, /* replace= */ true, Optional.empty());
+  }
+
+  /** Like {@link #put}, in one atomic group with the changes that precede it. */
+  public CompletableFuture<FileStatus> putAfter(
+      List<PathChange.At> before, FilePath path, ByteBuffer content) {
+    return smallFiles.put(
+        before,
+        smallFile(path),
+        content,
+        /* replace= */ true,
+        Optional.empty(),
+        PublishOptions.NONE,
+        /* synced= */ false);
   }
 
   /** Creates a file and its parents, and leaves it open for record appends. */

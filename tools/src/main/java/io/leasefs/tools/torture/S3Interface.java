@@ -2,6 +2,8 @@ package io.leasefs.tools.torture;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Maps;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.AccessKey;
@@ -10,6 +12,7 @@ import io.leasefs.s3.auth.SignatureV4;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.Tags;
 import io.leasefs.s3.protocol.XmlElement;
+import io.leasefs.s3.protocol.XmlWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
@@ -23,6 +26,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The S3 gateway, as the workloads use it. It never repeats a change. Thread-safe. */
 final class S3Interface implements FileView {
@@ -112,6 +117,36 @@ final class S3Interface implements FileView {
     var _ = send("DELETE", path, Map.of(), Map.of(), Content.EMPTY);
   }
 
+  /** Deletes objects of one bucket with DeleteObjects, and returns the errors by path. */
+  Map<String, LeaseFsException> deleteAll(List<String> paths) {
+    String bucket = paths.getFirst().substring(0, paths.getFirst().indexOf('/', 1));
+    XmlWriter request = new XmlWriter("Delete");
+    paths.forEach(
+        path -> request.begin("Object").add("Key", path.substring(bucket.length() + 1)).end());
+    byte[] answer;
+    try {
+      answer =
+          send("POST", bucket, Map.of("delete", ""), Map.of(), new Content(request.finish()))
+              .body();
+    } catch (LeaseFsException failure) {
+      return Maps.toMap(paths, _ -> failure);
+    }
+    Map<String, LeaseFsException> errors = new HashMap<>();
+    for (XmlElement error : XmlElement.parse(answer, "DeleteResult").all("Error")) {
+      String code = error.require("Code");
+      int status =
+          Stream.of(S3Error.values())
+              .filter(it -> it.code().equals(code))
+              .findFirst()
+              .orElseThrow()
+              .status();
+      errors.put(
+          bucket + "/" + error.require("Key"),
+          new LeaseFsException(codeOf(status, () -> error), "s3: DeleteObjects: " + error));
+    }
+    return ImmutableMap.copyOf(errors);
+  }
+
   String etag(String path) {
     return head(path).firstValue("etag").orElseThrow();
   }
@@ -197,22 +232,25 @@ final class S3Interface implements FileView {
     if (status / 100 == 2) {
       return response;
     }
-    ErrorCode code =
-        switch (status) {
-          case 403 -> ErrorCode.PERMISSION;
-          case 404 -> ErrorCode.NOT_FOUND;
-          case 409 -> isAborted(response) ? ErrorCode.BUSY : ErrorCode.INTERNAL;
-          case 412 -> ErrorCode.ALREADY_EXISTS;
-          case 503, 507 -> ErrorCode.OUTCOME_UNKNOWN;
-          default -> ErrorCode.INTERNAL;
-        };
+    ErrorCode code = codeOf(status, () -> XmlElement.parse(response.body(), "Error"));
     String answer = new String(response.body(), UTF_8).replace('\n', ' ');
     throw new LeaseFsException(code, what + ": status " + status + " " + answer);
   }
 
+  private static ErrorCode codeOf(int status, Supplier<XmlElement> error) {
+    return switch (status) {
+      case 403 -> ErrorCode.PERMISSION;
+      case 404 -> ErrorCode.NOT_FOUND;
+      case 409 -> isAborted(error.get()) ? ErrorCode.BUSY : ErrorCode.INTERNAL;
+      case 412 -> ErrorCode.ALREADY_EXISTS;
+      case 503, 507 -> ErrorCode.OUTCOME_UNKNOWN;
+      default -> ErrorCode.INTERNAL;
+    };
+  }
+
   /** Whether another writer was using the file, which also prevents a conditional delete. */
-  private static boolean isAborted(HttpResponse<byte[]> response) {
-    String code = XmlElement.parse(response.body(), "Error").require("Code");
+  private static boolean isAborted(XmlElement error) {
+    String code = error.require("Code");
     return code.equals(S3Error.OPERATION_ABORTED.code())
         || code.equals(S3Error.CONDITIONAL_REQUEST_CONFLICT.code());
   }

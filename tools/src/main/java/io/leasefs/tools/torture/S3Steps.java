@@ -4,7 +4,9 @@ import static io.leasefs.tools.torture.CheckedDirectory.MIB;
 import static io.leasefs.tools.torture.SharedFiles.anyContent;
 import static io.leasefs.tools.torture.SharedFiles.anyFile;
 
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.s3.protocol.Tags;
 import io.leasefs.tools.torture.Operation.IfExists;
@@ -12,6 +14,7 @@ import io.leasefs.tools.torture.Workload.Step;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** The steps that use the S3 gateway. */
@@ -42,7 +45,8 @@ final class S3Steps {
         new Step("s3-list", this::list),
         new Step("s3-delete-if", this::deleteIfMatch),
         new Step("s3-tags", this::tag),
-        new Step("s3-expire", this::expire));
+        new Step("s3-expire", this::expire),
+        new Step("s3-delete-batch", this::deleteBatch));
   }
 
   private void put(CheckedDirectory directory) {
@@ -95,6 +99,26 @@ final class S3Steps {
   private void delete(CheckedDirectory directory) {
     String name = anyFile(directory);
     directory.change(new Operation.Delete(name, true), () -> s3.delete(directory.path(name)));
+  }
+
+  /** The new object is too large for a pack, but the gateway still stores it in one piece. */
+  private void deleteBatch(CheckedDirectory directory) throws InterruptedException {
+    List<String> names = List.of(anyFile(directory), directory.newName());
+    int length = directory.random().nextInt(SmallFiles.MAX_FILE_BYTES, SmallFiles.MAX_PUT_BYTES);
+    Content content = Content.random(directory.random(), length + 1);
+    directory.change(
+        new Operation.Put(names.getLast(), content, IfExists.DELETE),
+        () -> s3.put(directory.path(names.getLast()), content, true));
+    directory.verify();
+    Map<String, LeaseFsException> errors =
+        s3.deleteAll(names.stream().map(directory::path).toList());
+    directory.recordIndependent(
+        names.stream()
+            .map(name ->
+                new Reply(
+                    new Operation.Delete(name, true),
+                    Optional.ofNullable(errors.get(directory.path(name)))))
+            .toList());
   }
 
   private void deleteIfMatch(CheckedDirectory directory) {
