@@ -78,6 +78,14 @@ public final class StartupRehearsalMain {
       commands.run("wait", "--for", "nodes=" + CHUNK_SERVERS, "--timeout", "20s");
       commands.move();
       commands.handOver();
+      commands.run(
+          "bench",
+          "s3",
+          "--objects=50",
+          "--threads=4",
+          "--warm-up=0s",
+          "--duration=200ms",
+          "--rows=get-4k,head,get-1m,put-4k,list-keys,delete,copy");
       scrape(running.getLast());
       System.err.println("unpacked files: " + RehearsalLoad.run(address));
       System.out.println(address);

@@ -56,9 +56,12 @@ final class BucketHosts {
   }
 
   private Optional<String> domainOf(String name) {
-    return domains.stream()
-        .filter(domain -> name.equals(domain) || name.endsWith("." + domain))
-        .findFirst();
+    for (String domain : domains) {
+      if (name.equals(domain) || name.endsWith("." + domain)) {
+        return Optional.of(domain);
+      }
+    }
+    return Optional.empty();
   }
 
   private static String normalize(String host) {

@@ -5,6 +5,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.s3.access.BucketView;
 import io.leasefs.s3.access.SettingsReader;
@@ -23,11 +24,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Makes the lookups of a gateway's reads, and records their calls to the master. */
 final class CountedReader implements AutoCloseable {
   final LeaseFs client;
   final ObjectStore store;
+  final AtomicInteger chunkReads = new AtomicInteger();
 
   /** Whether its renewals are lost, as those of a frozen process are. */
   volatile boolean frozen;
@@ -43,6 +46,11 @@ final class CountedReader implements AutoCloseable {
             Reflection.newProxy(
                 Network.class,
                 (_, method, arguments) -> {
+                  if (method.getName().equals("directReads")) {
+                    return DirectReads.NONE; // They would bypass the count.
+                  } else if (method.getName().equals("chunkServer")) {
+                    chunkReads.incrementAndGet();
+                  }
                   Object result = method.invoke(real, arguments);
                   return result instanceof MasterApi master ? counted(master) : result;
                 }));

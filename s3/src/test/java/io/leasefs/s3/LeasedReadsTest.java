@@ -19,6 +19,8 @@ import io.leasefs.common.model.Versioning;
 import io.leasefs.s3.store.Bucket;
 import io.leasefs.s3.store.ObjectKey;
 import io.leasefs.s3.store.StoredObject;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -64,6 +66,23 @@ class LeasedReadsTest {
                 new ObjectKey(bucket, "dir/second", Optional.of(object.status().versionId()))))
         .isEqualTo(bytes(size, 2));
     assertThat(reader.takeCalls()).isEmpty();
+  }
+
+  @Test
+  void theContentOfASmallObjectIsKeptOnlyAsLongAsItsLease() throws IOException {
+    put(name, "dir/key", bytes(4096, 1));
+    assertThat(reader.get(key)).isEqualTo(bytes(4096, 1));
+    assertThat(reader.chunkReads.getAndSet(0)).isPositive();
+    assertThat(reader.get(key)).isEqualTo(bytes(4096, 1));
+    assertThat(reader.chunkReads).hasValue(0);
+
+    for (int seed = 2; seed < 5; seed++) {
+      try (var channel = fs.newByteChannel("/" + name + "/dir/key")) {
+        channel.write(ByteBuffer.wrap(bytes(4096, seed)), 0);
+        assertThat(reader.get(key)).isEqualTo(bytes(4096, seed));
+      }
+      assertThat(reader.get(key)).isEqualTo(bytes(4096, seed));
+    }
   }
 
   @Test

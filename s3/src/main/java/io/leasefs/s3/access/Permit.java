@@ -1,5 +1,6 @@
 package io.leasefs.s3.access;
 
+import com.google.common.collect.ImmutableSet;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.protocol.S3Error;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,12 +22,10 @@ public final class Permit {
   private final List<ObjectStore> stores;
 
   Permit(Optional<Account> caller, Optional<Account> grantor) {
-    this.stores =
-        Stream.of(caller, grantor)
-            .flatMap(Optional::stream)
-            .map(Account::store)
-            .distinct()
-            .toList();
+    ImmutableSet.Builder<ObjectStore> distinct = ImmutableSet.builder();
+    caller.map(Account::store).ifPresent(distinct::add);
+    grantor.map(Account::store).ifPresent(distinct::add);
+    this.stores = distinct.build().asList();
   }
 
   boolean isEmpty() {

@@ -36,8 +36,6 @@ final class UnsupportedHeaders {
           List.of(Operation.values()),
           operation -> Pattern.compile(String.join("|", headersOf(operation))));
 
-  private static final Pattern EXTENSIONS = Pattern.compile("x-(amz|minio)-.*");
-
   /** The headers of HTTP that restrict a change. */
   private static final Pattern RESTRICTIONS =
       Pattern.compile("if-((none-)?match|unmodified-since)|content-range");
@@ -110,7 +108,8 @@ final class UnsupportedHeaders {
       return defaults.contains(value);
     }
     boolean asks =
-        EXTENSIONS.matcher(name).matches()
+        name.startsWith(S3Request.AMZ)
+            || name.startsWith("x-minio-")
             || (!operation.isRead() && RESTRICTIONS.matcher(name).matches());
     return !asks
         || value.isEmpty()

@@ -10,9 +10,8 @@ import io.leasefs.common.model.NameOrder;
 import io.leasefs.s3.protocol.S3Error;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /** Collects one page of a listing, which normally takes one request to the master. */
 final class ListingScan {
@@ -65,7 +64,7 @@ final class ListingScan {
       KeyVersions.Page page =
           Lookups.ifPresent(() -> InternalAccess.lookups(fs).objects(next))
               .orElseThrow(bucket::missing);
-      for (var item : itemsOf(page).entrySet()) {
+      for (var item : itemsOf(page)) {
         if (size() == query.maxKeys()) {
           return true;
         }
@@ -78,17 +77,18 @@ final class ListingScan {
   }
 
   /** A common prefix has no status. */
-  private SortedMap<String, Optional<FileStatus>> itemsOf(KeyVersions.Page page) {
+  private List<Map.Entry<String, Optional<FileStatus>>> itemsOf(KeyVersions.Page page) {
     if (page.objects().isEmpty()) {
       throw S3Error.SERVICE_UNAVAILABLE.exception(
           "The master is too old to list objects for this gateway. Upgrade the masters.");
     }
-    SortedMap<String, Optional<FileStatus>> items = new TreeMap<>(NameOrder::compare);
-    page.prefixes().forEach(prefix -> items.put(prefix, Optional.empty()));
+    List<Map.Entry<String, Optional<FileStatus>>> items = new ArrayList<>();
+    page.prefixes().forEach(prefix -> items.add(Map.entry(prefix, Optional.empty())));
     for (FileStatus status : page.objects().get()) {
-      items.put(
-          bucket.keyOf(status.path()) + (status.isDirectory() ? "/" : ""), Optional.of(status));
+      String key = bucket.keyOf(status.path()) + (status.isDirectory() ? "/" : "");
+      items.add(Map.entry(key, Optional.of(status)));
     }
+    items.sort(Map.Entry.comparingByKey(NameOrder::compare)); // merges two sorted runs
     return items;
   }
 

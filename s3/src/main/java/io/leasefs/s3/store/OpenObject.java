@@ -1,11 +1,14 @@
 package io.leasefs.s3.store;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDetails;
+import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.ByteRange;
@@ -23,6 +26,19 @@ import org.jspecify.annotations.Nullable;
 /** An object and a reader of exactly that file, which stays readable if it moves to the trash. */
 public final class OpenObject implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
+
+  /**
+   * The content of small objects, by the identity of their leased layouts. No request can find an
+   * entry once its lease has ended, and each identity has its own layouts.
+   */
+  private static final Cache<FileLayout, byte[]> LEASED =
+      CacheBuilder.newBuilder()
+          .weakKeys()
+          .maximumWeight(Runtime.getRuntime().maxMemory() / 32)
+          .weigher((FileLayout _, byte[] content) -> 100 + content.length)
+          .build();
+
+  private static final int MAX_LEASED_BYTES = 64 << 10;
 
   private final StoredObject object;
 
@@ -56,12 +72,21 @@ public final class OpenObject implements AutoCloseable {
       @Override
       public void fill(ByteBuffer target) {
         int count = target.remaining();
-        if (reader != null && count > 0) {
+        FileLayout lease = count == object.size() && count <= MAX_LEASED_BYTES ? lease() : null;
+        byte[] kept = lease == null ? null : LEASED.getIfPresent(lease);
+        if (kept != null) {
+          target.put(kept);
+        } else if (reader != null && count > 0) {
           ByteBuffer filled = target.slice();
           read(reader, position, target, range.length() > count);
           sent.update(filled);
           if (position + count == range.offset() + range.length()) {
             checkNotOverwritten(reader, range, sent.getValue());
+          }
+          if (lease != null) {
+            byte[] content = new byte[count];
+            filled.get(0, content);
+            LEASED.put(lease, content);
           }
         }
         position += count;
@@ -80,8 +105,7 @@ public final class OpenObject implements AutoCloseable {
    */
   private void checkNotOverwritten(FileReader file, ByteRange range, long checksum) {
     long version = object.status().details().contentVersion();
-    if (version != FileDetails.UNSETTLED
-        && InternalAccess.leased(fs).layoutIfUnchanged(object.status()).isPresent()) {
+    if (lease() != null) {
       return;
     }
     String path = FilePath.ofId(file.file()).text();
@@ -100,6 +124,13 @@ public final class OpenObject implements AutoCloseable {
     if (overwritten) {
       throw overwritten();
     }
+  }
+
+  /** Null unless a lease says that the file still has the content of its status. */
+  private @Nullable FileLayout lease() {
+    return object.status().details().contentVersion() == FileDetails.UNSETTLED
+        ? null
+        : InternalAccess.leased(fs).layoutIfUnchanged(object.status()).orElse(null);
   }
 
   /** In a versioned bucket, a writer moves the content that the answer names to an old version. */

@@ -393,7 +393,7 @@ public final class FileReads {
   }
 
   /** Children that a listing shows. */
-  private int visibleChildren(Inode.Directory directory) {
+  int visibleChildren(Inode.Directory directory) {
     int count = namespace.lookup.unreservedChildren(directory);
     if (namespace.writers.hasUnfinishedPuts()) {
       // Their names have a common prefix, so they are adjacent.

@@ -54,7 +54,7 @@ final class ObjectReads {
       FilePath top = query.directory();
       access.check(top, 0);
       if (lookup.tryFind(top) instanceof Inode.Directory directory) {
-        visit(prefix.substring(0, prefix.lastIndexOf('/') + 1), top, directory);
+        visit(prefix.substring(0, prefix.lastIndexOf('/') + 1), directory);
       }
     }
     while (!levels.isEmpty() && !isFull()) {
@@ -73,37 +73,55 @@ final class ObjectReads {
 
   private void step(KeyOrderEntries level) {
     Inode entry = level.next();
-    if (entry == null || !level.keyOf(entry).startsWith(prefix)) {
+    String key = entry == null ? "" : level.keyOf(entry);
+    if (entry == null || !key.startsWith(prefix)) {
       levels.pop();
-      return;
+    } else {
+      visit(key, entry);
     }
-    String key = level.keyOf(entry);
-    int end = key.length() - (entry instanceof Inode.Directory ? 1 : 0);
-    visit(key, query.path().child(key.substring(0, end)), entry);
   }
 
   /** The directories above the position are visited again, only to be entered. */
-  private void visit(String key, FilePath path, Inode entry) {
-    FileStatus status = access.withXattrs(files.status(path, entry));
+  private void visit(String key, Inode entry) {
+    boolean hasEntries = entry instanceof Inode.Directory it && files.visibleChildren(it) > 0;
     if (NameOrder.compare(key, position) > 0) {
       position = key;
-      work.add(
-          path.text().length() + status.details().xattrs().sizeBytes() + status.acl().sizeBytes());
-      if (key.startsWith(prefix) && KeyVersions.isObject(status)) {
-        commonPrefix(key).ifPresentOrElse(this::addPrefix, () -> objects.add(status));
+      work.add(query.path().text().length() + key.length());
+      if (key.startsWith(prefix)
+          && (!hasEntries || entry.xattrs().get(KeyVersions.OBJECT_XATTR).isPresent())) {
+        addIfObject(key, entry);
       }
     }
     boolean isTop = key.length() <= prefix.length();
     if (entry instanceof Inode.Directory directory
-        && (isTop || status.chunkCount() > 0)
+        && (isTop || hasEntries)
         && position.startsWith(key)
         && !position.startsWith(LAST, key.length())
         && !isFull()) {
-      enter(key, path, directory);
+      enter(key, directory);
     }
   }
 
-  private void enter(String key, FilePath path, Inode.Directory directory) {
+  /** A status costs more than the rest of a visit, and a file below a common prefix needs none. */
+  private void addIfObject(String key, Inode entry) {
+    Optional<String> common = commonPrefix(key);
+    if (common.isPresent() && entry instanceof Inode.File && entry.linkTarget().isEmpty()) {
+      addPrefix(common.get());
+      return;
+    }
+    FileStatus status = access.withXattrs(files.status(pathOf(key), entry));
+    work.add(status.details().xattrs().sizeBytes() + status.acl().sizeBytes());
+    if (KeyVersions.isObject(status)) {
+      common.ifPresentOrElse(this::addPrefix, () -> objects.add(status));
+    }
+  }
+
+  private FilePath pathOf(String key) {
+    int end = key.length() - (key.endsWith("/") ? 1 : 0);
+    return key.isEmpty() ? query.path() : query.path().child(key.substring(0, end));
+  }
+
+  private void enter(String key, Inode.Directory directory) {
     if (access.permits(directory, FileAccess.LIST)) {
       String from = NameOrder.compare(position, prefix) < 0 ? prefix : position;
       levels.push(new KeyOrderEntries(key, directory, from, work));
@@ -111,7 +129,7 @@ final class ObjectReads {
       // It may have objects, and the caller may know the name of the directory that is listed.
       addPrefix(commonPrefix(key).orElseThrow());
     } else if (query.kind() != KeyVersions.Kind.READABLE_OBJECTS) {
-      access.require(path, directory, FileAccess.LIST);
+      access.require(pathOf(key), directory, FileAccess.LIST);
     }
   }
 
