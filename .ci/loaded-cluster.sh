@@ -68,9 +68,9 @@ start() { # distribution, server, more settings
 }
 
 await() { # process, pattern of the last line that it printed
-  local deadline=$((SECONDS + 180)) name
+  local deadline=$((SECONDS + 180)) name lines
   # shellcheck disable=SC2053 # it is a pattern
-  until [[ $(tail -n 1 "$1.out") == $2 ]]; do
+  until mapfile -t lines <"$1.out" && [[ ${lines[*]: -1} == $2 ]]; do
     for name in "${!pid[@]}"; do kill -0 "${pid[$name]}" 2>/dev/null || fail "$name has exited"; done
     ((SECONDS < deadline)) || fail "$1 did not print '$2' in time"
     sleep 0.1

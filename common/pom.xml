@@ -7,7 +7,7 @@
 
   <properties>
     <java.release>17</java.release>
-    <test.jvm.args/>
+    <test.jvm.args>-XX:TieredStopAtLevel=1</test.jvm.args>
   </properties>
 
   <dependencies>

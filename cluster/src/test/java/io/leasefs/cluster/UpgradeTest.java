@@ -764,7 +764,7 @@ class UpgradeTest {
   private static void await(BooleanSupplier done) {
     long deadline = System.nanoTime() + LIMIT.toNanos();
     while (!done.getAsBoolean()) {
-      pause(deadline, 20);
+      pause(deadline, 100);
     }
   }
 

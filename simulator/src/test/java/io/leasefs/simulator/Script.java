@@ -271,8 +271,11 @@ final class Script implements AutoCloseable {
     }
   }
 
+  /** Runs after every event, so it builds an assertion only when that will fail. */
   private void sound() {
-    assertThat(loop.violation()).as(() -> "newest: " + newest()).isNull();
+    if (loop.violation() != null) {
+      assertThat(loop.violation()).as(() -> "newest: " + newest()).isNull();
+    }
   }
 
   private String newest() {

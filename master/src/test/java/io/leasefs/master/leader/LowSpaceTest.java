@@ -91,7 +91,9 @@ class LowSpaceTest {
     three.writeSmallFiles(kept);
     three.writeSmallFiles(List.of("/last"));
     three.get(three.client.createSnapshot(three.request(), FilePath.parse("/d"), "s"));
+    three.checksInvariant = false;
     kept.forEach(path -> expend(three, path));
+    three.checksInvariant = true;
     long reserveForRepair = kept.size() / 20;
     fillAll(FULL_BYTES + reserveForRepair - 1);
     assertThat(refusalOfAChunk()).isEqualTo(ErrorCode.STARTING);

@@ -130,6 +130,9 @@ final class World {
   /** The check walks the whole state, so tests with many files turn it off. */
   boolean checksInvariant = true;
 
+  /** The log index at the last check. Only a new entry changes the state. */
+  private long checkedIndex = -1;
+
   /** Lets a test apply the log between two reads of the control loop. */
   Runnable beforeRead = () -> {};
 
@@ -273,8 +276,9 @@ final class World {
                 + log.appended.subList(Math.max(0, log.appended.size() - 8), log.appended.size()));
       }
     }
-    if (checksInvariant) {
+    if (checksInvariant && checkedIndex != log.index) {
       state.invariant();
+      checkedIndex = log.index;
     }
   }
 
