@@ -112,7 +112,8 @@ public final class ErrorReport {
           "the file accepts only writers with the newest fencing token (0 means that none was given);"
               + " acquire its lock and pass the token with --token";
       case NO_SPACE -> "free some space or add disks; 'leasefs status' says what would free room";
-      case QUOTA_EXCEEDED -> "delete files or raise the limit; see 'leasefs quota --help'";
+      case QUOTA_EXCEEDED ->
+          "delete files or old versions, or raise the limit; see 'leasefs quota --help'";
       case TOO_FEW_SERVERS -> "start more chunkservers; see 'leasefs node ls'";
       case CORRUPT -> "see which replicas are bad with 'leasefs fsck'";
       case LOG_SHORT ->

@@ -76,13 +76,22 @@ final class RetentionCommand extends CommandGroup {
     @Override
     protected final int run() {
       String path = FilePath.parse(typed).text();
-      FileStatus status = apply(path, Optional.ofNullable(id).map(VersionId::parse));
+      FileStatus status =
+          apply(path, Optional.ofNullable(id).map(VersionId::parse).or(() -> idOfDirectory(path)));
       ObjectLock lock = status.objectLock();
       Map<String, Object> object =
           Json.object("path", path, "versionId", status.versionId().text());
       object.putAll(VersionFields.of(lock));
       String state = lock.isNone() ? "not locked" : VersionFields.cell(lock);
       return done(object, Printable.of(path) + ": " + state);
+    }
+
+    /** A directory below a bucket is its own only version. */
+    private Optional<VersionId> idOfDirectory(String path) {
+      return client()
+          .find(path)
+          .filter(found -> found.isDirectory() && found.path().names().size() > 1)
+          .map(directory -> VersionId.of(directory.id()));
     }
   }
 

@@ -839,7 +839,11 @@ public final class MasterRouter {
       }
       if (failure.reason() == ErrorReason.CLIENT_EVICTED) {
         patience.evicted(failure);
-        standing.unusable.complete(failure.hinting("a restarted program is a new client"));
+        // The refusal of a session's renewal has another code.
+        standing.unusable.complete(
+            new LeaseFsException(
+                    ErrorCode.FENCED, failure.reason(), String.valueOf(failure.getMessage()))
+                .hinting("a restarted program is a new client"));
       }
       failures++;
       inDoubt |= !inconclusive.isEmpty() && NO_REPLY.contains(failure.code());

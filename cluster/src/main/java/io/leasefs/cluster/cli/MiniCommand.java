@@ -108,7 +108,7 @@ public final class MiniCommand extends BaseCommand {
     MiniConfig config = config();
     try (MiniCluster cluster = MiniCluster.start(config);
         var _ = MiniProcess.register(cluster.folder());
-        MiniS3 gateway = s3Key.map(key -> new MiniS3(cluster, key)).orElse(null)) {
+        MiniS3 gateway = s3Key.map(key -> new MiniS3(cluster, key, this::warn)).orElse(null)) {
       if (!isInNewDirectory() && cluster.shortage().isEmpty()) {
         finalizeUpgrade(cluster);
       }

@@ -4,6 +4,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Output;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.Program;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.AccessKeys;
@@ -12,18 +13,43 @@ import io.leasefs.s3.S3Gateway;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.SavedPorts;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** The S3 gateway that {@code leasefs mini --s3} runs in its own process. */
 final class MiniS3 implements AutoCloseable {
   private final AccessKey key;
-  private final S3Gateway gateway;
+  private final GatewayConfig config;
+  private final Consumer<String> warnings;
+  private volatile S3Gateway gateway;
+  private boolean closed;
 
-  MiniS3(MiniCluster cluster, AccessKey key) {
+  MiniS3(MiniCluster cluster, AccessKey key, Consumer<String> warnings) {
     this.key = key;
     SavedPorts ports = new SavedPorts(cluster.directory());
     ServerAddress address = ports.choose("s3");
-    this.gateway = S3Gateway.start(config(cluster.clientConfig(), key, address));
+    this.warnings = warnings;
+    this.config = config(cluster.clientConfig(), key, address);
+    this.gateway = start();
     ports.save("s3", address);
+  }
+
+  private S3Gateway start() {
+    S3Gateway started = S3Gateway.start(config);
+    var _ = started.unusable().thenAcceptAsync(this::restart, Thread::startVirtualThread);
+    return started;
+  }
+
+  /** Does what a supervisor does for {@code leasefs s3}. */
+  private synchronized void restart(LeaseFsException reason) {
+    if (!closed) {
+      warnings.accept("restarting the S3 gateway: " + reason.getMessage());
+      gateway.close();
+      try {
+        gateway = start();
+      } catch (LeaseFsException failure) {
+        warnings.accept("the S3 gateway has stopped: " + failure.getMessage());
+      }
+    }
   }
 
   static GatewayConfig config(LeaseFsConfig cluster, AccessKey key, ServerAddress address) {
@@ -54,7 +80,8 @@ final class MiniS3 implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
+    closed = true;
     gateway.close();
   }
 }

@@ -73,6 +73,22 @@ class VersioningCommandsTest {
   }
 
   @Test
+  void locksADirectoryAndThenMovesNothingOutOfIt() {
+    fs.mkdir("/folders");
+    run("versioning enable --yes --object-lock /folders").mustBe(0);
+    put("/folders/a/held/f", "one");
+    run("retention hold /folders/a/held").mustBe(0);
+
+    run("mv /folders/a/held /folders/moved").mustFail(5, "legal hold");
+    run("mv /folders/a /folders/moved").mustFail(5, "a directory below it");
+    assertThat(fs.exists("/folders/moved")).isFalse();
+
+    run("retention release /folders/a/held").mustBe(0);
+    run("mv /folders/a /folders/moved").mustBe(0);
+    assertThat(fs.exists("/folders/moved/held/f")).isTrue();
+  }
+
+  @Test
   void restoresAFileByItsVersionIdAndKeepsEveryVersion() {
     put("/file/f", "before");
     bucket("/file");

@@ -131,7 +131,8 @@ class ObjectLockStateTest {
       assertThat(change(admin, path, new PathChange.Delete(true, true, false))).isEqualTo(LOCKED);
     }
     assertThat(change(admin, folder, new PathChange.RemoveXattr("s3.object"))).isEqualTo(LOCKED);
-    assertThat(change(admin, folder, moveTo("/b/moved"))).isEqualTo("MUST_COPY");
+    assertThat(change(admin, folder, moveTo("/b/moved"))).isEqualTo(LOCKED);
+    assertThat(change(admin, "/b/above", moveTo("/out"))).isEqualTo(LOCKED);
     assertThat(change(admin, "/b/other", moveTo(folder))).isEqualTo(LOCKED);
     assertThat(admin.reloaded().stat(path(folder)).objectLock().retention()).isEqualTo(retention);
     bucket.pass(10_000);

@@ -76,7 +76,8 @@ final class LockHeaders {
 
   private static void require(S3Call call, Action action, String name) {
     if (!call.access().allows(action, call.key(), call.store())) {
-      throw S3Error.ACCESS_DENIED.exception("An object with this lock also needs " + name + ".");
+      throw S3Error.ACCESS_DENIED.exception(
+          "The key's rights or the bucket's policy do not allow " + name + " with this lock.");
     }
   }
 

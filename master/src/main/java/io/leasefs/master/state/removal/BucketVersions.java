@@ -169,6 +169,9 @@ public final class BucketVersions {
     }
     Inode.Directory source = buckets.bucketOf(moved);
     Inode.Directory target = buckets.bucketOf(to);
+    if (source != null && moved instanceof Inode.Directory directory) {
+      lockGuard.checkRemovable(directory, from); // A move by copying would stop at that lock.
+    }
     if (source != null && source != target) {
       throw mustCopy(moved, from, "cannot be moved out of its versioned bucket");
     }
