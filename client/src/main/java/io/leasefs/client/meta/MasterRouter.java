@@ -217,14 +217,9 @@ public final class MasterRouter {
 
   /**
    * Returns the cluster's id and defaults, which are cached. Fails if the cluster is too old for
-   * this client, and so does every change; see {@link OldClusters}. A router shares the greeting of
-   * the one from which it was made.
+   * this client, and so does every change; see {@link OldClusters}.
    */
   public CompletableFuture<Greeting> greeting() {
-    MasterRouter owner = parent;
-    if (owner != null) {
-      return owner.greeting();
-    }
     CompletableFuture<Greeting> asked;
     synchronized (this) {
       if (greeting != null && !greeting.isCompletedExceptionally()) {
@@ -604,10 +599,7 @@ public final class MasterRouter {
 
   @SuppressWarnings("ReferenceEquality") // Keeps a newer greeting.
   private synchronized void forget(CompletableFuture<Greeting> old) {
-    MasterRouter owner = parent;
-    if (owner != null) {
-      owner.forget(old);
-    } else if (greeting == old) {
+    if (greeting == old) {
       greeting = null;
     }
   }
