@@ -86,12 +86,15 @@ final class RetentionCommand extends CommandGroup {
       return done(object, Printable.of(path) + ": " + state);
     }
 
-    /** A directory below a bucket is its own only version. */
+    /** An S3 client can lock a directory below a bucket, which is its own only version. */
     private Optional<VersionId> idOfDirectory(String path) {
-      return client()
-          .find(path)
-          .filter(found -> found.isDirectory() && found.path().names().size() > 1)
-          .map(directory -> VersionId.of(directory.id()));
+      Optional<FileStatus> directory =
+          client().find(path).filter(it -> it.isDirectory() && it.path().names().size() > 1);
+      if (directory.isPresent() && (this instanceof Set || this instanceof Hold)) {
+        throw invalid(
+            path + ": is a directory, and its lock would not protect its files", "lock each file");
+      }
+      return directory.map(it -> VersionId.of(it.id()));
     }
   }
 

@@ -77,7 +77,10 @@ class VersioningCommandsTest {
     fs.mkdir("/folders");
     run("versioning enable --yes --object-lock /folders").mustBe(0);
     put("/folders/a/held/f", "one");
-    run("retention hold /folders/a/held").mustBe(0);
+    run("retention hold /folders/a/held").mustFail(2, "would not protect its files");
+    run("retention set --for 1h /folders/a/held").mustFail(2, "would not protect its files");
+    var id = VersionId.of(fs.stat("/folders/a/held").id());
+    run("retention hold --id " + id.text() + " /folders/a/held").mustBe(0);
 
     run("mv /folders/a/held /folders/moved").mustFail(5, "legal hold");
     run("mv /folders/a /folders/moved").mustFail(5, "a directory below it");
