@@ -7,16 +7,25 @@ import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.FileErrors;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.write.HiddenSibling;
 import io.leasefs.client.write.UnclosedWriters;
+import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.small.SmallFileClient;
+import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.Internal;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -24,6 +33,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Writes many small files, sharing round trips and log entries between them. Each file appears
@@ -102,6 +113,66 @@ public final class BulkWriter implements AutoCloseable {
       Optional<Long> modifiedMillis,
       PublishOptions publish) {
     int length = content.remaining();
+    return submit(
+        length,
+        () -> {
+          checkLength(path, length);
+          return start(List.of(), path, content, options, replace, modifiedMillis, publish);
+        });
+  }
+
+  /**
+   * Starts writing a file that has these settings, such as an owner, when it appears. No change can
+   * follow a put in a group, so the file is created hidden, changed and published, each in a batch.
+   *
+   * @param content is not copied
+   */
+  @Internal
+  public CompletableFuture<FileStatus> put(
+      Publication to, ByteBuffer content, CreateOptions options, List<PathChange> settings) {
+    FilePath hidden = HiddenSibling.of(to.target(), files.files.edges().random().nextLong());
+    Function<AsyncAppender, CompletableFuture<FileStatus>> finish =
+        file ->
+            Futures.start(() -> batched(FilePath.ofId(file.status().id()), settings))
+                .thenCompose(changed -> smallFiles.publish(file, content, to))
+                .exceptionallyCompose(thrown -> discard(file, hidden, Futures.failureOf(thrown)));
+    Supplier<CompletableFuture<FileStatus>> write =
+        () -> smallFiles.create(options.request(hidden)).thenCompose(finish);
+    return FileErrors.withPath(to.target(), submit(to.target(), content.remaining(), write))
+        .exceptionally(thrown -> {
+          throw HiddenSibling.withTarget(Futures.failureOf(thrown), hidden, to.target());
+        });
+  }
+
+  /** If the master does not answer, it deletes the hidden file when the session ends. */
+  private CompletableFuture<FileStatus> discard(
+      AsyncAppender file, FilePath hidden, LeaseFsException failure) {
+    CompletableFuture<FileStatus> failed = CompletableFuture.failedFuture(failure);
+    if (MasterRouter.isUnanswered(failure)) {
+      return failed;
+    }
+    Futures.ignore(smallFiles.closeLater(file));
+    return Futures.andFinally(
+        failed, () -> batched(hidden, List.of(PathChange.Delete.entryPermanently())));
+  }
+
+  /** Starts an atomic group of changes of one path, which shares a batch with the puts. */
+  @Internal
+  public CompletableFuture<FileStatus> apply(FilePath path, List<PathChange> changes) {
+    return submit(path, 0, () -> batched(path, changes));
+  }
+
+  private CompletableFuture<FileStatus> batched(FilePath path, List<PathChange> changes) {
+    return smallFiles.applyBatched(path, new ChangeGroup(Loops.map(changes, one -> one.at(path))));
+  }
+
+  private CompletableFuture<FileStatus> submit(
+      FilePath path, int length, Supplier<CompletableFuture<FileStatus>> work) {
+    return submit(length, () -> files.activity().write(path.text(), work, status -> length));
+  }
+
+  private CompletableFuture<FileStatus> submit(
+      int length, Supplier<CompletableFuture<FileStatus>> work) {
     try {
       permits.acquire(length);
     } catch (InterruptedException cause) {
@@ -109,14 +180,9 @@ public final class BulkWriter implements AutoCloseable {
     }
     Pending put = new Pending(length, new CompletableFuture<>(), new CompletableFuture<>());
     pending.add(put);
-    CompletableFuture<FileStatus> written =
-        Futures.start(() -> {
-          checkLength(path, length);
-          return start(List.of(), path, content, options, replace, modifiedMillis, publish);
-        });
     CompletableFuture<FileStatus> result = new CompletableFuture<>();
     Futures.onDone(
-        written,
+        Futures.start(work),
         status -> deliver(put, () -> result.complete(status)),
         failure -> deliver(put, () -> result.completeExceptionally(failure)));
     return result;

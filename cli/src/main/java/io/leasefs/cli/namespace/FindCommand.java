@@ -8,10 +8,10 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.namespace.FindTerms.Term;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +42,9 @@ import picocli.CommandLine.Parameters;
         """)
 final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
   private static final Set<String> PRINTS = Set.of("-print", "-print0");
+  private static final PathChange DELETE =
+      new PathChange.Delete(
+          /* recursive= */ false, /* skipTrash= */ false, /* expendable= */ false);
 
   @Mixin FindTerms expression = new FindTerms();
 
@@ -65,6 +68,11 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
   /** The directory that -prune has just matched. */
   private String pruned = "";
 
+  /** What is printed once the present entry has been deleted; null before its -delete. */
+  private @Nullable List<Runnable> afterDeletion;
+
+  private boolean printsAfterDeletion;
+
   /** The last file whose size decided nothing. No action runs on it, even after a negation. */
   private @Nullable FilePath undecided;
 
@@ -83,6 +91,7 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
     Predicate<FileStatus> evaluation = compile(listing);
     ObjIntConsumer<FileStatus> visitor =
         (entry, depth) -> {
+          afterDeletion = null;
           if (depth >= minDepth) {
             doOrSkip(() -> {
               boolean _ = evaluation.test(entry);
@@ -96,14 +105,17 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
 
   private void search(FileStatus top, ObjIntConsumer<FileStatus> visitor) {
     if (has("-delete")) {
-      TreeWalk.walkBottomUp(top, maxDepth, this::listOrSkip, visitor);
+      walkBottomUp(top, maxDepth, visitor);
     } else {
-      TreeWalk.walk(
+      walkTree(
           top,
           maxDepth,
-          directory ->
-              directory.equals(pruned) ? Collections.emptyIterator() : listOrSkip(directory),
-          (entry, depth, _) -> visitor.accept(entry, depth));
+          (entry, walk) -> {
+            visitor.accept(entry, walk.depth());
+            if (entry.path().text().equals(pruned)) {
+              walk.prune();
+            }
+          });
     }
   }
 
@@ -117,7 +129,10 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
     }
     FindConditions conditions =
         new FindConditions(
-            this::client,
+            () -> {
+              steps.flush(); // A lookup must see the deletions before it.
+              return client();
+            },
             System.currentTimeMillis(),
             file -> {
               undecided = file.path();
@@ -132,7 +147,7 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
                   case "-print" -> print;
                   case "-print0" -> action(entry -> print(listing, entry, /* endWithNul= */ true));
                   case "-prune" -> action(entry -> pruned = entry.path().text());
-                  case "-delete" -> action(entry -> client().delete(entry.path().text()));
+                  case "-delete" -> action(this::delete);
                   default -> conditions.of(term);
                 });
     return has("-print") || has("-print0") || has("-delete") ? whole : whole.and(print);
@@ -170,7 +185,25 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
     };
   }
 
+  private void delete(FileStatus entry) {
+    List<Runnable> prints = new ArrayList<>();
+    afterDeletion = prints;
+    steps.add(step(entry, DELETE, _ -> prints.forEach(Runnable::run)));
+  }
+
   private void print(Listing listing, FileStatus entry, boolean endWithNul) {
+    if (afterDeletion != null) {
+      printsAfterDeletion = true;
+      afterDeletion.add(() -> printNow(listing, entry, endWithNul));
+      return;
+    }
+    if (printsAfterDeletion) {
+      steps.flush();
+    }
+    printNow(listing, entry, endWithNul);
+  }
+
+  private void printNow(Listing listing, FileStatus entry, boolean endWithNul) {
     if (endWithNul && !out().isJson()) {
       out().bytes((entry.path() + "\0").getBytes(UTF_8));
     } else {

@@ -74,11 +74,10 @@ final class GetfaclCommand extends WalkingCommand implements ReadOnlyCommand {
     if (top.isSymlink()) {
       throw LeaseFsException.invalid(top.path() + ": is a symbolic link", "name its target");
     }
-    TreeWalk.walk(
+    walkTree(
         top,
         recursive ? Integer.MAX_VALUE : 0,
-        this::listOrSkip,
-        (entry, _, _) -> {
+        (entry, _) -> {
           if (!entry.isSymlink() && !(skipBase && entry.acl().isEmpty())) {
             show(entry, listing);
           }

@@ -1,5 +1,6 @@
 package io.leasefs.cli.namespace;
 
+import com.google.common.collect.Streams;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
@@ -88,15 +89,16 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
       named.sort(Comparator.comparing(this::listsContents).thenComparing(order()));
     }
     for (FileStatus top : named) {
-      if (listsContents(top)) {
-        TreeWalk.walk(
-            list(top.path().text()),
-            recursive ? Integer.MAX_VALUE : 0,
-            this::list,
-            (entry, _, _) -> add(listing, entry));
-      } else {
-        add(listing, top);
-      }
+      walkTree(
+          top,
+          itself ? 0 : recursive ? Integer.MAX_VALUE : 1,
+          this::list,
+          (entry, walk) -> {
+            if (walk.depth() > 0 || !listsContents(top)) {
+              add(listing, entry);
+            }
+          },
+          (_, _) -> {});
     }
     listing.finish();
     return exit;
@@ -110,15 +112,9 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
     return byTime || bySize || reverse;
   }
 
-  private Iterator<FileStatus> list(String directory) {
+  private Iterator<FileStatus> list(FileStatus directory) {
     Iterator<FileStatus> entries = listOrSkip(directory);
-    if (!isSorted()) {
-      return entries;
-    }
-    List<FileStatus> sorted = new ArrayList<>();
-    entries.forEachRemaining(sorted::add);
-    sorted.sort(order());
-    return sorted.iterator();
+    return isSorted() ? Streams.stream(entries).sorted(order()).iterator() : entries;
   }
 
   private Comparator<FileStatus> order() {

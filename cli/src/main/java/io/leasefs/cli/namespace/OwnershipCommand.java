@@ -3,6 +3,7 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.GlobOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -27,10 +28,9 @@ abstract class OwnershipCommand extends WalkingCommand {
     return each(
         glob.expand(this, paths),
         path ->
-            TreeWalk.walk(
+            changeTree(
                 client().stat(path.text()),
                 recursive ? Integer.MAX_VALUE : 0,
-                this::listOrSkip,
-                (entry, _, _) -> doOrSkip(() -> out().changed(newOwner.applyTo(client(), entry)))));
+                entry -> Optional.of(step(entry, newOwner.change(), out()::changed))));
   }
 }

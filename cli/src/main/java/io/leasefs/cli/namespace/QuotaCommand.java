@@ -104,21 +104,21 @@ final class QuotaCommand extends CommandGroup {
     @Override
     int walk() {
       Listing listing = listing(this);
-      TreeWalk.walk(
+      walkTree(
           client().stat(path),
           Integer.MAX_VALUE,
-          this::listOrSkip,
-          (entry, _, _) -> {
+          (entry, _) -> {
             if (entry.folder()) {
-              doOrSkip(() -> addIfLimited(listing, entry.path()));
+              steps.lookUp(
+                  () -> client().quota(entry.path().text()),
+                  usage -> addIfLimited(listing, entry.path(), usage));
             }
           });
       listing.finish();
       return ExitCode.DONE;
     }
 
-    private void addIfLimited(Listing listing, FilePath directory) {
-      QuotaUsage usage = client().quota(directory.text());
+    private void addIfLimited(Listing listing, FilePath directory, QuotaUsage usage) {
       if (!usage.quota().equals(Quota.NONE)) {
         add(listing, directory, usage, sizes);
       }

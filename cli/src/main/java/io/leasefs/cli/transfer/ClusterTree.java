@@ -1,10 +1,14 @@
 package io.leasefs.cli.transfer;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.base.Suppliers;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ErrorReport;
+import io.leasefs.cli.command.SmallFileReads;
 import io.leasefs.cli.command.Umask;
 import io.leasefs.cli.transfer.EntryAttributes.Owner;
 import io.leasefs.client.AtomicPut;
@@ -13,7 +17,9 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.copy.PreparedEntries;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -27,6 +33,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.model.Xattrs;
+import io.leasefs.common.security.Identity;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,6 +50,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's side of a copy. */
@@ -67,6 +75,7 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   private final LeaseFs client;
+  private final SmallFileReads smallFiles;
   private final TargetDirectories directories;
   private final WriteMode writeMode;
   private final UnaryOperator<CreateOptions> settings;
@@ -82,13 +91,14 @@ final class ClusterTree implements FileTree<FilePath> {
 
   /** {@code time} turns a source's modification time into that of its copy; empty means now. */
   ClusterTree(
-      LeaseFs client,
+      BaseCommand command,
       WriteMode writeMode,
       UnaryOperator<CreateOptions> settings,
       LongFunction<Optional<Long>> time,
       AttributeFailures attributeFailures) {
     this.attributeFailures = attributeFailures;
-    this.client = client;
+    this.client = command.client();
+    this.smallFiles = new SmallFileReads(command);
     this.directories = new TargetDirectories(client);
     this.time = time;
     this.writeMode = writeMode;
@@ -160,7 +170,11 @@ final class ClusterTree implements FileTree<FilePath> {
     return changes;
   }
 
+  /** The master would refuse a whole batch for an invalid name. */
   private static PathChange setOwner(Owner owner) {
+    Stream.of(owner.user(), owner.group())
+        .filter(name -> !name.isEmpty())
+        .forEach(Identity::checkName);
     return new PathChange.SetOwner(Optional.of(owner.user()), Optional.of(owner.group()));
   }
 
@@ -246,10 +260,21 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
+  public void willOpen(TreeEntry<FilePath> file) {
+    if (file.kind() == TreeEntry.Kind.FILE
+        && file.lengthBytes() <= BulkWriter.MAX_FILE_BYTES
+        && losses == null) {
+      var _ = smallFiles.layout(file.path());
+    }
+  }
+
+  @Override
   public InputStream open(TreeEntry<FilePath> file) {
     return losses != null
         ? new SalvageInput(client, file.path(), losses)
-        : SparseInput.of(client, client.open(file.path().text()));
+        : smallFiles
+            .read(requireNonNull(file.status()))
+            .orElseGet(() -> SparseInput.of(client, client.open(file.path().text())));
   }
 
   @Override
@@ -262,21 +287,21 @@ final class ClusterTree implements FileTree<FilePath> {
     InputStream content = in;
     if (writeMode != WriteMode.IN_PLACE
         && token == 0
-        && initial.isEmpty()
+        && (initial.isEmpty() || path.anchor().isEmpty())
         && source.lengthBytes() <= BulkWriter.MAX_FILE_BYTES) {
       // The length is only a hint: files in /proc, for example, claim to be empty.
       byte[] head = in.readNBytes(BulkWriter.MAX_FILE_BYTES + 1);
       long length = head.length;
       if (length <= BulkWriter.MAX_FILE_BYTES) {
         progress.accept(length);
-        return bulk()
-            .put(
-                path.text(),
-                ByteBuffer.wrap(head),
-                settings.apply(options),
-                writeMode == WriteMode.REPLACE,
-                modifiedMillis,
-                withXattrs(source))
+        ByteBuffer bytes = ByteBuffer.wrap(head);
+        CreateOptions all = settings.apply(options);
+        var to =
+            new Publication(
+                path, writeMode == WriteMode.REPLACE, modifiedMillis, withXattrs(source));
+        return (initial.isEmpty()
+                ? bulk().put(path.text(), bytes, all, to.replace(), modifiedMillis, to.options())
+                : bulk().put(to, bytes, all, initial))
             .thenApply(_ -> length);
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
@@ -377,7 +402,11 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public int checksum(TreeEntry<FilePath> file) {
-    return client.checksum(file.path().text()).crc32c();
+    return smallFiles
+        .layout(file.path())
+        .filter(layout -> layout.status().equals(file.status()))
+        .map(SmallFileReads::checksum)
+        .orElseGet(() -> client.checksum(file.path().text()).crc32c());
   }
 
   /** Closed with the client. */
@@ -455,24 +484,34 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
-  public TreeEntry<FilePath> createDirectory(FilePath path, TreeEntry<?> source) {
+  public CompletableFuture<TreeEntry<FilePath>> createDirectory(
+      FilePath path, TreeEntry<?> source) {
     boolean parents = settings.apply(CreateOptions.DEFAULT).parents();
-    int mode = source.mode() | OWNER_ALL;
-    return entry(
-        new PreparedEntries(client, settingsOf(path, source, mode))
-            .directory(path, parents, creationMode(source) | OWNER_ALL));
+    int mode = creationMode(source) | OWNER_ALL;
+    List<PathChange> initial = settingsOf(path, source, source.mode() | OWNER_ALL);
+    List<PathChange> group = new ArrayList<>(initial);
+    group.addFirst(PathChange.Mkdir.withoutParents(mode));
+    return Futures.tolerate(
+            bulk().apply(path, group), ErrorCode.NOT_FOUND, ErrorCode.ALREADY_EXISTS)
+        .thenApply(created -> {
+          FileStatus made =
+              created.orElseGet(
+                  () -> new PreparedEntries(client, initial).directory(path, parents, mode));
+          var _ = directories.add(made);
+          return entry(made);
+        });
   }
 
   @Override
   public void allowWrites(TreeEntry<FilePath> directory) {
     if ((directory.mode() & OWNER_ALL) != OWNER_ALL) {
-      setIfPermitted(
-          directory.path(), List.of(modeAndTime(directory.mode() | OWNER_ALL, Optional.empty())));
+      PathChange open = modeAndTime(directory.mode() | OWNER_ALL, Optional.empty());
+      var _ = LeaseFs.join(setIfPermitted(directory.path(), List.of(open)));
     }
   }
 
   @Override
-  public void setAttributes(TreeEntry<FilePath> present, TreeEntry<?> source) {
+  public CompletableFuture<?> setAttributes(TreeEntry<FilePath> present, TreeEntry<?> source) {
     FilePath path = present.path();
     EntryAttributes old = present.attributes();
     EntryAttributes wanted = source.attributes().appliedTo(present);
@@ -487,8 +526,11 @@ final class ClusterTree implements FileTree<FilePath> {
       changes.add(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()));
     }
     changes.add(modeAndTime(wanted.mode(), time.apply(source.modifiedMillis())));
-    setIfPermitted(path, changes);
-    missingDefaults(present, source).ifPresent(change -> setIfPermitted(path, List.of(change)));
+    CompletableFuture<?> set = setIfPermitted(path, changes);
+    return missingDefaults(present, source)
+        .<CompletableFuture<?>>map(
+            change -> CompletableFuture.allOf(set, setIfPermitted(path, List.of(change))))
+        .orElse(set);
   }
 
   private static List<PathChange> xattrChanges(Xattrs old, Xattrs wanted) {
@@ -509,15 +551,25 @@ final class ClusterTree implements FileTree<FilePath> {
     return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), modifiedMillis);
   }
 
-  private void setIfPermitted(FilePath path, List<PathChange> changes) {
-    List<PathChange.At> group = changes.stream().map(change -> change.at(path)).toList();
-    if (!Tolerated.run(() -> client.apply(group), ErrorCode.PERMISSION)) {
-      attributeFailures.report(path, "only its owner may set them");
-    }
+  private CompletableFuture<Void> setIfPermitted(FilePath path, List<PathChange> changes) {
+    return Futures.tolerate(bulk().apply(path, changes), ErrorCode.PERMISSION)
+        .thenAccept(set -> {
+          if (set.isEmpty()) {
+            attributeFailures.report(path, "only its owner may set them");
+          }
+        });
   }
 
+  /** A tree shares no batch, which bounds the work of one log entry. */
   @Override
-  public void delete(FilePath path) {
-    client.delete(path.text(), /* recursive= */ true, /* skipTrash= */ false);
+  public CompletableFuture<?> delete(TreeEntry<FilePath> entry) {
+    if (entry.isDirectory()) {
+      client.delete(entry.path().text(), /* recursive= */ true, /* skipTrash= */ false);
+      return Futures.done();
+    }
+    var delete =
+        new PathChange.Delete(
+            /* recursive= */ false, /* skipTrash= */ false, /* expendable= */ false);
+    return bulk().apply(entry.path(), List.of(delete));
   }
 }

@@ -123,7 +123,7 @@ final class CpCommand extends TransferCommand {
     }
     ClusterTree cluster =
         new ClusterTree(
-            client(),
+            this,
             ClusterTree.WriteMode.atomic(force && !keepExisting),
             options -> options.withParents(source.isDirectory()),
             millis -> preserve || archive ? Optional.of(millis) : Optional.empty(),

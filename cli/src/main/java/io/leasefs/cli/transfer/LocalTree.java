@@ -11,6 +11,7 @@ import com.google.common.collect.Maps;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.command.NativeCalls;
 import io.leasefs.cli.transfer.EntryAttributes.Owner;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.nio.Modes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -426,13 +427,14 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public TreeEntry<Path> createDirectory(Path path, TreeEntry<?> source) throws IOException {
+  public CompletableFuture<TreeEntry<Path>> createDirectory(Path path, TreeEntry<?> source)
+      throws IOException {
     Path parent = path.getParent();
     if (parent != null && !Files.exists(parent)) {
       Files.createDirectories(parent);
     }
     Files.createDirectory(path, initialMode(source, OWNER_ALL));
-    return stat(path);
+    return CompletableFuture.completedFuture(stat(path));
   }
 
   @Override
@@ -450,8 +452,10 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public void setAttributes(TreeEntry<Path> copy, TreeEntry<?> source) throws IOException {
+  public CompletableFuture<?> setAttributes(TreeEntry<Path> copy, TreeEntry<?> source)
+      throws IOException {
     attributesOf(copy, copy.path()).copyFrom(source);
+    return Futures.done();
   }
 
   private LocalAttributes attributesOf(TreeEntry<Path> entry, Path finalName) {
@@ -479,7 +483,12 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public void delete(Path path) throws IOException {
+  public CompletableFuture<?> delete(TreeEntry<Path> entry) throws IOException {
+    delete(entry.path());
+    return Futures.done();
+  }
+
+  private void delete(Path path) throws IOException {
     if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
       try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
         allowWrites(stat(path));

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.NameOrder;
@@ -12,6 +13,8 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +50,7 @@ final class TreeCopy<S, T> {
   }
 
   private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
+  private static final int MAX_DELETIONS = 2048;
 
   private final FileTree<S> from;
   private final AttributePolicy<S, T> policy;
@@ -58,6 +62,9 @@ final class TreeCopy<S, T> {
   private final FileCopy<S, T> files;
   private final FirstNames<T> firstNames = new FirstNames<>();
   private final Deque<Directory> walk = new ArrayDeque<>();
+
+  /** The deletions that have been started and not yet reported, in their order. */
+  private final Map<T, CompletableFuture<?>> deletions = new LinkedHashMap<>();
 
   /** Second attempts, each of which runs alone. The walk pauses for them, so they stay few. */
   private final Deque<Runnable> retries = new ArrayDeque<>();
@@ -229,7 +236,11 @@ final class TreeCopy<S, T> {
         report.adjusted(String.valueOf(target));
       }
       if (rules.delete()) {
-        deleteExtras(directory);
+        try {
+          deleteExtras(directory);
+        } finally {
+          finishDeletions();
+        }
       }
       directory.targets = Iterators.peekingIterator(to.list(target));
     }
@@ -242,17 +253,14 @@ final class TreeCopy<S, T> {
   /** The walk waits only for the top directory, whose failure is that of the whole copy. */
   private void create(Directory directory) throws IOException {
     if (directory.parent == null) {
-      directory.createCopy();
+      var _ = LeaseFs.join(directory.createCopy());
       return;
     }
     directory.unfinished++;
     directory.created =
         tasks.submit(
             directory.parent.created,
-            () -> {
-              directory.createCopy();
-              return DONE;
-            },
+            directory::createCopy,
             _ -> release(directory),
             failure -> {
               report.failed(String.valueOf(directory.target), failure);
@@ -289,12 +297,25 @@ final class TreeCopy<S, T> {
       }
     }
     if (whole) {
-      if (!rules.dryRun()) {
-        to.delete(entry.path());
+      if (entry.isDirectory() || deletions.size() == MAX_DELETIONS) {
+        finishDeletions();
       }
-      report.deleted(String.valueOf(entry.path()));
+      deletions.put(entry.path(), rules.dryRun() ? DONE : to.delete(entry));
     }
     return whole;
+  }
+
+  private void finishDeletions() {
+    Map<T, CompletableFuture<?>> started = new LinkedHashMap<>(deletions);
+    deletions.clear();
+    started.forEach((path, deletion) -> {
+      try {
+        var _ = LeaseFs.join(deletion);
+        report.deleted(String.valueOf(path));
+      } catch (LeaseFsException e) {
+        report.failed(String.valueOf(path), e);
+      }
+    });
   }
 
   /** The copy of a source that cannot be read is kept. */
@@ -315,6 +336,9 @@ final class TreeCopy<S, T> {
       Directory parent, TreeEntry<S> source, T target, @Nullable TreeEntry<T> replaced)
       throws IOException {
     parent.beforeChange();
+    if (!rules.dryRun()) {
+      from.willOpen(source);
+    }
     report.started();
     if (rules.dryRun()) {
       firstNames.add(source, new FirstNames.First<>(target, DONE, null));
@@ -366,10 +390,7 @@ final class TreeCopy<S, T> {
     var _ =
         tasks.submit(
             DONE,
-            () -> {
-              to.setAttributes(copy, source);
-              return DONE;
-            },
+            () -> to.setAttributes(copy, source),
             _ -> release(parent),
             failure -> {
               report.failed(String.valueOf(copy.path()), failure);
@@ -409,7 +430,7 @@ final class TreeCopy<S, T> {
     volatile TreeEntry<S> wanted;
 
     boolean changed;
-    CompletableFuture<Boolean> created = DONE;
+    CompletableFuture<?> created = DONE;
 
     Directory(
         @Nullable Directory parent, TreeEntry<S> source, T target, @Nullable TreeEntry<T> existing)
@@ -424,9 +445,9 @@ final class TreeCopy<S, T> {
       this.sources = Iterators.filter(from.list(source.path()), filter::covers);
     }
 
-    void createCopy() throws IOException {
+    CompletableFuture<Void> createCopy() throws IOException {
       wanted = policy.forNew(source, target, null);
-      copy = to.createDirectory(target, wanted);
+      return to.createDirectory(target, wanted).thenAccept(made -> copy = made);
     }
 
     void beforeChange() throws IOException {

@@ -20,9 +20,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The content of the small files that a session has created. A new file joins the journal with its
- * content and attributes, as one change. Later writes replace the whole content while that is
- * cheap. A file that has left this class never returns. No I/O and no clock.
+ * The content of the small files that a session has created or emptied. A new file joins the
+ * journal with its content and attributes, as one change. Later writes replace the whole content
+ * while that is cheap. Any other file is adopted only when it is emptied. No I/O and no clock.
  */
 final class FileContents {
   private static final int MAX_TOTAL_BYTES = 32 << 20;
@@ -39,8 +39,14 @@ final class FileContents {
     final Node node;
     byte[] bytes = new byte[0];
 
-    /** Whether the journal has the file's creation. */
+    /** Whether the journal or the cluster has the file's creation. */
     boolean created;
+
+    /**
+     * Whether other clients may have had the file open all along. It then gets only one content,
+     * because a second would free a chunk that they may be reading.
+     */
+    boolean adopted;
 
     /** Whether the journal's last version of it is stored synced. */
     boolean synced;
@@ -99,6 +105,19 @@ final class FileContents {
     dirty.put(file, content);
   }
 
+  /** Takes over a file that the caller must now empty, or else release. */
+  void adopt(Node file, boolean keepFormer) {
+    Content known = contents.get(file);
+    if (known == null || known.storedBytes > 0) {
+      release(file);
+      Content content = new Content(file);
+      content.created = true;
+      content.adopted = true;
+      content.nextReplaces = keepFormer;
+      contents.put(file, content);
+    }
+  }
+
   boolean has(Node file) {
     return contents.containsKey(file);
   }
@@ -143,12 +162,14 @@ final class FileContents {
       return false;
     }
     if (length < file.length) {
-      Arrays.fill(content.bytes, (int) length, (int) file.length, (byte) 0);
+      int end = (int) Math.min(file.length, content.bytes.length);
+      Arrays.fill(content.bytes, (int) length, end, (byte) 0);
     }
     file.length = length;
     file.parts = length == 0 ? 0 : 1;
     file.modified(nowMillis);
-    file.contentVersion++;
+    // The master's versions are never negative, so this cannot be taken for one.
+    file.contentVersion = (file.contentVersion + 1) | Long.MIN_VALUE;
     dirty.put(file, content);
     return true;
   }
@@ -181,7 +202,7 @@ final class FileContents {
     if (content.storedBytes == 0) {
       return SmallFiles.MAX_FILE_BYTES;
     }
-    return content.storedBytes < MAX_STORED_BYTES ? MAX_REWRITE_BYTES : -1;
+    return content.storedBytes < MAX_STORED_BYTES && !content.adopted ? MAX_REWRITE_BYTES : -1;
   }
 
   private boolean reserve(Content content, int length) {
@@ -260,7 +281,7 @@ final class FileContents {
       content.storedBefore = content.storedBytes;
     }
     // A power failure must not take the old version's bytes along with the new ones.
-    content.synced = sync || content.storedBefore > 0 || (replaced && wasSynced);
+    content.synced = sync || content.adopted || content.storedBefore > 0 || (replaced && wasSynced);
     content.storedBytes = content.storedBefore + file.length;
     content.created = true;
     content.lastReplaces = content.nextReplaces || (replaced && content.lastReplaces);
@@ -271,7 +292,9 @@ final class FileContents {
             content.buffer(),
             content.synced,
             content.createdBefore ? rewriting(file, content.lastReplaces) : putting(file));
-    content.sequence = add(file, draft);
+    long sequence = add(file, draft);
+    // The truncation of an adopted file stays a change of its own, as it is without a delegation.
+    content.sequence = content.adopted ? 0 : sequence;
     if (!content.createdBefore) {
       addTimes(file, file.times.asOf(file.modifiedMillis));
     }

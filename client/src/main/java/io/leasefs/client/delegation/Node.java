@@ -61,6 +61,9 @@ final class Node {
 
   boolean hasSnapshots;
 
+  /** See {@link Caching.Lookup#rewritable}. It holds only while the node is current. */
+  boolean rewritable;
+
   /** Present for the root of a delegation under a quota. */
   @Nullable Budget budget;
 
@@ -98,6 +101,7 @@ final class Node {
   static Node of(Caching.Lookup reply) {
     Node node = new Node(reply.found().orElseThrow().status(), reply.leased());
     node.hasSnapshots = reply.conditions().contains(Delegating.Condition.HAS_SNAPSHOTS);
+    node.rewritable = reply.rewritable();
     return node;
   }
 

@@ -260,11 +260,14 @@ final class CacheSession {
     }
   }
 
-  /** Counts an entry that was fetched on its own, under the current lease of its directory. */
-  synchronized void countLookup(FilePath path) {
+  /** Counts a name that was looked up on its own, under the current lease of its directory. */
+  synchronized void countLookup(FilePath path, boolean exists) {
     String parent = path.parent().text();
     if (!selective && entries.containsKey(parent)) {
-      directories.computeIfAbsent(parent, text -> new Directory()).lookups.count(path.name());
+      directories
+          .computeIfAbsent(parent, text -> new Directory())
+          .lookups
+          .count(path.name(), exists);
     }
   }
 
@@ -272,7 +275,7 @@ final class CacheSession {
   synchronized Optional<SiblingLookups.Page> claimListing(
       FileStatus status, String name, int capacity) {
     return Optional.ofNullable(directories.get(status.path().text()))
-        .flatMap(directory -> directory.lookups.claim(status, name, capacity));
+        .flatMap(directory -> directory.lookups.claim(status, name, directory.listing, capacity));
   }
 
   /** Reports the page that was listed instead of looking up this path. */

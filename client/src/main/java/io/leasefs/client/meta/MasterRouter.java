@@ -217,9 +217,14 @@ public final class MasterRouter {
 
   /**
    * Returns the cluster's id and defaults, which are cached. Fails if the cluster is too old for
-   * this client, and so does every change; see {@link OldClusters}.
+   * this client, and so does every change; see {@link OldClusters}. A router shares the greeting of
+   * the one from which it was made.
    */
   public CompletableFuture<Greeting> greeting() {
+    MasterRouter owner = parent;
+    if (owner != null) {
+      return owner.greeting();
+    }
     CompletableFuture<Greeting> asked;
     synchronized (this) {
       if (greeting != null && !greeting.isCompletedExceptionally()) {
@@ -599,7 +604,10 @@ public final class MasterRouter {
 
   @SuppressWarnings("ReferenceEquality") // Keeps a newer greeting.
   private synchronized void forget(CompletableFuture<Greeting> old) {
-    if (greeting == old) {
+    MasterRouter owner = parent;
+    if (owner != null) {
+      owner.forget(old);
+    } else if (greeting == old) {
       greeting = null;
     }
   }

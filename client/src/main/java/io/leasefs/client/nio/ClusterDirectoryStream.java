@@ -9,15 +9,24 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of a directory in name order, fetched one page at a time. */
+/**
+ * The entries of a directory in name order, fetched one page at a time.
+ *
+ * <p>The JDK's tree walker reads the attributes of each entry once, before a program sees its path.
+ * If it has opened the stream, each path carries its listed status for that one call.
+ */
 final class ClusterDirectoryStream implements DirectoryStream<Path> {
+  private static final String PACKAGE = ClusterDirectoryStream.class.getPackageName();
+
   private final ClusterPath directory;
   private final Iterator<FileStatus> listing;
   private final Filter<? super Path> filter;
   private final AtomicBoolean iterated = new AtomicBoolean();
+  private final boolean forWalker = isOpenedByWalker();
   private volatile boolean closed;
 
   private ClusterDirectoryStream(
@@ -39,6 +48,17 @@ final class ClusterDirectoryStream implements DirectoryStream<Path> {
     return new ClusterDirectoryStream(directory, listing, filter);
   }
 
+  /** Should the JDK rename the class, a walk only becomes slower. */
+  private static boolean isOpenedByWalker() {
+    return StackWalker.getInstance()
+        .walk(frames ->
+            frames
+                .map(StackWalker.StackFrame::getClassName)
+                .dropWhile(name -> name.startsWith(PACKAGE) || name.equals("java.nio.file.Files"))
+                .findFirst())
+        .equals(Optional.of("java.nio.file.FileTreeWalker"));
+  }
+
   @Override
   public Iterator<Path> iterator() {
     if (isClosed() || iterated.getAndSet(true)) {
@@ -52,7 +72,11 @@ final class ClusterDirectoryStream implements DirectoryStream<Path> {
       public synchronized boolean hasNext() {
         try {
           while (next == null && !isClosed() && Failures.call(directory, listing::hasNext)) {
-            Path entry = directory.resolve(listing.next().path().name());
+            FileStatus status = listing.next();
+            Path entry = directory.resolve(status.path().name());
+            if (forWalker) {
+              ClusterPath.of(entry).listedAs(status);
+            }
             next = filter.accept(entry) ? entry : null;
           }
           return next != null;

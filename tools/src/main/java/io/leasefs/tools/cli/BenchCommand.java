@@ -22,6 +22,7 @@ import io.leasefs.tools.bench.TlsBench;
 import io.leasefs.tools.bench.TtlTable;
 import io.leasefs.tools.bench.scale.Scenario;
 import io.leasefs.tools.bench.scale.SyntheticCluster;
+import io.leasefs.tools.features.FeatureBenchCommand;
 import io.leasefs.tools.s3.S3BenchCommand;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,8 +37,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     description = "Measure throughput, latency, CPU time and scale.",
     subcommands = {
-      LockBenchCommand.class,
-      CacheBenchCommand.class,
+      FeatureBenchCommand.class,
       SnapshotBenchCommand.class,
       ChangesBenchCommand.class,
       MountBenchCommand.class,

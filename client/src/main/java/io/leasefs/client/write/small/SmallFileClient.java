@@ -23,7 +23,6 @@ import io.leasefs.common.api.SmallFiles.Content;
 import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.api.SmallFiles.Failed;
 import io.leasefs.common.api.SmallFiles.Put;
-import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -137,16 +136,25 @@ public final class SmallFileClient {
       Optional<Publication> publication,
       boolean endSession,
       Runnable committing) {
-    return close(appender, content, publication, Optional.empty(), endSession, committing);
+    return close(appender, content, publication, Optional.empty(), endSession, committing)
+        .thenApply(Answer::status);
+  }
+
+  /** Like the other close, but fails with the master's reason if it declines. */
+  public CompletableFuture<FileStatus> publish(
+      AsyncAppender appender, ByteBuffer content, Publication publication) {
+    return close(appender, content, Optional.of(publication), Optional.empty(), false, () -> {})
+        .thenApply(Answer::statusOrThrow);
   }
 
   /** Like the other close, without a publication, and reports when the application last wrote. */
   public CompletableFuture<Optional<FileStatus>> closeWritten(
       AsyncAppender appender, ByteBuffer content, Optional<Long> writtenMillis) {
-    return close(appender, content, Optional.empty(), writtenMillis, false, () -> {});
+    return close(appender, content, Optional.empty(), writtenMillis, false, () -> {})
+        .thenApply(Answer::status);
   }
 
-  private CompletableFuture<Optional<FileStatus>> close(
+  private CompletableFuture<Answer> close(
       AsyncAppender appender,
       ByteBuffer content,
       Optional<Publication> publication,
@@ -176,11 +184,8 @@ public final class SmallFileClient {
     return new Write(file.path(), upload, change, endSession)
         .start()
         .thenApply(answer -> {
-          if (!(answer.outcome() instanceof Succeeded closed)) {
-            return Optional.empty();
-          }
-          appender.closedInBatch();
-          return Optional.of(closed.status());
+          answer.status().ifPresent(closed -> appender.closedInBatch());
+          return answer;
         });
   }
 

@@ -196,6 +196,7 @@ public final class CachingCodec {
         CacheLookupProto.newBuilder()
             .setLeased(from.leased())
             .setRevocations(from.revocations())
+            .setRewritable(from.rewritable())
             .addAllConditions(ProtoCodec.each(from.conditions(), CONDITION::toProto));
     from.found().ifPresent(layout -> to.setFound(ProtoCodec.toProto(layout)));
     from.readToken().ifPresent(token -> to.setReadToken(TokenCodec.toProto(token)));
@@ -208,7 +209,8 @@ public final class CachingCodec {
         from.getLeased(),
         from.getRevocations(),
         ProtoCodec.each(from.getConditionsList(), CONDITION::toModel),
-        optional(from.hasReadToken(), from.getReadToken(), TokenCodec::toModel));
+        optional(from.hasReadToken(), from.getReadToken(), TokenCodec::toModel),
+        from.getRewritable());
   }
 
   public static AllowanceProto toProto(Delegating.Allowance from) {
