@@ -44,7 +44,7 @@ import java.util.function.Supplier;
  * <p>Failures are reported only through each file's future, so check them all.
  */
 public final class BulkWriter implements AutoCloseable {
-  /** The largest content accepted. Write larger files with {@link LeaseFs#put}. */
+  /** The largest content that every cluster accepts; see {@link #maxFileBytes}. */
   public static final int MAX_FILE_BYTES = SmallFiles.MAX_FILE_BYTES;
 
   private static final long MAX_PENDING_BYTES = 16L << 20;
@@ -80,6 +80,15 @@ public final class BulkWriter implements AutoCloseable {
     this.levelNanos = masters.nanos();
     this.callbacks = callbacks;
     this.openWriters = openWriters;
+  }
+
+  /**
+   * The largest content accepted: 1 MiB, or {@link #MAX_FILE_BYTES} if the cluster's upgrade from
+   * release 0.7 was not finalized when the client connected. Write larger files with {@link
+   * LeaseFs#put}.
+   */
+  public int maxFileBytes() {
+    return smallFiles.maxFileBytes();
   }
 
   /** Starts writing a file that must not exist yet. */
@@ -188,10 +197,10 @@ public final class BulkWriter implements AutoCloseable {
     return result;
   }
 
-  private static void checkLength(String path, int length) {
-    if (length > MAX_FILE_BYTES) {
+  private void checkLength(String path, int length) {
+    if (length > maxFileBytes()) {
       throw invalid(
-          path + ": " + length + " bytes exceed the bulk limit of " + MAX_FILE_BYTES,
+          path + ": " + length + " bytes exceed the bulk limit of " + maxFileBytes(),
           "write it with LeaseFs.put");
     }
   }

@@ -288,11 +288,13 @@ final class ClusterTree implements FileTree<FilePath> {
     if (writeMode != WriteMode.IN_PLACE
         && token == 0
         && (initial.isEmpty() || path.anchor().isEmpty())
-        && source.lengthBytes() <= BulkWriter.MAX_FILE_BYTES) {
+        && source.lengthBytes() <= bulk().maxFileBytes()) {
       // The length is only a hint: files in /proc, for example, claim to be empty.
-      byte[] head = in.readNBytes(BulkWriter.MAX_FILE_BYTES + 1);
+      int most = bulk().maxFileBytes();
+      byte[] head = in.readNBytes(most + 1);
       long length = head.length;
-      if (length <= BulkWriter.MAX_FILE_BYTES) {
+      if (length <= BulkWriter.MAX_FILE_BYTES
+          || (length <= most && !(in instanceof SparseInput file && file.hasHoleIn(head)))) {
         progress.accept(length);
         ByteBuffer bytes = ByteBuffer.wrap(head);
         CreateOptions all = settings.apply(options);
@@ -305,6 +307,9 @@ final class ClusterTree implements FileTree<FilePath> {
             .thenApply(_ -> length);
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
+      if (in instanceof SparseInput file) {
+        content = file.through(content);
+      }
     }
     return CompletableFuture.completedFuture(
         put(

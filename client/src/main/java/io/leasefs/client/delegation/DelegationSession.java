@@ -92,7 +92,8 @@ final class DelegationSession {
             holder.journalLimit,
             drafts -> holder.smallFiles.commitInOrder(id.id(), drafts),
             this::lost);
-    this.contents = new FileContents(journal, holder.edges.memory());
+    this.contents =
+        new FileContents(journal, holder.edges.memory(), holder.smallFiles.maxFileBytes());
     this.changes = new TreeChanges(trees, contents, locks, journal, defaults, session.firstId());
   }
 

@@ -82,6 +82,7 @@ final class FileContents {
 
   private final Journal journal;
   private final MemoryShare memory;
+  private final int maxFileBytes;
 
   /** Least recently used first. */
   private final Map<Node, Content> contents = new LinkedHashMap<>(16, 0.75f, true);
@@ -91,7 +92,8 @@ final class FileContents {
 
   private long totalBytes;
 
-  FileContents(Journal journal, MemoryShare memory) {
+  FileContents(Journal journal, MemoryShare memory, int maxFileBytes) {
+    this.maxFileBytes = maxFileBytes;
     this.memory = memory;
     this.journal = journal;
   }
@@ -145,7 +147,8 @@ final class FileContents {
 
   /** Returns false, having changed nothing, if the result cannot be kept here. */
   boolean write(Node file, long offset, ByteBuffer source, long nowMillis) {
-    if (!resize(file, Math.max(file.length, offset + source.remaining()), nowMillis)) {
+    long length = Math.max(file.length, offset + source.remaining());
+    if (needsHole(file, offset) || !setLength(file, length, nowMillis)) {
       return false;
     }
     source.get(Objects.requireNonNull(contents.get(file)).bytes, (int) offset, source.remaining());
@@ -154,9 +157,19 @@ final class FileContents {
 
   /** Like {@link #write}, for a new length. */
   boolean resize(Node file, long length, long nowMillis) {
+    return !needsHole(file, length) && setLength(file, length, nowMillis);
+  }
+
+  /** Whether a gap up to this offset is left to the writers, which do not store its zeros. */
+  private static boolean needsHole(Node file, long offset) {
+    return offset > Math.max(file.length, SmallFiles.MAX_FILE_BYTES);
+  }
+
+  private boolean setLength(Node file, long length, long nowMillis) {
     Content content = contents.get(file);
     if (content == null
         || length > limit(content)
+        || crowdsOthers(file, length)
         || !reserve(content, (int) length)
         || !charge(content, length)) {
       return false;
@@ -198,9 +211,26 @@ final class FileContents {
     return fits;
   }
 
-  private static int limit(Content content) {
+  /**
+   * Large files that are written side by side must continue as streams, before {@link
+   * #commitIfExcessive} stores the beginning of each as a sealed chunk.
+   */
+  private boolean crowdsOthers(Node file, long length) {
+    return length > Math.max(file.length, SmallFiles.MAX_FILE_BYTES)
+        && dirtyBytes() + length - file.length > MAX_EXCESS_BYTES;
+  }
+
+  private long dirtyBytes() {
+    long bytes = 0;
+    for (Node file : dirty.keySet()) {
+      bytes += file.length;
+    }
+    return bytes;
+  }
+
+  private int limit(Content content) {
     if (content.storedBytes == 0) {
-      return SmallFiles.MAX_FILE_BYTES;
+      return maxFileBytes;
     }
     return content.storedBytes < MAX_STORED_BYTES && !content.adopted ? MAX_REWRITE_BYTES : -1;
   }
@@ -210,7 +240,7 @@ final class FileContents {
     if (length <= capacity) {
       return true;
     }
-    int larger = Math.max(length, Math.min(SmallFiles.MAX_FILE_BYTES, 2 * capacity));
+    int larger = Math.max(length, Math.min(maxFileBytes, 2 * capacity));
     Iterator<Content> oldest = contents.values().iterator();
     while (totalBytes + larger - capacity > memory.of(MAX_TOTAL_BYTES)) {
       if (!oldest.hasNext()) {
@@ -241,11 +271,7 @@ final class FileContents {
 
   /** Commits the dirty files if they are too much for one flush. Returns whether they were. */
   boolean commitIfExcessive() {
-    long dirtyBytes = 0;
-    for (Node file : dirty.keySet()) {
-      dirtyBytes += file.length;
-    }
-    boolean excessive = dirtyBytes > journal.freeBytes() + MAX_EXCESS_BYTES;
+    boolean excessive = dirtyBytes() > journal.freeBytes() + MAX_EXCESS_BYTES;
     if (excessive) {
       dirtyFiles().forEach(this::commit);
     }

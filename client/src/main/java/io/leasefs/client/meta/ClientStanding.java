@@ -2,6 +2,7 @@ package io.leasefs.client.meta;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the faults that only a new client can overcome: an eviction, and another cluster at the
- * masters' address. Thread-safe.
+ * masters' address. It also keeps what the last greeting said about the cluster. Thread-safe.
  */
 final class ClientStanding {
   /** Completes with the first fault. */
@@ -17,6 +18,8 @@ final class ClientStanding {
 
   /** The configured id, or else the first that a master has named. */
   final AtomicReference<String> clusterId = new AtomicReference<>("");
+
+  volatile FeatureLevel featureLevel = FeatureLevel.INITIAL;
 
   /** If set, every request fails with it, because ids and sessions mean something else there. */
   volatile @Nullable LeaseFsException otherCluster;

@@ -17,6 +17,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.RequestId;
@@ -243,8 +244,14 @@ public final class MasterRouter {
     return poll("the cluster", 0, this::greet)
         .thenApply(told -> {
           checkCluster(told.clusterId());
+          standing.featureLevel = told.featureLevel();
           return told;
         });
+  }
+
+  /** Whether the cluster had this feature at the last greeting. It asks no master. */
+  public boolean knows(Feature feature) {
+    return standing.featureLevel.has(feature);
   }
 
   /** Refuses any other cluster. By default, the client belongs to the first that answers. */

@@ -7,12 +7,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RecentFilesTest {
+  private static final int SMALL = SmallFiles.MAX_PUT_BYTES;
+
   private final RecentFiles recent = new RecentFiles();
 
   @BeforeEach
   void closeLargeFiles() {
     for (int i = 0; i < 10; i++) {
-      recent.closed(SmallFiles.MAX_FILE_BYTES + 1);
+      recent.closed(SMALL + 1, SMALL);
     }
   }
 
@@ -20,14 +22,14 @@ class RecentFilesTest {
   void eachLargeFileAllowsOnePrediction() {
     assertThat(recent.predictLarge()).isTrue();
     assertThat(recent.predictLarge()).isFalse();
-    recent.closed(1 << 20);
+    recent.closed(2 << 20, SMALL);
     assertThat(recent.predictLarge()).isTrue();
   }
 
   @Test
   void aSmallFileEndsTheRun() {
-    recent.closed(SmallFiles.MAX_FILE_BYTES);
-    recent.closed(1 << 20);
+    recent.closed(SMALL, SMALL);
+    recent.closed(2 << 20, SMALL);
     assertThat(recent.predictLarge()).isFalse();
   }
 }

@@ -99,7 +99,7 @@ final class Steps {
         run.each(
                 file -> {
                   byte[] bytes = content.apply(run, file);
-                  if (bytes.length <= BulkWriter.MAX_FILE_BYTES) {
+                  if (bytes.length <= bulk.maxFileBytes()) {
                     return bulk.put(file, ByteBuffer.wrap(bytes), options, true, Optional.empty());
                   }
                   try (AtomicPut put = run.client.put(file, options, true)) {

@@ -28,6 +28,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -65,6 +66,7 @@ public final class SmallFileClient {
   private final BatchPacer pacer;
   private final DefaultsLookup defaults;
   private final Function<Integer, ChunkUploader> newUploader;
+  private final int maxFileBytes;
 
   /** Closes that their callers did not wait for. */
   private final Map<FileId, CompletableFuture<FileStatus>> deferred = new ConcurrentHashMap<>();
@@ -79,6 +81,20 @@ public final class SmallFileClient {
       ClientSession session,
       OpenFiles openFiles,
       WriteLimits limits) {
+    this(edges, router, session, openFiles, limits, SmallFiles.MAX_PUT_BYTES);
+  }
+
+  /**
+   * @param maxFileBytes the result of {@link #maxFileBytes} once the cluster takes large puts
+   */
+  public SmallFileClient(
+      ClientEdges edges,
+      MasterRouter router,
+      ClientSession session,
+      OpenFiles openFiles,
+      WriteLimits limits,
+      int maxFileBytes) {
+    this.maxFileBytes = maxFileBytes;
     this.router = router;
     this.openFiles = openFiles;
     this.session = session;
@@ -89,6 +105,11 @@ public final class SmallFileClient {
     this.newUploader =
         replication ->
             new ChunkUploader(replication, serial, edges, router, session, batcher, pacer, limits);
+  }
+
+  /** The longest file that callers should write this way. It fits into a frame and any chunk. */
+  public int maxFileBytes() {
+    return router.knows(Feature.LARGE_PUTS) ? maxFileBytes : SmallFiles.MAX_FILE_BYTES;
   }
 
   /** The marks that travel with this client's batches. */
