@@ -61,6 +61,15 @@ class DamageTest {
     return bytes;
   }
 
+  /** Appends, because a new small file is stored in one piece, which leaves no journal. */
+  private void writeWithJournal(String path, byte[] content) {
+    shell.run("touch", path).mustBe(0);
+    try (var client = cluster.client();
+        var writer = client.append(path)) {
+      writer.write(content);
+    }
+  }
+
   /** The servers that hold the file's only chunk. */
   private List<String> holders(String path) {
     return shell
@@ -162,7 +171,7 @@ class DamageTest {
     cluster = InProcessCluster.start(3);
     shell = cluster.shell();
     byte[] content = noise(600_000);
-    shell.pipe(content, "put", "-", "/file").mustBe(0);
+    writeWithJournal("/file", content);
     List<String> holders = holders("/file");
     flip(only(holders.get(0), ".data"), 10);
     flip(only(holders.get(1), ".data"), 200_000);
@@ -300,7 +309,7 @@ class DamageTest {
   @Test
   void damagedJournalKeepsItsServerInServiceAndItsCopyIsReplaced() throws Exception {
     byte[] content = noise(300_000);
-    shell.pipe(content, "put", "-", "/file").mustBe(0);
+    writeWithJournal("/file", content);
     String holder = holders("/file").get(0);
     cluster.stopChunkServer(holder);
     Path journal = only(holder, ".journal");
@@ -315,7 +324,7 @@ class DamageTest {
   @Test
   void copyWhoseJournalIsEmptyIsReportedDeletedAndReplaced() throws Exception {
     byte[] content = noise(300_000);
-    shell.pipe(content, "put", "-", "/file").mustBe(0);
+    writeWithJournal("/file", content);
     String holder = holders("/file").get(0);
     cluster.stopChunkServer(holder);
     Path journal = only(holder, ".journal");

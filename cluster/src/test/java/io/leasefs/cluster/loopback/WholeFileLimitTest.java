@@ -46,12 +46,13 @@ class WholeFileLimitTest {
 
   @TempDir private Path local;
 
+  /** An open file may need one more request, which tells followers that it is written. */
   enum Way {
     STREAM(2),
     PUT(2),
-    HANDLE(2),
+    HANDLE(3),
     COMMAND(1),
-    MOUNT(1);
+    MOUNT(2);
 
     final int changesPerFile;
 
@@ -76,7 +77,7 @@ class WholeFileLimitTest {
   @EnumSource
   void filesNeedNoLeaseAndCanBeChangedLater(Way way) throws IOException {
     try (LeaseFs fs = current.client()) {
-      // The remainder releases the reservation, and tells followers that the files are written.
+      // The remainder is for releasing the reservation and ending the session.
       assertThat(write(current, fs, way)).isBetween(1, way.changesPerFile * CONTENTS.size() + 3);
       for (int i = 0; i < CONTENTS.size(); i++) {
         String path = "/" + way + "/" + i;
