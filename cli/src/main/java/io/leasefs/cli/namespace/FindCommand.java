@@ -9,6 +9,7 @@ import io.leasefs.cli.namespace.FindTerms.Term;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
@@ -188,7 +190,13 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
   private void delete(FileStatus entry) {
     List<Runnable> prints = new ArrayList<>();
     afterDeletion = prints;
-    steps.add(step(entry, DELETE, _ -> prints.forEach(Runnable::run)));
+    // The entry may have been replaced or written since it was listed.
+    Optional<Long> content =
+        Optional.of(entry.details().contentVersion())
+            .filter(version ->
+                !entry.folder() && entry.openWriters() == 0 && version != FileDetails.UNSETTLED);
+    var same = new PathChange.Require(entry.id(), content, Optional.empty());
+    steps.add(step(entry, List.of(same, DELETE), _ -> prints.forEach(Runnable::run)));
   }
 
   private void print(Listing listing, FileStatus entry, boolean endWithNul) {

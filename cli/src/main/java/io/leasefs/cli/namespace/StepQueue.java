@@ -21,6 +21,9 @@ import java.util.function.Supplier;
 final class StepQueue {
   private static final int MAX_LOOKUPS = 32;
 
+  /** A step waits no longer for its batch to fill, since it was chosen by a status that ages. */
+  private static final long MAX_WAIT_NANOS = 1_000_000_000L;
+
   /**
    * The work on one entry.
    *
@@ -42,6 +45,7 @@ final class StepQueue {
   private final Consumer<Runnable> doOrSkip;
   private final List<Step> unsent = new ArrayList<>();
   private final Deque<Step> unreported = new ArrayDeque<>();
+  private long flushedNanos = System.nanoTime();
 
   StepQueue(Supplier<LeaseFs> client, Consumer<Runnable> doOrSkip) {
     this.client = client;
@@ -73,6 +77,12 @@ final class StepQueue {
     reportAllBut(MAX_LOOKUPS);
   }
 
+  void flushIfDue() {
+    if (!unsent.isEmpty() && System.nanoTime() - flushedNanos > MAX_WAIT_NANOS) {
+      flush();
+    }
+  }
+
   void flush() {
     List<Step> batch = List.copyOf(unsent);
     unsent.clear();
@@ -81,6 +91,7 @@ final class StepQueue {
       Tolerated.run(() -> apply(batch), ErrorCode.PERMISSION);
     }
     reportAllBut(0);
+    flushedNanos = System.nanoTime();
   }
 
   /** Drops the steps that are left after a failure, and reports those that have taken effect. */

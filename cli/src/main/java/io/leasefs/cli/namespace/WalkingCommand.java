@@ -28,8 +28,8 @@ import java.util.function.Supplier;
 
 /**
  * A command that reports the parts of a tree that it cannot process, and does the rest. It exits
- * with 5 if access was denied, and with 1 if an entry vanished during the walk or its size is not
- * known.
+ * with 5 if access was denied, and with 1 if an entry vanished or changed during the walk or its
+ * size is not known.
  */
 abstract class WalkingCommand extends BaseCommand {
   final StepQueue steps = new StepQueue(this::client, this::doOrSkip);
@@ -70,6 +70,7 @@ abstract class WalkingCommand extends BaseCommand {
         if (walk.hasNext()) {
           above.push(walk.next());
           enter.accept(above.element(), walk);
+          steps.flushIfDue();
         }
       } while (!above.isEmpty());
       steps.flush();
@@ -136,8 +137,13 @@ abstract class WalkingCommand extends BaseCommand {
 
   /** A step that makes one change, and passes on the entry's new status. */
   final Step step(FileStatus entry, PathChange change, Consumer<FileStatus> done) {
-    List<PathChange.At> one = List.of(change.at(entry.path()));
-    return new Step(one, done, () -> done.accept(client().apply(one).orElse(entry)));
+    return step(entry, List.of(change), done);
+  }
+
+  /** Like that, for changes that take effect together or not at all. */
+  final Step step(FileStatus entry, List<PathChange> changes, Consumer<FileStatus> done) {
+    List<PathChange.At> all = changes.stream().map(change -> change.at(entry.path())).toList();
+    return new Step(all, done, () -> done.accept(client().apply(all).orElse(entry)));
   }
 
   /** Starts to list a directory. If that fails, at any page, the listing ends there. */
@@ -169,7 +175,7 @@ abstract class WalkingCommand extends BaseCommand {
   private static int exitCodeIfSkipped(LeaseFsException failure) {
     return switch (failure.code()) {
       case PERMISSION -> ErrorCode.PERMISSION.exitCode();
-      case NOT_FOUND, NOT_A_DIRECTORY, NOT_EMPTY -> ExitCode.FAILED;
+      case NOT_FOUND, NOT_A_DIRECTORY, NOT_EMPTY, ALREADY_EXISTS -> ExitCode.FAILED;
       default -> throw failure;
     };
   }

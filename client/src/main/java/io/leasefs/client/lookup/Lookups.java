@@ -2,6 +2,7 @@ package io.leasefs.client.lookup;
 
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.LocationCache;
@@ -131,7 +132,7 @@ public final class Lookups {
     return masters.ask("list " + path, master -> master.list(path, after, limit));
   }
 
-  public Iterator<FileStatus> list(String path) {
+  public Listing list(String path) {
     Listing listing = new Listing(LIST_PAGE, after -> list(path, after, LIST_PAGE));
     boolean unused = listing.hasNext();
     return listing;
@@ -155,17 +156,25 @@ public final class Lookups {
     Caching.Session none = Caching.Session.none(masters.router().client());
     Function<String, CompletableFuture<List<FileStatus>>> pages =
         after ->
-            masters
-                .router()
-                .ask("list " + directory, to -> to.cacheList(none, directory, after, LOCATED_PAGE))
-                .thenCompose(page -> {
-                  page.entries()
+            // A master that is read-only after a restore answers only ordinary listings.
+            Futures.tolerate(
+                    masters
+                        .router()
+                        .ask(
+                            "list " + directory,
+                            to -> to.cacheList(none, directory, after, LOCATED_PAGE)),
+                    ErrorCode.LOG_SHORT)
+                .thenCompose(located -> {
+                  located.stream()
+                      .flatMap(page -> page.entries().stream())
                       .forEach(
                           it -> it.found().ifPresent(one -> layouts.put(one.status().path(), one)));
                   // A subdirectory may be delegated. Only an ordinary listing recalls it.
-                  return page.statuses().stream().anyMatch(FileStatus::folder)
-                      ? askForPage(directory, after, LOCATED_PAGE)
-                      : CompletableFuture.completedFuture(page.statuses());
+                  return located
+                      .map(page -> page.statuses())
+                      .filter(page -> page.stream().noneMatch(FileStatus::folder))
+                      .map(CompletableFuture::completedFuture)
+                      .orElseGet(() -> askForPage(directory, after, LOCATED_PAGE));
                 });
     return start(directory, LOCATED_PAGE, pages, ifFailed);
   }
@@ -315,21 +324,34 @@ public final class Lookups {
     return Tolerated.get(lookup, ErrorCode.NOT_FOUND);
   }
 
-  private static final class Listing implements Iterator<FileStatus> {
+  /** The entries of a directory, which it fetches page by page. Not thread-safe. */
+  public final class Listing implements Iterator<FileStatus> {
     private final int pageSize;
     private final Function<String, List<FileStatus>> pageAfter;
     private List<FileStatus> page = List.of();
     private boolean more = true;
     private int at;
+    private long askedNanos;
+    private long changesBefore;
 
-    Listing(int pageSize, Function<String, List<FileStatus>> pageAfter) {
+    private Listing(int pageSize, Function<String, List<FileStatus>> pageAfter) {
       this.pageSize = pageSize;
       this.pageAfter = pageAfter;
+    }
+
+    /**
+     * Whether the present page is under a second old, and this client has changed nothing since.
+     */
+    public boolean isFresh() {
+      return masters.nanos() - askedNanos < FRESH_NANOS
+          && masters.router().changesBegun() == changesBefore;
     }
 
     @Override
     public boolean hasNext() {
       if (more && at == page.size()) {
+        askedNanos = masters.nanos();
+        changesBefore = masters.router().changesBegun();
         page = pageAfter.apply(at == 0 ? "" : page.get(at - 1).path().name());
         more = page.size() == pageSize;
         at = 0;

@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,8 @@ final class ClientStanding {
   final AtomicReference<String> clusterId = new AtomicReference<>("");
 
   volatile FeatureLevel featureLevel = FeatureLevel.INITIAL;
+
+  final AtomicLong changesBegun = new AtomicLong();
 
   /** If set, every request fails with it, because ids and sessions mean something else there. */
   volatile @Nullable LeaseFsException otherCluster;

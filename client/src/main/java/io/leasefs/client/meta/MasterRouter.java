@@ -254,6 +254,11 @@ public final class MasterRouter {
     return standing.featureLevel.has(feature);
   }
 
+  /** Grows whenever this client, or one of its writers, begins a change. */
+  public long changesBegun() {
+    return standing.changesBegun.get();
+  }
+
   /** Refuses any other cluster. By default, the client belongs to the first that answers. */
   public void expectCluster(String id) {
     standing.clusterId.set(id);
@@ -507,6 +512,7 @@ public final class MasterRouter {
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change,
       CompletableFuture<T> result,
       boolean greetAnew) {
+    standing.changesBegun.incrementAndGet();
     CompletableFuture<Greeting> greeted = greeting();
     Futures.onDone(
         greeted,

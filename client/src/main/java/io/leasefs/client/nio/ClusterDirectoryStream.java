@@ -1,5 +1,7 @@
 package io.leasefs.client.nio;
 
+import io.leasefs.client.InternalAccess;
+import io.leasefs.client.lookup.Lookups;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -17,20 +19,21 @@ import org.jspecify.annotations.Nullable;
  * The entries of a directory in name order, fetched one page at a time.
  *
  * <p>The JDK's tree walker reads the attributes of each entry once, before a program sees its path.
- * If it has opened the stream, each path carries its listed status for that one call.
+ * If it has opened the stream, each path carries its listed status for that one call, as long as
+ * the listing is fresh.
  */
 final class ClusterDirectoryStream implements DirectoryStream<Path> {
   private static final String PACKAGE = ClusterDirectoryStream.class.getPackageName();
 
   private final ClusterPath directory;
-  private final Iterator<FileStatus> listing;
+  private final Lookups.Listing listing;
   private final Filter<? super Path> filter;
   private final AtomicBoolean iterated = new AtomicBoolean();
   private final boolean forWalker = isOpenedByWalker();
   private volatile boolean closed;
 
   private ClusterDirectoryStream(
-      ClusterPath directory, Iterator<FileStatus> listing, Filter<? super Path> filter) {
+      ClusterPath directory, Lookups.Listing listing, Filter<? super Path> filter) {
     this.directory = directory;
     this.listing = listing;
     this.filter = filter;
@@ -43,8 +46,9 @@ final class ClusterDirectoryStream implements DirectoryStream<Path> {
     if (!status.isDirectory()) {
       throw new NotDirectoryException(directory.toString());
     }
-    Iterator<FileStatus> listing =
-        Failures.call(directory, () -> directory.client().list(status.path().text()));
+    Lookups.Listing listing =
+        Failures.call(
+            directory, () -> InternalAccess.lookups(directory.client()).list(status.path().text()));
     return new ClusterDirectoryStream(directory, listing, filter);
   }
 
@@ -74,7 +78,7 @@ final class ClusterDirectoryStream implements DirectoryStream<Path> {
           while (next == null && !isClosed() && Failures.call(directory, listing::hasNext)) {
             FileStatus status = listing.next();
             Path entry = directory.resolve(status.path().name());
-            if (forWalker) {
+            if (forWalker && listing.isFresh()) {
               ClusterPath.of(entry).listedAs(status);
             }
             next = filter.accept(entry) ? entry : null;

@@ -1,5 +1,6 @@
 package io.leasefs.cluster.loopback;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +11,10 @@ import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.URI;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -19,6 +23,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -42,7 +47,7 @@ class TreeWalksTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = InProcessCluster.start(1);
+    cluster = InProcessCluster.start(2);
   }
 
   @AfterAll
@@ -89,6 +94,28 @@ class TreeWalksTest {
     assertThat(find.outLines()).hasSize(2 * FILES + 1).endsWith(top + "/b");
     assertThat(find.err()).contains(top + "/a");
     assertThat(ok("find " + top).outLines()).containsExactly(top, top + "/a", top + "/a/kept");
+  }
+
+  @Test
+  void findKeepsAFileThatIsWrittenAfterItsConditionsWereTested() {
+    ok("touch -p %1$s/old %1$s/written".formatted(top));
+    OutputStream writesWhenPrinted =
+        new OutputStream() {
+          private boolean written;
+
+          @Override
+          public void write(int value) {
+            if (!written) {
+              written = true;
+              cluster.shell().pipe(new byte[3], "append", "-", top + "/written").mustBe(0);
+            }
+          }
+        };
+    var err = new ByteArrayOutputStream();
+    var find = cluster.shell().cli(InputStream.nullInputStream(), writesWhenPrinted, err);
+    assertThat(find.run("find", top, "-type", "f", "-size", "0", "-print0", "-delete")).isOne();
+    assertThat(err.toString(UTF_8)).contains(top + "/written");
+    assertThat(ok("find " + top).outLines()).containsExactly(top, top + "/written");
   }
 
   @Test
@@ -147,6 +174,19 @@ class TreeWalksTest {
       for (Path path : earlier) {
         assertThatThrownBy(() -> Files.size(path)).isInstanceOf(NoSuchFileException.class);
       }
+    }
+  }
+
+  @Test
+  void aWalkSeesWhatItsVisitorHasWritten() throws IOException {
+    ok("touch -p %1$s/a %1$s/b".formatted(top));
+    URI uri = URI.create("leasefs://" + cluster.masterAddress() + "/");
+    try (FileSystem files = FileSystems.newFileSystem(uri, Map.of());
+        Stream<Path> empty =
+            Files.find(files.getPath(top), 1, (_, it) -> it.isRegularFile() && it.size() == 0)) {
+      Iterator<Path> found = empty.iterator();
+      Files.writeString(found.next().resolveSibling("b"), "written");
+      assertThat(found).isExhausted();
     }
   }
 

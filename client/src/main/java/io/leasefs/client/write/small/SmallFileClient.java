@@ -24,6 +24,7 @@ import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.api.SmallFiles.Failed;
 import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -58,6 +59,7 @@ public final class SmallFileClient {
   private static final int MAX_COMMIT_ATTEMPTS = 16;
 
   private final Executor serial = SerialExecutor.direct();
+  private final Scheduler scheduler;
   private final MasterRouter router;
   private final OpenFiles openFiles;
   private final ClientSession session;
@@ -95,6 +97,7 @@ public final class SmallFileClient {
       WriteLimits limits,
       int maxFileBytes) {
     this.maxFileBytes = maxFileBytes;
+    this.scheduler = edges.scheduler();
     this.router = router;
     this.openFiles = openFiles;
     this.session = session;
@@ -378,7 +381,8 @@ public final class SmallFileClient {
    */
   public CompletableFuture<Void> commitInOrder(SessionId delegations, List<Draft> drafts) {
     OrderedCommit commit =
-        new OrderedCommit(serial, router, marks, session, this::store, delegations, drafts);
+        new OrderedCommit(
+            serial, scheduler, router, marks, session, this::store, delegations, drafts);
     serial.execute(commit::attempt);
     return commit.result;
   }
