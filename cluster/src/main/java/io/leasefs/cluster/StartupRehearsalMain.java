@@ -1,6 +1,9 @@
 package io.leasefs.cluster;
 
 import io.leasefs.chunkserver.ChunkServerMain;
+import io.leasefs.cli.Cli;
+import io.leasefs.cli.CommandCatalogue;
+import io.leasefs.cli.ProcessArguments;
 import io.leasefs.cli.command.Streams;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.client.LeaseFs;
@@ -26,6 +29,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The training run for the AOT caches. {@code bin/leasefs} runs it with {@code -XX:AOTCacheOutput},
@@ -122,7 +126,8 @@ public final class StartupRehearsalMain {
     /** Runs the metadata and status commands. */
     void look() {
       run("version");
-      run("--help");
+      // The commands of other modules are not on this class path.
+      run(streams -> new Cli(CommandCatalogue.ofClient(), streams), new byte[0], "--help");
       run("ls", "--help");
       run("ls", "/");
       run("ls", "-l", "/");
@@ -198,14 +203,18 @@ public final class StartupRehearsalMain {
     }
 
     void run(byte[] input, String... words) {
+      run(LeaseFsMain::cli, input, words);
+    }
+
+    void run(Function<Streams, Cli> cli, byte[] input, String... words) {
       InputStream in = new ByteArrayInputStream(input);
       PrintStream err =
           new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8);
       OutputStream out = OutputStream.nullOutputStream();
       Map<String, String> environment = Map.of("LEASEFS_CONFIG", context.toString());
       int exitCode =
-          LeaseFsMain.cli(new Streams(in, out, err, false, false, false, environment, Path.of("")))
-              .run(words);
+          cli.apply(new Streams(in, out, err, false, false, false, environment, Path.of("")))
+              .run(ProcessArguments.markUndecoded(words));
       System.err.println(exitCode + " " + Arrays.toString(words));
     }
   }

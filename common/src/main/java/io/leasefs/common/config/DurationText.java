@@ -2,7 +2,6 @@ package io.leasefs.common.config;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -93,7 +92,9 @@ public final class DurationText {
         text);
     String lower = text.strip().toLowerCase(Locale.ROOT);
     Matcher part = TEXT.matcher(lower);
-    BigDecimal total = BigDecimal.ZERO;
+    // The sum is total / divisor. Initializing BigDecimal would slow the start of every command.
+    BigInteger total = BigInteger.ZERO;
+    BigInteger divisor = BigInteger.ONE;
     long previousUnit = Long.MAX_VALUE;
     do {
       checkArgument(part.lookingAt(), "'%s' is not %s", text, EXPECTED);
@@ -101,11 +102,16 @@ public final class DurationText {
       // With several parts, each needs a unit, smaller than the one before.
       boolean valid = part.group(2) == null ? part.group().equals(lower) : unit < previousUnit;
       checkArgument(valid, "'%s' is not %s", text, EXPECTED);
-      total = total.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit)));
+      String number = part.group(1);
+      int point = number.indexOf('.');
+      BigInteger scale = BigInteger.TEN.pow(point < 0 ? 0 : number.length() - point - 1);
+      BigInteger value = new BigInteger(number.replace(".", "")).multiply(BigInteger.valueOf(unit));
+      total = total.multiply(scale).add(value.multiply(divisor));
+      divisor = divisor.multiply(scale);
       previousUnit = unit;
       part.region(part.end(), lower.length());
     } while (part.regionStart() < lower.length());
-    return total.toBigInteger();
+    return total.divide(divisor);
   }
 
   /**
